@@ -3,7 +3,7 @@ namespace RaftLog.Chaos.Tests;
 public class BrokerProcessTests
 {
     [Fact]
-    public async Task A_broker_that_ends_before_it_is_ready_is_quoted_to_its_last_word()
+    public async Task A_startup_failure_includes_the_last_output_of_the_broker()
     {
         string[] command = ["/bin/sh", "-c", "seq 1000 >&2; echo the disk is locked >&2; exit 3"];
 
@@ -15,7 +15,7 @@ public class BrokerProcessTests
     }
 
     [Fact]
-    public void A_broker_that_is_gone_can_still_be_compared_with_a_caller()
+    public void The_process_id_remains_readable_after_the_broker_exits()
     {
         var broker = BrokerProcess.Launch(["/bin/sh", "-c", "exit 0"], []);
         var id = broker.Id;

@@ -12,7 +12,7 @@ public sealed class GroupCheckerTests
     private const int Observer = 99;
 
     [Fact]
-    public void A_group_that_hands_a_partition_over_is_good() =>
+    public void A_partition_handover_between_members_is_valid() =>
         Finds(
             null,
             6,
@@ -29,11 +29,11 @@ public sealed class GroupCheckerTests
         );
 
     [Fact]
-    public void A_record_that_reached_nobody_is_never_delivered() =>
+    public void A_record_that_no_member_received_is_reported_as_never_delivered() =>
         Finds(GroupAnomaly.NeverDelivered, 4, Given(1), Read(1, 0, 3), Commit(1, 3), Ack(1, 3));
 
     [Fact]
-    public void A_member_that_starts_behind_what_was_delivered_skips_by_its_commit() =>
+    public void A_commit_past_an_undelivered_record_is_reported_as_a_skip() =>
         Finds(
             GroupAnomaly.SkippedByCommit,
             6,
@@ -52,7 +52,7 @@ public sealed class GroupCheckerTests
         Finds(null, 1, Given(1), Read(1, 0, 1), Commit(1, 1));
 
     [Fact]
-    public void A_position_below_an_acknowledged_one_went_back() =>
+    public void An_offset_below_an_acknowledged_commit_is_a_regression() =>
         Finds(
             GroupAnomaly.CommittedWentBack,
             3,
@@ -85,7 +85,7 @@ public sealed class GroupCheckerTests
         Finds(null, 3, Given(1), Read(1, 0, 3), Ask(), Commit(1, 3), Ack(1, 3), Told(-1));
 
     [Fact]
-    public void A_position_that_nobody_sent_comes_out_of_nowhere() =>
+    public void A_fetched_offset_that_no_member_committed_is_reported() =>
         Finds(GroupAnomaly.CommittedOutOfNowhere, 3, Given(1), Read(1, 0, 3), Commit(1, 3), Ask(), Told(2));
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class GroupCheckerTests
         );
 
     [Fact]
-    public void A_late_commit_that_was_sent_before_the_next_owner_committed_may_be_taken() =>
+    public void A_late_commit_sent_before_the_next_owner_committed_may_be_accepted() =>
         Finds(
             null,
             3,
@@ -135,7 +135,7 @@ public sealed class GroupCheckerTests
         );
 
     [Fact]
-    public void A_commit_that_was_refused_proves_nothing() =>
+    public void A_rejected_commit_is_not_an_anomaly() =>
         Finds(null, 3, Given(1), Read(1, 0, 3), Given(2), Read(2, 0, 3), Commit(2, 3), Ack(2, 3), Commit(1, 1));
 
     [Theory]
@@ -143,7 +143,7 @@ public sealed class GroupCheckerTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Long_good_histories_are_good_and_every_planted_anomaly_is_found(int seed)
+    public void Long_valid_histories_pass_and_every_injected_anomaly_is_found(int seed)
     {
         for (var i = 0; i < 250; i++)
         {

@@ -6,7 +6,7 @@ namespace RaftLog.Chaos.Tests;
 public class OperationsPageTests
 {
     [Fact]
-    public void Blocks_in_bash_are_commands_and_belong_to_their_section()
+    public void Bash_blocks_are_extracted_as_commands_by_section()
     {
         const string Page = """
             # Title

@@ -46,7 +46,7 @@ public sealed class PeerMeshTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cut_holds_one_direction_and_its_bytes_arrive_late()
+    public async Task A_cut_link_blocks_one_direction_and_delivers_its_bytes_after_healing()
     {
         using var far = await ConnectAsync();
         _mesh[0, 1].Cut();
@@ -62,7 +62,7 @@ public sealed class PeerMeshTests : IDisposable
     }
 
     [Fact]
-    public async Task Over_a_cut_link_no_connection_is_made_until_it_heals()
+    public async Task A_cut_link_blocks_new_connections_until_it_heals()
     {
         _mesh[1, 0].Cut();
         await _near.ConnectAsync(IPAddress.Loopback, _ports[1], Cancellation);
@@ -74,7 +74,7 @@ public sealed class PeerMeshTests : IDisposable
     }
 
     [Fact]
-    public async Task A_reset_ends_both_sides()
+    public async Task A_reset_closes_both_sides_of_a_connection()
     {
         using var far = await ConnectAsync();
 
@@ -87,7 +87,7 @@ public sealed class PeerMeshTests : IDisposable
     }
 
     [Fact]
-    public async Task An_end_in_order_is_passed_on()
+    public async Task A_graceful_close_is_forwarded()
     {
         using var far = await ConnectAsync();
 
@@ -99,7 +99,7 @@ public sealed class PeerMeshTests : IDisposable
     }
 
     [Fact]
-    public async Task A_limit_slows_a_link_down()
+    public async Task A_bandwidth_limit_throttles_a_link()
     {
         using var far = await ConnectAsync();
         _mesh[0, 1].BytesPerSecond = 10_000;

@@ -45,7 +45,7 @@ public sealed class ReplicaComparisonTests : IDisposable
     }
 
     [Fact]
-    public void Compacted_logs_are_equal_wherever_their_gaps_are_cut() =>
+    public void Compacted_logs_are_equal_regardless_of_gap_boundaries() =>
         Assert.Empty(
             ReplicaComparison
                 .Of([Replica("a", 20, rollAfter: 5, droppedUpTo: 12), Replica("b", 20, rollAfter: 9, droppedUpTo: 12)])
@@ -53,14 +53,14 @@ public sealed class ReplicaComparisonTests : IDisposable
         );
 
     [Fact]
-    public void An_entry_that_only_one_has_dropped_is_a_difference() =>
+    public void An_entry_compacted_away_on_only_one_replica_is_a_difference() =>
         Differ("index 13", Replica("a", 20, droppedUpTo: 12), Replica("b", 20, droppedUpTo: 13));
 
     [Fact]
-    public void Another_payload_is_a_difference() => Differ("index 13", Replica("a", 20), Replica("b", 20, odd: 13));
+    public void A_payload_mismatch_is_a_difference() => Differ("index 13", Replica("a", 20), Replica("b", 20, odd: 13));
 
     [Fact]
-    public void An_entry_less_is_a_difference() => Differ("ends with", Replica("a", 20), Replica("b", 19));
+    public void A_missing_entry_is_a_difference() => Differ("ends with", Replica("a", 20), Replica("b", 19));
 
     [Fact]
     public void A_replica_without_entries_is_a_difference() => Differ("0 entries", Replica("a", 20), Replica("b", 0));
@@ -78,7 +78,7 @@ public sealed class ReplicaComparisonTests : IDisposable
     }
 
     [Fact]
-    public void Corruption_in_front_of_more_segments_is_reported()
+    public void Corruption_before_the_last_segment_is_reported()
     {
         string[] replicas = [Replica("a", 20, rollAfter: 10), Replica("b", 20, rollAfter: 10)];
         var file = Directory.GetFiles(Path.Combine(replicas[1], Folder), "*.log").Order().First();

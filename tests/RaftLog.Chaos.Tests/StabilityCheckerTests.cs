@@ -15,7 +15,7 @@ public sealed class StabilityCheckerTests
     [InlineData(88, 99)]
     [InlineData(95, 121)]
     [InlineData(115, 126)]
-    public void An_offset_has_to_be_stable_after_its_timeout_or_after_the_outage_that_this_falls_in(int seen, int due)
+    public void An_offset_must_be_stable_after_the_timeout_or_the_outage_in_which_it_expires(int seen, int due)
     {
         Assert.Empty(Found(At(seen, 5, 6), At(due, 5, 9), At(200, 9, 9)));
         Assert.Equal([UnstableTooLong], Found(At(seen, 5, 6), At(due + 1, 5, 9), At(200, 9, 9)));
@@ -26,15 +26,15 @@ public sealed class StabilityCheckerTests
         Assert.Empty(Found(At(0, 0, 5), At(8, 5, 9), At(16, 9, 12), At(24, 12, 12)));
 
     [Fact]
-    public void A_last_stable_offset_that_only_creeps_is_too_late() =>
+    public void A_last_stable_offset_that_advances_too_slowly_is_reported() =>
         Assert.Equal([UnstableTooLong], Found(At(0, 0, 5), At(8, 1, 9), At(16, 2, 12), At(24, 12, 12)));
 
     [Fact]
-    public void A_position_that_was_stable_in_between_waits_anew() =>
+    public void The_timeout_restarts_after_an_offset_becomes_stable() =>
         Assert.Empty(Found(At(0, 5, 6), At(8, 5, 5), At(16, 5, 6), At(24, 5, 5)));
 
     [Fact]
-    public void A_slow_response_proves_nothing() =>
+    public void A_slow_response_does_not_count_as_unstable_time() =>
         Assert.Empty(Found(At(0, 5, 6), At(1, 5, 6) with { ToldAt = Seconds(30) }, At(31, 6, 6)));
 
     [Fact]

@@ -12,11 +12,11 @@ public sealed class TransactionCheckerTests
     private const int Histories = 100;
 
     [Fact]
-    public void Aborts_retries_and_commits_in_doubt_that_went_either_way_are_good() =>
+    public void Aborts_retries_and_in_doubt_commits_with_either_outcome_are_valid() =>
         Finds(static (history, _) => history);
 
     [Fact]
-    public void Input_that_nobody_worked_on_is_missing() =>
+    public void Unprocessed_input_is_reported_as_missing() =>
         Finds(
             static (history, _) => history with { InputEnds = [history.InputEnds[0], history.InputEnds[1] + 1] },
             Missing
@@ -27,7 +27,7 @@ public sealed class TransactionCheckerTests
         Finds(static (history, _) => history with { Groups = [.. history.Groups, "idle"] }, Missing);
 
     [Fact]
-    public void Positions_that_were_committed_without_their_records_leave_these_missing() =>
+    public void Offsets_committed_without_their_output_records_are_reported_as_missing_results() =>
         Finds(
             static (history, some) =>
                 Told(
@@ -39,14 +39,14 @@ public sealed class TransactionCheckerTests
         );
 
     [Fact]
-    public void A_record_that_was_appended_twice_is_doubled() =>
+    public void A_record_appended_twice_is_a_duplicate() =>
         Finds(
             static (history, some) => Read(history, [.. history.Final, some with { Offset = long.MaxValue }]),
             Doubled
         );
 
     [Fact]
-    public void Input_that_a_zombie_committed_too_is_doubled() =>
+    public void Input_also_committed_by_a_zombie_is_a_duplicate() =>
         Finds(
             static (history, some) =>
                 Told(
@@ -58,7 +58,7 @@ public sealed class TransactionCheckerTests
         );
 
     [Fact]
-    public void Results_that_changed_places_are_reordered() =>
+    public void Swapped_results_are_reported_as_reordered() =>
         Finds(
             static (history, some) =>
             {
@@ -80,11 +80,11 @@ public sealed class TransactionCheckerTests
         Finds(static (history, some) => Told(history, some.Transaction, Outcome.Aborted), AbortedVisible);
 
     [Fact]
-    public void Records_whose_commit_nobody_asked_for_must_not_be_read() =>
+    public void Records_whose_commit_was_never_requested_must_not_be_read() =>
         Finds(static (history, some) => Told(history, some.Transaction, Outcome.Open), AbortedVisible);
 
     [Fact]
-    public void An_aborted_record_counts_though_it_was_visible_only_for_a_while() =>
+    public void An_aborted_record_is_reported_even_if_only_temporarily_visible() =>
         Finds(
             static (history, some) =>
                 Told(
@@ -104,7 +104,7 @@ public sealed class TransactionCheckerTests
         Finds(static (history, some) => Read(history, history.Final.Where(r => r != some)), Missing, Torn);
 
     [Fact]
-    public void An_acknowledged_commit_is_lost_though_another_did_its_work() =>
+    public void A_lost_commit_is_reported_even_if_another_transaction_processed_its_input() =>
         Finds(static (history, _) => Told(history, "forgotten", Outcome.Committed), CommitLost);
 
     [Fact]

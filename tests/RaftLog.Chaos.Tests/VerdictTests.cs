@@ -3,7 +3,7 @@ namespace RaftLog.Chaos.Tests;
 public class VerdictTests
 {
     [Fact]
-    public void A_suite_that_an_exception_ends_says_where_and_why_and_counts_it()
+    public void An_exception_that_aborts_a_suite_counts_as_a_failure_with_location_and_cause()
     {
         using var output = new StringWriter();
         var verdict = new Verdict(output);
@@ -31,7 +31,7 @@ public class VerdictTests
     }
 
     [Fact]
-    public void A_suite_that_never_began_says_so()
+    public void A_suite_aborted_before_its_first_check_is_reported()
     {
         using var output = new StringWriter();
         var verdict = new Verdict(output);

@@ -45,7 +45,7 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void An_acknowledged_record_that_the_last_reading_passed_over_is_lost() =>
+    public void An_acknowledged_record_missing_from_the_final_read_is_lost() =>
         Only(
             Anomaly.LostWrite,
             [
@@ -59,7 +59,7 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void A_record_that_was_acknowledged_without_an_offset_is_lost_when_it_is_nowhere() =>
+    public void A_record_acknowledged_without_an_offset_is_lost_if_absent_from_the_log() =>
         Only(Anomaly.LostWrite, [Sent(1, 0, 10), Acknowledged(1, 0, 10, -1), FinalEnd(0, 0)]);
 
     [Fact]
@@ -75,7 +75,7 @@ public class AnomalyTests
         ]);
 
     [Fact]
-    public void An_acknowledged_record_behind_the_end_is_unseen() =>
+    public void An_acknowledged_record_beyond_the_log_end_is_unseen() =>
         Only(
             Anomaly.Unseen,
             [
@@ -89,7 +89,7 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void A_record_that_was_read_and_is_gone_has_vanished_even_if_nobody_acknowledged_it() =>
+    public void A_consumed_record_that_vanishes_is_reported_even_if_never_acknowledged() =>
         Only(Anomaly.Vanished, [Sent(1, 0, 10), Read(1, 0, 0, 10), Unknown(1, 0, 10), FinalEnd(0, 0)]);
 
     [Fact]
@@ -97,11 +97,11 @@ public class AnomalyTests
         Only(Anomaly.FailedWriteVisible, [Sent(1, 0, 10), Failed(1, 0, 10), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
 
     [Fact]
-    public void A_value_that_nobody_sent_comes_out_of_nowhere() =>
+    public void A_value_that_was_never_sent_is_reported() =>
         Only(Anomaly.OutOfNowhere, [FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
 
     [Fact]
-    public void A_value_that_was_read_before_it_was_sent_comes_out_of_nowhere()
+    public void A_value_read_before_it_was_sent_is_reported()
     {
         var report = LogChecker.Check([Read(1, 0, 0, 10), Sent(1, 0, 10), FinallyRead(0, 0, 10), FinalEnd(0, 1)]);
 
@@ -116,14 +116,14 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void A_consumer_that_is_given_an_offset_again_without_asking_was_reordered() =>
+    public void An_offset_redelivered_without_a_seek_is_a_reordered_read() =>
         Only(
             Anomaly.ReorderedRead,
             [Sent(1, 0, 10), Read(1, 0, 0, 10), Read(1, 0, 0, 10), FinallyRead(0, 0, 10), FinalEnd(0, 1)]
         );
 
     [Fact]
-    public void A_consumer_that_is_carried_over_a_record_skipped() =>
+    public void A_record_passed_over_without_a_seek_is_a_skipped_read() =>
         Only(
             Anomaly.SkippedRead,
             [
@@ -138,7 +138,7 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void An_end_below_one_seen_before_the_question_is_a_regression() =>
+    public void An_end_offset_below_one_seen_before_the_request_is_a_regression() =>
         Only(
             Anomaly.HighWatermarkRegression,
             [
@@ -153,7 +153,7 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void An_end_at_or_below_an_acknowledged_offset_is_stale() =>
+    public void An_end_offset_at_or_below_an_acknowledged_offset_is_stale() =>
         Only(
             Anomaly.StaleEnd,
             [
@@ -167,14 +167,14 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void An_offset_with_two_epochs_breaks_their_order() =>
+    public void An_offset_with_two_epochs_violates_epoch_order() =>
         Only(
             Anomaly.EpochOrder,
             [Sent(1, 0, 10), Read(1, 0, 0, 10, epoch: 3), FinallyRead(0, 0, 10, epoch: 4), FinalEnd(0, 1)]
         );
 
     [Fact]
-    public void An_epoch_below_an_earlier_one_breaks_their_order() =>
+    public void A_decreasing_epoch_violates_epoch_order() =>
         Only(
             Anomaly.EpochOrder,
             [
@@ -187,7 +187,7 @@ public class AnomalyTests
         );
 
     [Fact]
-    public void A_term_below_an_earlier_one_in_a_replica_breaks_their_order() =>
+    public void A_decreasing_term_in_a_replica_violates_epoch_order() =>
         Only(Anomaly.EpochOrder, [ReplicaEntry(1, 0, 1, 4, 0), ReplicaEntry(1, 0, 2, 3, 0)]);
 
     [Fact]
@@ -249,7 +249,7 @@ public class AnomalyTests
         ]);
 
     [Fact]
-    public void A_partition_that_nobody_read_to_its_end_is_not_called_clean()
+    public void A_partition_without_a_final_read_is_not_reported_as_clean()
     {
         var report = LogChecker.Check([Sent(1, 0, 10), Acknowledged(1, 0, 10, 0)]);
 
@@ -258,7 +258,7 @@ public class AnomalyTests
     }
 
     [Fact]
-    public void A_history_survives_a_file_and_a_corrupt_file_is_rejected()
+    public void A_history_round_trips_through_a_file_and_a_corrupt_file_is_rejected()
     {
         var history = new History();
         for (var i = 0; i < 40_000; i++)
@@ -281,7 +281,7 @@ public class AnomalyTests
     /// benchmark.
     /// </summary>
     [Fact]
-    public void A_million_operations_are_judged_within_seconds()
+    public void A_million_operations_are_checked_within_seconds()
     {
         var history = new History();
         for (long i = 0; i < 350_000; i++)

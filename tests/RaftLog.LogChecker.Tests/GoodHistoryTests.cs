@@ -19,7 +19,7 @@ public class GoodHistoryTests
 
     /// <summary>Guards against empty histories, which would pass trivially.</summary>
     [Fact]
-    public void Good_histories_have_something_in_them()
+    public void Generated_histories_are_not_trivial()
     {
         var (sent, acknowledged, unknown, read, ends, replicas) = (0L, 0L, 0L, 0L, 0L, 0L);
         for (var seed = 1; seed <= 20; seed++)
