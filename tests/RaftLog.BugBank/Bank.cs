@@ -4,14 +4,13 @@ using System.Text.RegularExpressions;
 namespace RaftLog.BugBank;
 
 /// <summary>
-/// Reads the bugs from the files in <c>Bugs</c>: a heading per bug, a sentence, who finds it, and what it changes as in
-/// a diff.
+/// Parses the files in <c>Bugs</c>. Each bug has a heading, a description, the test or seed that finds it, and a diff.
 /// </summary>
 public static partial class Bank
 {
     private const string Folder = "tests/RaftLog.BugBank/Bugs/";
 
-    /// <summary>All bugs, as this assembly was built with them.</summary>
+    /// <summary>All bugs embedded in this assembly.</summary>
     public static IReadOnlyList<PlantedBug> Bugs { get; } =
     [
         .. typeof(Bank)
@@ -20,8 +19,10 @@ public static partial class Bank
             .SelectMany(name => Read(Folder + name, Lines(name))),
     ];
 
-    /// <summary>The bugs of one file.</summary>
-    /// <exception cref="FormatException">Something of a bug is missing; the message says what and where.</exception>
+    /// <summary>Parses the bugs in one file.</summary>
+    /// <exception cref="FormatException">
+    /// A bug is incomplete. The message names the missing part and its location.
+    /// </exception>
     public static IEnumerable<PlantedBug> Read(string file, IReadOnlyList<string> lines)
     {
         var headings = Enumerable

@@ -3,21 +3,20 @@ using System.Diagnostics;
 namespace RaftLog.BugBank;
 
 /// <summary>
-/// Runs the tests that the bank names, each with its bug set: it has to fail then, and to pass without. That takes test
-/// programs of the second set of assemblies (BugBank.props), which are built first.
+/// Runs the tests named in the bug bank. Each must fail with its bug enabled, and pass without it. First builds the
+/// test projects with the bugs planted (BugBank.props).
 /// </summary>
 internal sealed class NamedTests(string root)
 {
     /// <summary>
-    /// What a test program returns when it ran some tests, and one failed. Any other code but 0 says that it ran none
-    /// to the end.
+    /// The test runner's exit code for a failed test. Any other non-zero code means that the run did not complete.
     /// </summary>
     private const int SomeFailed = 2;
 
-    /// <summary>With a bug a test may never end.</summary>
+    /// <summary>A planted bug can make a test hang.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>Looks at the bugs with these names, or at all that name a test. Returns the exit code.</summary>
+    /// <summary>Checks the named bugs, or by default all bugs that name a test. Returns the exit code.</summary>
     internal int Run(string[] names)
     {
         var bugs = Bank
@@ -40,7 +39,7 @@ internal sealed class NamedTests(string root)
         return failed == 0 ? 0 : 1;
     }
 
-    /// <summary>The project whose tests have this one.</summary>
+    /// <summary>Finds the project that contains a test.</summary>
     private string ProjectOf(string test)
     {
         var tests = Path.Combine(root, "tests");
@@ -109,7 +108,7 @@ internal sealed class NamedTests(string root)
     }
 
     /// <summary>
-    /// The exit code; null when the program did not end in time. What it says is shown when nothing was to fail.
+    /// Runs a program and returns its exit code, or null on timeout. Shows its output only if no bug is enabled.
     /// </summary>
     private static int? Execute(string program, string[] arguments, TimeSpan timeout, string? bug = null)
     {

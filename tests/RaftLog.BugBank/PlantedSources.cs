@@ -1,15 +1,14 @@
 namespace RaftLog.BugBank;
 
 /// <summary>
-/// The files that are compiled instead of the product's own, a folder per project, and the switches for what is planted
-/// in them.
+/// Generates the source files with planted bugs, in one folder per project, and the flags that enable the bugs.
 /// </summary>
 internal static class PlantedSources
 {
-    /// <summary>The project that all others reference, so that a bug can be planted in any.</summary>
+    /// <summary>The flags go in the project that all others reference, so that any project can use them.</summary>
     private const string Switches = "src/RaftLog.Primitives/Bugs.cs";
 
-    /// <summary>Touches only what changes, so that the next build compiles no more than it has to.</summary>
+    /// <summary>Writes only changed files, to keep the next build incremental.</summary>
     internal static void Write(string folder, Planter planter)
     {
         var files = planter

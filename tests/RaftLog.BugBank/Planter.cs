@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.BugBank;
 
-/// <summary>Finds where each bug belongs, wherever in the product's sources that is.</summary>
+/// <summary>Locates each bug's snippets in the product sources, and replaces them.</summary>
 public sealed partial class Planter
 {
     private readonly string _root;
@@ -10,10 +10,10 @@ public sealed partial class Planter
     private readonly List<(PlantedBug Bug, IReadOnlyList<Site> Sites)> _planted = [];
     private readonly List<string> _problems = [];
 
-    /// <summary>Looks for all of them.</summary>
+    /// <summary>Locates all bugs.</summary>
     /// <param name="root">The repository.</param>
     /// <param name="sources">The product's files by path.</param>
-    /// <param name="bugs">What to plant.</param>
+    /// <param name="bugs">The bugs to plant.</param>
     public Planter(string root, IEnumerable<KeyValuePair<string, string>> sources, IEnumerable<PlantedBug> bugs)
     {
         _root = root;
@@ -22,13 +22,13 @@ public sealed partial class Planter
             Place(bug);
     }
 
-    /// <summary>Which bugs could not be planted, why, and what to do: one line for each reason.</summary>
+    /// <summary>One line per problem that kept a bug from being planted, with the cause and the fix.</summary>
     public IReadOnlyList<string> Problems => _problems;
 
-    /// <summary>The names of those that are planted.</summary>
+    /// <summary>The names of the planted bugs.</summary>
     public IEnumerable<string> Names => _planted.Select(planted => planted.Bug.Name);
 
-    /// <summary>The sources that hold a bug, with all of theirs in them.</summary>
+    /// <summary>Returns the affected source files, with all their bugs planted.</summary>
     /// <remarks>Each line records its origin, so that compiler errors name the file to fix.</remarks>
     public IEnumerable<KeyValuePair<string, string>> Sources() =>
         _planted

@@ -1,6 +1,6 @@
 namespace RaftLog.BugBank;
 
-/// <summary>What bugs are planted in.</summary>
+/// <summary>The source files that bugs can be planted in.</summary>
 public static class ProductSources
 {
     private static readonly string[] Folders = ["src", "clients/RaftLog.Client"];

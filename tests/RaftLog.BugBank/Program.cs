@@ -1,8 +1,8 @@
 using RaftLog.BugBank;
 
-// Without an argument: says which bugs no longer fit the product's sources. With `tests`: runs the tests that the bank
-// names, each with its bug. With a folder: writes the sources with the bugs in them there, for the build; a bug that
-// does not fit is left out, so that everything else can be built.
+// No argument: lists the bugs that no longer match the product sources. `tests`: runs each test named in the bank with
+// its bug enabled. A folder: writes the sources with planted bugs there, and skips bugs that do not match so that the
+// build can continue.
 var root = AppContext.BaseDirectory;
 while (!File.Exists(Path.Combine(root, "RaftLog.sln")))
     root = Path.GetDirectoryName(root)
@@ -12,7 +12,7 @@ if (args is ["tests", .. var names])
 var planter = new Planter(root, ProductSources.Read(root), Bank.Bugs);
 if (args is [var folder])
 {
-    // As warnings of the compiler look: the build repeats them at its end.
+    // Use the compiler's warning format, so that MSBuild repeats the problems in its summary.
     foreach (var problem in planter.Problems)
         Console.WriteLine(problem.Replace("): ", "): warning BUGBANK: ", StringComparison.Ordinal));
     PlantedSources.Write(folder, planter);

@@ -30,7 +30,7 @@ internal sealed record FuzzOptions
 
     public bool List { get; init; }
 
-    /// <summary>Reads the arguments; null when they make no sense.</summary>
+    /// <summary>Parses the arguments. Returns null if they are invalid.</summary>
     public static FuzzOptions? TryParse(string[] args)
     {
         var options = new FuzzOptions();

@@ -38,7 +38,7 @@ internal sealed class FuzzRandom
             bytes[i] = (byte)NextUInt64();
     }
 
-    /// <summary>A seed for a part of the program that draws on its own, from a seed and the part's name.</summary>
+    /// <summary>Derives an independent seed for a named component.</summary>
     public static ulong Derive(ulong seed, string name)
     {
         foreach (var character in name)

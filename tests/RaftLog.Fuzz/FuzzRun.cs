@@ -2,10 +2,8 @@ using System.Diagnostics;
 
 namespace RaftLog.Fuzz;
 
-/// <summary>Runs one target on several threads until the executions are used up or enough has failed.</summary>
-/// <remarks>
-/// Threads take blocks of iterations; which thread takes which has no influence on what an iteration does.
-/// </remarks>
+/// <summary>Runs one target on several threads until the execution limit or the failure limit is reached.</summary>
+/// <remarks>Threads claim blocks of iterations. An iteration behaves the same on any thread.</remarks>
 internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, int threads, int failuresMax)
 {
     private const long BlockIterations = 1024;
@@ -41,7 +39,7 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
         Elapsed = clock.Elapsed;
     }
 
-    /// <summary>Runs a single iteration, and says what went in and what came out.</summary>
+    /// <summary>Runs a single iteration, and returns its input and any failure.</summary>
     public static FuzzFailure? RunOne(FuzzTarget target, ulong seed, long iteration, out string input)
     {
         var worker = target.CreateWorker();
@@ -76,7 +74,7 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
         var began = Stopwatch.GetTimestamp();
         var failure = Execute(target, worker, random, _targetSeed, iteration);
 
-        // A thread that was not scheduled for a second is no hang: only what is slow twice is slow.
+        // The thread may have been descheduled, so report a slow execution only if it is slow twice.
         if (failure is null && Stopwatch.GetElapsedTime(began) > Slow)
         {
             began = Stopwatch.GetTimestamp();
@@ -112,7 +110,7 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
         {
             return new FuzzFailure(iteration, broken.Message, worker.DescribeInput());
         }
-#pragma warning disable CA1031 // The one seam: whatever escapes a decoder is what this program looks for.
+#pragma warning disable CA1031 // Any exception that escapes a decoder is a finding.
         catch (Exception escaped)
 #pragma warning restore CA1031
         {
@@ -132,7 +130,7 @@ internal sealed class FuzzRun(FuzzTarget target, ulong seed, long executions, in
 }
 
 /// <summary>An execution that failed.</summary>
-/// <param name="Iteration">Which one.</param>
-/// <param name="Problem">What was wrong.</param>
-/// <param name="Input">What went in.</param>
+/// <param name="Iteration">The iteration number.</param>
+/// <param name="Problem">A description of the failure.</param>
+/// <param name="Input">A description of the input.</param>
 internal sealed record FuzzFailure(long Iteration, string Problem, string Input);

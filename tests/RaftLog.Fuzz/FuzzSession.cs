@@ -4,7 +4,7 @@ using RaftLog.Fuzz.Targets;
 
 namespace RaftLog.Fuzz;
 
-/// <summary>Runs targets one after the other, says what came of each and adds up the checks.</summary>
+/// <summary>Runs targets in sequence, prints their results, and counts passed and failed checks.</summary>
 internal sealed class FuzzSession(ulong seed, int threads)
 {
     private const int FailuresMax = 3;
@@ -15,7 +15,7 @@ internal sealed class FuzzSession(ulong seed, int threads)
     private int _passed;
     private int _failed;
 
-    /// <summary>Fuzzes a real decoder: nothing may be found.</summary>
+    /// <summary>Fuzzes a real decoder, and expects no failures.</summary>
     public void Fuzz(FuzzTarget target, long executions)
     {
         target.Prepare(FuzzRandom.Derive(seed, $"{target.Name} corpus"));
@@ -68,7 +68,7 @@ internal sealed class FuzzSession(ulong seed, int threads)
         return failure is null ? 0 : 1;
     }
 
-    /// <summary>Prints the totals, and answers the exit code.</summary>
+    /// <summary>Prints the totals and returns the exit code.</summary>
     public int Close()
     {
         Console.WriteLine(

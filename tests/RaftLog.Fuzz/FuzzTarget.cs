@@ -1,38 +1,36 @@
 namespace RaftLog.Fuzz;
 
-/// <summary>
-/// Something to be fuzzed. The corpus is made once and then only read; what changes belongs to the workers.
-/// </summary>
+/// <summary>A fuzz target. Its corpus is read-only once built, and all mutable state belongs to the workers.</summary>
 internal abstract class FuzzTarget
 {
     /// <summary>The name on the command line and in reports.</summary>
     public abstract string Name { get; }
 
-    /// <summary>What kind of input it takes, for people.</summary>
+    /// <summary>A human-readable description of the input.</summary>
     public abstract string Summary { get; }
 
-    /// <summary>Makes the corpus of valid inputs; a function of the seed alone.</summary>
+    /// <summary>Builds the corpus of valid inputs, deterministically from the seed.</summary>
     public abstract void Prepare(ulong seed);
 
-    /// <summary>Makes the state of one thread.</summary>
+    /// <summary>Creates the state for one thread.</summary>
     public abstract FuzzWorker CreateWorker();
 
     /// <summary>Adds a worker's counts to the target's; called by one thread at a time.</summary>
     public abstract void Collect(FuzzWorker worker);
 
-    /// <summary>Counts worth a line, after <see cref="Collect"/>.</summary>
+    /// <summary>Formats the statistics for the report. Call after <see cref="Collect"/>.</summary>
     public abstract string Describe();
 
     /// <summary>Checks over the run as a whole, such as coverage.</summary>
-    /// <param name="executions">How many there were.</param>
+    /// <param name="executions">The number of executions.</param>
     public virtual IEnumerable<FuzzCheck> Judge(long executions) => [];
 }
 
-/// <summary>One thread's share of a target.</summary>
+/// <summary>The per-thread state of a target.</summary>
 internal abstract class FuzzWorker
 {
     /// <summary>
-    /// Makes one input, feeds it to what is under test and judges the outcome. Whatever it throws is a failure.
+    /// Generates one input, passes it to the code under test, and checks the result. Any exception is a failure.
     /// </summary>
     public abstract void Execute(FuzzRandom random);
 
@@ -48,8 +46,8 @@ internal abstract class FuzzWorker
     }
 }
 
-/// <summary>Something that holds or not.</summary>
-/// <param name="Claim">What is claimed.</param>
-/// <param name="Holds">Whether it held.</param>
-/// <param name="Detail">Figures.</param>
+/// <summary>The result of a check.</summary>
+/// <param name="Claim">The expected property.</param>
+/// <param name="Holds">True if the check passed.</param>
+/// <param name="Detail">The measured values.</param>
 internal sealed record FuzzCheck(string Claim, bool Holds, string Detail);

@@ -1,7 +1,7 @@
 using RaftLog.Fuzz;
 using RaftLog.Fuzz.Targets;
 
-// Feeds mutated requests, responses, batches and files to everything that reads bytes it did not write. See
+// Feeds mutated requests, responses, batches and files to every decoder of untrusted input. See
 // docs/internals/testing/fuzzing.md.
 if (FuzzOptions.TryParse(args) is not { } options)
 {

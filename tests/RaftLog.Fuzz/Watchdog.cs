@@ -1,8 +1,8 @@
 namespace RaftLog.Fuzz;
 
 /// <summary>
-/// Ends the program, naming the input, when an execution does not come to an end. It counts its own wake-ups instead of
-/// reading a clock, so that a machine that stood still as a whole does not pass for a hang.
+/// Reports the input and exits when an execution hangs. Counts its own wake-ups instead of reading a clock, so that a
+/// pause of the whole machine is not mistaken for a hang.
 /// </summary>
 internal sealed class Watchdog : IDisposable
 {
@@ -48,7 +48,7 @@ internal sealed class Watchdog : IDisposable
         }
     }
 
-    /// <summary>What one worker is doing.</summary>
+    /// <summary>The current iteration of one worker.</summary>
     internal sealed class Slot
     {
         private const long Resting = -1;

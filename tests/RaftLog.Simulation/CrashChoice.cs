@@ -1,15 +1,15 @@
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// Decides what a crash leaves, one question at a time. The questions depend on the disk's history only.
+/// Decides which unsynced changes survive a crash. The sequence of decisions depends only on the disk's history.
 /// </summary>
 internal abstract class CrashChoice
 {
-    /// <summary>True when a change of a name reached the disk.</summary>
+    /// <summary>True if a directory entry change (create, rename or delete) reached the disk.</summary>
     public abstract bool KeepName();
 
     /// <summary>
-    /// How many of <paramref name="changes"/> unsynced changes of a file's length reached the disk, in their order.
+    /// Chooses how many of a file's <paramref name="changes"/> unsynced length changes reached the disk, in order.
     /// </summary>
     public abstract int LengthsKept(int changes);
 
@@ -20,7 +20,8 @@ internal abstract class CrashChoice
     public abstract long LengthBetween(long shortest, long longest);
 
     /// <summary>
-    /// How many of a sector's <paramref name="bytes"/> newly written bytes reached the disk: 0, all, or a torn part.
+    /// Chooses how many of a sector's <paramref name="bytes"/> new bytes reached the disk: none, all, or some (a torn
+    /// write).
     /// </summary>
     public abstract int SectorBytesKept(int bytes);
 }
@@ -37,7 +38,7 @@ internal sealed class UniformChoice(bool keep) : CrashChoice
     public override int SectorBytesKept(int bytes) => keep ? bytes : 0;
 }
 
-/// <summary>Random survival, in one of several moods, so that orderly and chaotic remains are both common.</summary>
+/// <summary>Chooses at random, with varying probabilities so that both mild and severe data loss are common.</summary>
 internal sealed class RandomChoice : CrashChoice
 {
     private readonly DeterministicRandom _random;
@@ -70,8 +71,8 @@ internal sealed class RandomChoice : CrashChoice
 }
 
 /// <summary>
-/// Walks every combination of answers, like an odometer: run the crash, <see cref="Advance"/>, run it again. Torn
-/// sectors and interrupted growth are represented by their middle.
+/// Enumerates every combination of decisions: run the crash, call <see cref="Advance"/>, and repeat. Torn sectors and
+/// partial file growth are sampled only at their midpoint.
 /// </summary>
 internal sealed class ExhaustiveChoice : CrashChoice
 {
@@ -125,7 +126,7 @@ internal sealed class ExhaustiveChoice : CrashChoice
 /// </summary>
 internal sealed class CountingChoice : CrashChoice
 {
-    /// <summary>The product of the numbers of answers, capped well below overflow.</summary>
+    /// <summary>The product of the option counts of all decisions, capped well below overflow.</summary>
     public long States { get; private set; } = 1;
 
     public override bool KeepName()

@@ -7,13 +7,13 @@ namespace RaftLog.Simulation;
 public static class CrashExplorer
 {
     /// <summary>
-    /// Runs <paramref name="scenario"/> on <paramref name="disk"/>. Before each operation that changes the disk, and
-    /// after the last, each crash state (or a sample of them) goes to <paramref name="recover"/>, which opens it and
-    /// throws when a promise made by then is broken. Because it runs in the middle of the scenario, variables both
-    /// share say what had been promised.
+    /// Runs <paramref name="scenario"/> on <paramref name="disk"/>. Before each disk change, and after the last, passes
+    /// every crash state (or a sample) to <paramref name="recover"/>, which throws if a durability guarantee is
+    /// violated. Recovery runs in the middle of the scenario, so shared variables can track the data acknowledged so
+    /// far.
     /// </summary>
     /// <exception cref="CrashStateException">
-    /// Recovery failed; the message says after which operation and for which state.
+    /// Recovery failed. The message names the operation and the crash state.
     /// </exception>
     public static CrashExploration Explore(
         SimulatedDisk disk,
@@ -63,10 +63,10 @@ public static class CrashExplorer
     }
 }
 
-/// <summary>How much an exploration covered.</summary>
-/// <param name="Points">Moments at which the power was cut.</param>
-/// <param name="States">Disks recovery was run on.</param>
+/// <summary>The coverage of an exploration.</summary>
+/// <param name="Points">The number of crash points.</param>
+/// <param name="States">The number of crash states recovered.</param>
 public sealed record CrashExploration(int Points, int States);
 
-/// <summary>Recovery broke a promise for one crash state.</summary>
+/// <summary>Recovery from a crash state violated a guarantee.</summary>
 public sealed class CrashStateException(string message, Exception inner) : Exception(message, inner);

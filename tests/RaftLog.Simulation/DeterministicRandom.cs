@@ -31,7 +31,7 @@ public sealed class DeterministicRandom(ulong seed)
     /// <summary>True with the given probability, from 0 to 1.</summary>
     public bool Chance(double probability) => (NextUInt64() >> 11) * (1.0 / (1UL << 53)) < probability;
 
-    /// <summary>A generator of its own, for a part whose draws must not shift those of the others.</summary>
+    /// <summary>Creates an independent generator, so that one component's draws do not affect the others.</summary>
     public DeterministicRandom Fork() => new(NextUInt64());
 
     internal DeterministicRandom Clone() => new(_state);

@@ -7,7 +7,9 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulation;
 
-/// <summary>One log with everything around it: entries are made and flushed by hand, reports are kept.</summary>
+/// <summary>
+/// A log with its dependencies. Tests append and flush manually, and the harness records observer callbacks.
+/// </summary>
 internal sealed class LogHarness : ILogObserver
 {
     public const string Directory = "data/orders-0";
@@ -61,7 +63,9 @@ internal sealed class LogHarness : ILogObserver
 
     public List<StorageFailedException> Failures { get; } = [];
 
-    /// <summary>Called when the log reports; for tests that look at the disk at that moment.</summary>
+    /// <summary>
+    /// Called when the ackable index is reported, so that a test can inspect the disk at that moment.
+    /// </summary>
     public Action<LogIndex, Term>? OnAckable { get; set; }
 
     public void Ackable(LogIndex lastIndex, Term term, long generation)
@@ -74,9 +78,7 @@ internal sealed class LogHarness : ILogObserver
 
     public void Failed(StorageFailedException exception) => Failures.Add(exception);
 
-    /// <summary>
-    /// Completes when the log may be acknowledged up to an index, which a scheduler of its own has brought about.
-    /// </summary>
+    /// <summary>Waits until a background flush scheduler has advanced the ackable index to the given index.</summary>
     public async Task ReachedAsync(long index, TimeSpan timeout)
     {
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -131,9 +133,7 @@ internal sealed class LogHarness : ILogObserver
 
     public static int BatchBytes(int valueBytes) => 61 + valueBytes;
 
-    /// <summary>
-    /// Lays out a batch whose header is right and whose records are filler: the log does not look inside.
-    /// </summary>
+    /// <summary>Writes a batch with a valid header and filler for records, which the log does not parse.</summary>
     public static void WriteBatch(
         Span<byte> batch,
         Offset baseOffset,

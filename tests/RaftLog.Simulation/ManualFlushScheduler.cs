@@ -2,12 +2,12 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulation;
 
-/// <summary>Gathers what is due and flushes it when told to, in a chosen order. One thread.</summary>
+/// <summary>Queues flushes and runs them on demand, in a chosen order. Not thread-safe.</summary>
 public sealed class ManualFlushScheduler : IFlushScheduler
 {
     private readonly List<IFlushable> _due = [];
 
-    /// <summary>How many flushables are due.</summary>
+    /// <summary>The number of pending flushes.</summary>
     public int Due => _due.Count;
 
     /// <inheritdoc/>
@@ -20,7 +20,7 @@ public sealed class ManualFlushScheduler : IFlushScheduler
     }
 
     /// <summary>
-    /// Flushes one of those due, the oldest unless <paramref name="random"/> picks another; false when none is.
+    /// Runs the oldest pending flush, or one picked by <paramref name="random"/>. Returns false if none is pending.
     /// </summary>
     public bool FlushOne(DeterministicRandom? random = null)
     {
@@ -40,6 +40,6 @@ public sealed class ManualFlushScheduler : IFlushScheduler
         while (FlushOne()) { }
     }
 
-    /// <summary>Forgets what is due: the process it belonged to is gone.</summary>
+    /// <summary>Drops pending flushes, as when the process crashes.</summary>
     public void Clear() => _due.Clear();
 }

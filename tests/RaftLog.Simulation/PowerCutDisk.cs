@@ -3,15 +3,14 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// Real files that can lose power: a process that runs on it ends with <see cref="Cut"/>, and finds on the disk
-/// afterwards only what had been synced, or an arbitrary part of the rest besides. kill -9 keeps the page cache and
-/// shows nothing of this.
+/// Simulates power loss on real files. After <see cref="Cut"/>, the files hold only the synced data and optionally an
+/// arbitrary part of the unsynced data. kill -9 cannot test this, because the page cache survives.
 /// </summary>
 /// <remarks>
-/// It writes through and keeps what it would take to undo: bytes that were overwritten or cut off, names that were
-/// made, changed or deleted (deleted and replaced files wait in a shelter beside the root).
-/// <see cref="IDiskFile.SyncData"/> and <see cref="SyncDirectory"/> forget what they made durable, and only that. A
-/// rename lasts from the sync of either folder. What was there when this object was made counts as synced. Thread-safe.
+/// Writes go to the real files. An undo log records overwritten and truncated bytes, and created, renamed and deleted
+/// files. Deleted and replaced files move to a "shelter" directory next to the root. <see cref="IDiskFile.SyncData"/>
+/// and <see cref="SyncDirectory"/> drop exactly the undo records of the changes that they made durable. A rename is
+/// durable once either directory is synced. Files that exist at construction count as synced. Thread-safe.
 /// </remarks>
 public sealed class PowerCutDisk : IDisk, IDisposable
 {
@@ -25,11 +24,11 @@ public sealed class PowerCutDisk : IDisk, IDisposable
     private int _sheltered;
     private long _lastChange;
 
-    /// <summary>Uses a folder, and one of the same name with <c>.powercut</c> behind it, which is emptied.</summary>
+    /// <summary>Opens a directory, and empties its shelter, a sibling with the suffix <c>.powercut</c>.</summary>
     /// <param name="root">The folder of the files.</param>
     /// <param name="liesAbout">
-    /// Syncs that do nothing and succeed all the same, by path and how many there were on this handle: what a test must
-    /// notice.
+    /// Selects fsyncs that report success but do nothing, by path and by the handle's fsync count. Used to prove that a
+    /// test detects a missing fsync.
     /// </param>
     public PowerCutDisk(string root, Func<string, int, bool>? liesAbout = null)
     {
@@ -126,7 +125,7 @@ public sealed class PowerCutDisk : IDisk, IDisposable
             _disk.SyncDirectory(directory);
             lock (_names)
             {
-                // Others sync at the same time: what is older than this call is known by its number, not by its place.
+                // Concurrent syncs remove items, so identify earlier changes by sequence number, not by list position.
                 for (var i = 0; i < _changes.Count; i++)
                 {
                     var change = _changes[i];
@@ -149,12 +148,12 @@ public sealed class PowerCutDisk : IDisk, IDisposable
     public DiskSpace GetSpace() => _disk.GetSpace();
 
     /// <summary>
-    /// The power fails: calls under way finish, all others wait for ever, and the files are brought to a state that the
-    /// disk might be in. The caller ends the process.
+    /// Cuts the power: calls in progress finish, later calls block forever, and the files revert to a possible crash
+    /// state. The caller must then end the process.
     /// </summary>
     /// <param name="keep">
-    /// Null loses all that was not synced. Otherwise it chooses what is kept: each 512-byte sector of a file, and the
-    /// names up to some moment.
+    /// Null discards all unsynced changes. Otherwise it picks the changes that survive: individual 512-byte sectors,
+    /// and a prefix of the directory changes.
     /// </param>
     public void Cut(Random? keep)
     {
@@ -168,8 +167,7 @@ public sealed class PowerCutDisk : IDisk, IDisposable
     }
 
     /// <summary>
-    /// Ends it; everything stays as it is. After a cut nothing happens: the lock is held for ever, and others wait for
-    /// it.
+    /// Leaves the files unchanged. Does nothing after a power cut, because the lock stays held and threads wait on it.
     /// </summary>
     public void Dispose()
     {
@@ -205,7 +203,7 @@ public sealed class PowerCutDisk : IDisk, IDisposable
             }
         });
 
-    /// <summary>Takes a name away without taking what it stands for; open files keep working.</summary>
+    /// <summary>Moves a file or directory to the shelter instead of deleting it. Open handles keep working.</summary>
     private string Shelter(string path)
     {
         var shelter = Path.Combine(
@@ -274,7 +272,7 @@ public sealed class PowerCutDisk : IDisk, IDisposable
 
         if (change.Sheltered is not { } sheltered)
             return;
-        // a deletion has a name before, a replacement one now
+        // Restore a deleted file to its old path, and a replaced file to the path that was overwritten.
         var place = FullPath(change.Now is null ? change.Before! : change.Now);
         if (Directory.Exists(sheltered))
             Directory.Move(sheltered, place);
@@ -283,7 +281,8 @@ public sealed class PowerCutDisk : IDisk, IDisposable
     }
 
     /// <summary>
-    /// A change of names: created (now), deleted (before), or renamed (both); what it took away is in the shelter.
+    /// A directory change: a creation (Now is set), a deletion (Before is set) or a rename (both). Any file that it
+    /// removed is in the shelter.
     /// </summary>
     private sealed record NameChange(
         long Number,

@@ -2,7 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Simulation;
 
-/// <summary>What it takes to undo the writes of one file that were not synced yet. The caller locks it.</summary>
+/// <summary>The undo log for one file's unsynced writes. The caller must hold the lock.</summary>
 internal sealed class PowerCutFile(string fullPath)
 {
     private const int SectorBytes = 512;
@@ -10,7 +10,7 @@ internal sealed class PowerCutFile(string fullPath)
     private readonly List<Change> _changes = [];
     private string _path = fullPath;
 
-    /// <summary>Stands for everything written so far.</summary>
+    /// <summary>The sequence number of the latest change.</summary>
     public long Mark { get; private set; }
 
     public void MoveTo(string path) => _path = path;
@@ -38,17 +38,17 @@ internal sealed class PowerCutFile(string fullPath)
         );
     }
 
-    /// <summary>A sync covered everything up to <paramref name="mark"/>.</summary>
+    /// <summary>Drops the undo records up to <paramref name="mark"/>, which an fsync has made durable.</summary>
     public void Forget(long mark) => _changes.RemoveAll(c => c.Mark <= mark);
 
-    /// <summary>Undoes all that is not synced; or, when asked to choose, keeps some of it.</summary>
+    /// <summary>Undoes all unsynced changes, or keeps a random subset if given a generator.</summary>
     public void LosePower(Random? keep)
     {
         if (_changes.Count == 0 || !File.Exists(_path))
             return;
         if (keep is not null && _changes.Exists(static c => c.IsResize))
         {
-            // Sectors of a file that shrank and grew have no places to choose by: all or nothing.
+            // After a resize, sectors cannot be chosen independently, so keep all changes or none.
             if (keep.Next(2) == 0)
                 return;
             keep = null;

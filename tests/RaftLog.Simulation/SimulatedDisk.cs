@@ -3,15 +3,14 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// A disk in memory that keeps what was written apart from what a power cut would leave, and goes wrong on request. The
-/// same seed and the same calls give the same outcome.
+/// An in-memory disk that tracks synced and unsynced data separately, and supports fault injection. Deterministic for a
+/// given seed and sequence of calls.
 /// </summary>
 /// <remarks>
-/// What a power cut may do: drop any written 512-byte sector that no <see cref="IDiskFile.SyncData"/> covered, or keep
-/// it and drop an earlier one; tear a sector; leave a file at any length it has had or was growing through since its
-/// last sync; forget creations, renames and deletions that no <see cref="SyncDirectory"/> covered, each by itself (a
-/// rename stays whole, and changes of one name stay in order). It never takes what was synced. Calls are serialised by
-/// one lock.
+/// A power cut may drop or tear any 512-byte sector not covered by <see cref="IDiskFile.SyncData"/>, regardless of
+/// write order. It may leave a file at any length that it had, or grew through, since its last sync. It may undo any
+/// creation, rename or deletion not covered by <see cref="SyncDirectory"/>, although renames are atomic and changes to
+/// one name stay in order. Synced data is never lost. One lock serializes all calls.
 /// </remarks>
 public sealed class SimulatedDisk : IDisk
 {
@@ -31,16 +30,15 @@ public sealed class SimulatedDisk : IDisk
 
     private SimulatedDisk(DeterministicRandom random, SimulatedTree tree) => (_random, _tree) = (random, tree);
 
-    /// <summary>What has gone wrong so far.</summary>
+    /// <summary>Counts of the faults injected so far.</summary>
     public FaultCounters Counters { get; private set; } = new();
 
     /// <summary>
-    /// Bytes all files may hold together; null when there is no limit. Lower it to fill the disk, raise it to free
-    /// space.
+    /// The limit on the total file size, or null for none. Lower it to fill the disk, and raise it to free space.
     /// </summary>
     public long? CapacityBytes { get; set; }
 
-    /// <summary>Bytes the files hold together.</summary>
+    /// <summary>The total size of all files.</summary>
     public long UsedBytes
     {
         get
@@ -51,17 +49,17 @@ public sealed class SimulatedDisk : IDisk
     }
 
     /// <summary>
-    /// While true every operation fails: the machine is off, and what still runs of the process has no disk.
+    /// True while the machine is off. Every operation fails, so code that is still running cannot reach the disk.
     /// </summary>
     public bool IsDown { get; set; }
 
     /// <summary>
-    /// Called before each operation that changes anything, with its path; from there <see cref="Clone"/> sees the state
-    /// before.
+    /// Called with the path before each modifying operation. Calling <see cref="Clone"/> there captures the state
+    /// before the change.
     /// </summary>
     public Action<DiskOperation, string>? BeforeChange { get; set; }
 
-    /// <summary>Adds a rule. Rules are asked in the order they were added.</summary>
+    /// <summary>Adds a fault rule. Rules are evaluated in the order they were added.</summary>
     public void Inject(SimulatedFault fault)
     {
         lock (_gate)
@@ -75,9 +73,7 @@ public sealed class SimulatedDisk : IDisk
             _faults.Clear();
     }
 
-    /// <summary>
-    /// The machine, or only the process, goes down and comes back. All open files and locks are gone.
-    /// </summary>
+    /// <summary>Simulates a machine or process crash. Invalidates all open files and locks.</summary>
     public void Crash(CrashMode mode)
     {
         lock (_gate)
@@ -100,9 +96,9 @@ public sealed class SimulatedDisk : IDisk
     }
 
     /// <summary>
-    /// The states a power cut at this moment can leave: all of them when there are at most
-    /// <paramref name="statesMax"/>, otherwise the two extremes and a random sample. Each is a disk of its own, without
-    /// the faults of this one.
+    /// Enumerates the states that a power cut could leave now: all of them if there are at most
+    /// <paramref name="statesMax"/>, otherwise the two extremes and a random sample. Each is a separate disk without
+    /// fault rules.
     /// </summary>
     public IEnumerable<SimulatedDisk> EnumerateCrashStates(int statesMax)
     {
@@ -127,8 +123,8 @@ public sealed class SimulatedDisk : IDisk
     }
 
     /// <summary>
-    /// A copy with all that is pending, but without open files, locks, faults and hook: a snapshot, which nobody can
-    /// tell from the disk itself.
+    /// Takes a snapshot that is indistinguishable from the original disk. Includes unsynced changes, but not open
+    /// files, locks, fault rules or the hook.
     /// </summary>
     public SimulatedDisk Clone()
     {
@@ -145,7 +141,8 @@ public sealed class SimulatedDisk : IDisk
     }
 
     /// <summary>
-    /// As <see cref="Clone"/>, but made file by file, as by a backup: each is another file, which was made later.
+    /// Like <see cref="Clone"/>, but simulates a file-level backup: each file gets a new identity, with a later
+    /// creation time.
     /// </summary>
     public SimulatedDisk Copy()
     {
@@ -190,7 +187,9 @@ public sealed class SimulatedDisk : IDisk
         }
     }
 
-    /// <summary>All that was unreadable can be read again, as it was. False when nothing is.</summary>
+    /// <summary>
+    /// Makes all unreadable sectors readable again, with their old data. Returns false if there were none.
+    /// </summary>
     public bool ReturnSectors()
     {
         lock (_gate)
@@ -468,7 +467,7 @@ public sealed class SimulatedDisk : IDisk
         return null;
     }
 
-    /// <summary>How long the file may become; at least its present length.</summary>
+    /// <summary>Returns the length that the file may grow to, which is at least its current length.</summary>
     private long RoomFor(SimulatedDiskFile handle, long wanted)
     {
         var length = handle.File.Current.Length;

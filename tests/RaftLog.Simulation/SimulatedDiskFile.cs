@@ -2,7 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Simulation;
 
-/// <summary>An open file of a <see cref="SimulatedDisk"/>; it dies with the incarnation that opened it.</summary>
+/// <summary>An open file on a <see cref="SimulatedDisk"/>. A crash invalidates the handle.</summary>
 internal sealed class SimulatedDiskFile(
     SimulatedDisk disk,
     SimulatedFile file,

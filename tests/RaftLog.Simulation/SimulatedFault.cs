@@ -2,7 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Simulation;
 
-/// <summary>The operations of a disk a fault can strike.</summary>
+/// <summary>The disk operations that support fault injection.</summary>
 public enum DiskOperation
 {
     Open,
@@ -16,18 +16,18 @@ public enum DiskOperation
     CreateDirectory,
 }
 
-/// <summary>A rule: operations of one kind on some paths go wrong.</summary>
+/// <summary>A fault rule that makes one kind of operation fail on matching paths.</summary>
 /// <param name="Operation">The kind of operation.</param>
 /// <param name="PathContains">Only paths that contain this; empty for all.</param>
 /// <param name="Skip">How many matching operations succeed first.</param>
 /// <param name="Times">How many fail after that; <see cref="int.MaxValue"/> for all.</param>
 public sealed record SimulatedFault(DiskOperation Operation, string PathContains = "", int Skip = 0, int Times = 1)
 {
-    /// <summary>What the caller is told.</summary>
+    /// <summary>The failure reported to the caller.</summary>
     public DiskFailure Failure { get; init; } = DiskFailure.Io;
 
     /// <summary>
-    /// The chance that a matching operation is struck; those spared do not count towards <see cref="Times"/>.
+    /// The probability that a matching operation fails. Only failures count towards <see cref="Times"/>.
     /// </summary>
     public double Probability { get; init; } = 1;
 
@@ -35,7 +35,7 @@ public sealed record SimulatedFault(DiskOperation Operation, string PathContains
     public bool Lies { get; init; }
 }
 
-/// <summary>What has gone wrong so far; a run whose counters stay at zero has tested nothing.</summary>
+/// <summary>Counts injected faults. A run whose counters stay at zero has tested nothing.</summary>
 public sealed class FaultCounters
 {
     public int FailedOperations { get; set; }
@@ -63,10 +63,10 @@ public sealed class FaultCounters
     internal FaultCounters Clone() => (FaultCounters)MemberwiseClone();
 }
 
-/// <summary>How a simulated machine goes down.</summary>
+/// <summary>The kinds of simulated crash.</summary>
 public enum CrashMode
 {
-    /// <summary>The process is killed and the machine lives: everything written is still there.</summary>
+    /// <summary>Only the process is killed, so all written data survives.</summary>
     KeepingAll,
 
     /// <summary>Power is cut and nothing unsynced had reached the disk.</summary>

@@ -1,9 +1,9 @@
 namespace RaftLog.Simulation;
 
-/// <summary>What a name can stand for.</summary>
+/// <summary>A file or a directory.</summary>
 internal abstract class SimulatedNode;
 
-/// <summary>A folder: its names as programs see them, and as the disk holds them.</summary>
+/// <summary>A directory, with its visible entries and its durable entries.</summary>
 internal sealed class SimulatedDirectory : SimulatedNode
 {
     public SortedDictionary<string, SimulatedNode> Entries { get; init; } = new(StringComparer.Ordinal);
@@ -17,14 +17,12 @@ internal sealed class SimulatedDirectory : SimulatedNode
 /// <param name="LengthAfter">The file's length after the change.</param>
 internal sealed record FileChange(byte[]? Bytes, long Position, long LengthAfter);
 
-/// <summary>
-/// A file: its bytes as programs see them, as the disk holds them, and the changes in between, oldest first.
-/// </summary>
+/// <summary>A file, with its visible contents, its durable contents, and its unsynced changes, oldest first.</summary>
 internal sealed class SimulatedFile : SimulatedNode
 {
     public const int SectorBytes = 512;
 
-    /// <summary>Which file it is on its disk, whatever it is called.</summary>
+    /// <summary>The inode number, which a rename does not change.</summary>
     public required ulong Number { get; init; }
 
     public SparseImage Current { get; private set; } = new();
@@ -71,7 +69,7 @@ internal sealed class SimulatedFile : SimulatedNode
         Pending.Add(new FileChange(null, 0, length));
     }
 
-    /// <summary>Everything pending reaches the disk.</summary>
+    /// <summary>Makes all pending changes durable.</summary>
     public void Sync()
     {
         foreach (var change in Pending)
@@ -80,8 +78,8 @@ internal sealed class SimulatedFile : SimulatedNode
     }
 
     /// <summary>
-    /// The sync fails: some of what was pending may have reached the disk, the rest never will, though programs still
-    /// see it.
+    /// Simulates a failed fsync: some pending changes may be durable. The rest never will be, although reads still
+    /// return them.
     /// </summary>
     public void FailSync(CrashChoice choice, FaultCounters counters)
     {
@@ -89,7 +87,7 @@ internal sealed class SimulatedFile : SimulatedNode
         Pending.Clear();
     }
 
-    /// <summary>The machine lost power: what <paramref name="choice"/> leaves is all there is.</summary>
+    /// <summary>Simulates power loss: only the pending changes selected by <paramref name="choice"/> survive.</summary>
     public void LosePower(CrashChoice choice, FaultCounters counters)
     {
         Durable = Survivor(choice, counters);
@@ -98,8 +96,8 @@ internal sealed class SimulatedFile : SimulatedNode
     }
 
     /// <summary>
-    /// One legal state of the file after a power cut. Length changes survive in their order, as file systems journal
-    /// them; written sectors in any combination, whether or not the length that covers them did; a sector may be torn.
+    /// Builds one possible state of the file after a power cut. Length changes survive in order, as in a journaling
+    /// file system. Sectors survive in any combination, independently of the length, and may be torn.
     /// </summary>
     private SparseImage Survivor(CrashChoice choice, FaultCounters counters)
     {
@@ -128,8 +126,7 @@ internal sealed class SimulatedFile : SimulatedNode
         var length = Durable.Length;
         for (var i = 0; i < Pending.Count; i++)
         {
-            // A length set again counts too: cutting to the length the disk has never forgotten must still drop what
-            // lies beyond.
+            // Setting an unchanged length counts too: the truncation must still drop any data beyond that length.
             if (Pending[i].LengthAfter != length || Pending[i].Bytes is null)
                 changes.Add(i);
             length = Pending[i].LengthAfter;
@@ -185,7 +182,7 @@ internal sealed class SimulatedFile : SimulatedNode
         image.GrowTo(change.Position + change.Bytes.Length);
     }
 
-    /// <summary>Damages the medium itself: both views change, and what is pending stays as it is.</summary>
+    /// <summary>Corrupts both the visible and the durable contents. Pending changes are not affected.</summary>
     public void Corrupt(long position, Func<byte, byte> corruption)
     {
         Span<byte> one = stackalloc byte[1];

@@ -2,18 +2,16 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Simulation;
 
-/// <summary>One change of names that happens as a whole: a creation, a rename (two names), a deletion.</summary>
+/// <summary>An atomic directory change: a creation, a rename (two edits) or a deletion.</summary>
 internal sealed record NameChange(params NameEdit[] Edits);
 
-/// <summary>One name that gets another meaning; null when it goes away.</summary>
+/// <summary>Points a directory entry at a node, or removes the entry if the node is null.</summary>
 internal sealed record NameEdit(SimulatedDirectory Directory, string Name, SimulatedNode? Node)
 {
     public bool IsSameName(NameEdit other) => ReferenceEquals(Directory, other.Directory) && Name == other.Name;
 }
 
-/// <summary>
-/// The folders and files of a simulated disk, and the changes of names that no directory sync has covered.
-/// </summary>
+/// <summary>The directory tree of a simulated disk, and its unsynced directory changes.</summary>
 internal sealed class SimulatedTree
 {
     private readonly SimulatedDirectory _root = new();
@@ -62,7 +60,7 @@ internal sealed class SimulatedTree
         Change(new(ParentOf(from), DiskPath.NameOf(from), null), new(target, DiskPath.NameOf(to), node));
     }
 
-    /// <summary>Deletes from the leaves up, each name a change of its own, as a recursive delete does.</summary>
+    /// <summary>Deletes bottom-up, with a separate change per entry, like a real recursive delete.</summary>
     public void DeleteDirectory(string path)
     {
         if (Find(path) is not SimulatedDirectory directory)
@@ -79,8 +77,8 @@ internal sealed class SimulatedTree
     }
 
     /// <summary>
-    /// Changes in <paramref name="directory"/> reach the disk, and with them the other half of a rename and what
-    /// happened to the same names before.
+    /// Makes the changes in <paramref name="directory"/> durable, including the other half of each rename and earlier
+    /// changes to the same names.
     /// </summary>
     public void Sync(SimulatedDirectory directory)
     {
@@ -105,8 +103,8 @@ internal sealed class SimulatedTree
     }
 
     /// <summary>
-    /// Power is lost. A change of names survives only if those made before it to the same names do; otherwise each
-    /// survives or not by itself. Then each file that still has a name gets the bytes that survived.
+    /// Simulates power loss. Directory changes survive independently, except that each requires all earlier changes to
+    /// the same names. Then chooses the surviving contents of each remaining file.
     /// </summary>
     public void LosePower(CrashChoice choice, FaultCounters counters)
     {

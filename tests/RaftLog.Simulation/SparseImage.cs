@@ -1,8 +1,7 @@
 namespace RaftLog.Simulation;
 
 /// <summary>
-/// The bytes of a file as some layer sees them, in pages that clones share until one of them writes. Bytes never
-/// written, and bytes beyond <see cref="Length"/>, are zeros.
+/// File contents stored in copy-on-write pages. Unwritten bytes, and bytes beyond <see cref="Length"/>, are zero.
 /// </summary>
 internal sealed class SparseImage
 {
@@ -43,7 +42,7 @@ internal sealed class SparseImage
     }
 
     /// <summary>
-    /// Writes without touching <see cref="Length"/>: what a sector holds and how long the file is are separate matters.
+    /// Writes without changing <see cref="Length"/>, because sector data and file length become durable independently.
     /// </summary>
     public void Put(ReadOnlySpan<byte> bytes, long position)
     {
@@ -57,7 +56,7 @@ internal sealed class SparseImage
         }
     }
 
-    /// <summary>Sets the length; what lies beyond it becomes zeros.</summary>
+    /// <summary>Sets the length, and zeroes the bytes beyond it.</summary>
     public void SetLength(long length)
     {
         Length = length;

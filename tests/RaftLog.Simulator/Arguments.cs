@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Simulator;
 
-/// <summary>What the command line asks for.</summary>
+/// <summary>The parsed command line.</summary>
 internal sealed record Arguments
 {
     internal ulong First { get; private init; } = 1;
@@ -26,10 +26,10 @@ internal sealed record Arguments
 
     internal int Count { get; private init; } = 10;
 
-    /// <summary>How many seeds are to find each bug: one may be luck.</summary>
+    /// <summary>The number of seeds that must find each bug, because a single hit may be luck.</summary>
     internal int Times { get; private init; } = 1;
 
-    /// <exception cref="UsageException">The arguments are none of ours; the message says how to use them.</exception>
+    /// <exception cref="UsageException">The arguments are invalid. The message shows the usage.</exception>
     internal static Arguments Parse(IReadOnlyList<string> args)
     {
         var parsed = new Arguments();

@@ -26,8 +26,8 @@ internal static class BrokerSettings
             QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
             StateIntervalBytes = swarm.StateIntervalBytes,
 
-            // Retries after a jump of the clock by years are still retries; what Kafka calls producer.id.expiration.ms
-            // is not the point here.
+            // Effectively disables producer.id.expiration.ms, so that retries are still deduplicated after the clock
+            // jumps by years.
             ProducerExpiration = TimeSpan.FromDays(200_000),
             TuneRaft = options =>
                 options with

@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// Sets one bug of the bank at a time and runs the common swarm until a claim is broken. That takes the second set of
-/// assemblies, in which bugs can be set; the first starts it.
+/// Enables one planted bug at a time, and runs ordinary seeds until an invariant fails. The normal build has no planted
+/// bugs, so it launches the bug bank build.
 /// </summary>
 internal static class BugBankRun
 {

@@ -7,8 +7,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// Producers, readers and operators. What they ask of a node it does when it gets to it: a paused one later, one that
-/// is down never.
+/// Simulates producers, consumers and operators. A paused node handles their requests late, and a node that is down
+/// never does.
 /// </summary>
 internal sealed class Clients(
     World world,
@@ -21,7 +21,7 @@ internal sealed class Clients(
 )
 {
     /// <summary>
-    /// About when a run begins. Records and markers are stamped from here on, whatever the clocks of the nodes do.
+    /// The approximate start time of a run. Record and marker timestamps start here, regardless of the nodes' clocks.
     /// </summary>
     internal const long FirstTimestampMs = 1_767_225_600_000;
 
@@ -71,7 +71,7 @@ internal sealed class Clients(
             On(leader, () => ReplaceLost(leader, group));
     }
 
-    /// <summary>What was answered during an event is checked after it, against what the same event committed.</summary>
+    /// <summary>Checks an event's responses after the event, so that its commits are already known.</summary>
     internal void CheckAnswers()
     {
         foreach (var (group, offset, crc) in _acknowledged)
@@ -120,7 +120,7 @@ internal sealed class Clients(
         return found;
     }
 
-    /// <summary>Lets the producers of groups that have not acknowledged more than this try.</summary>
+    /// <summary>Produces to each group whose acknowledgement count has not passed the given count.</summary>
     internal void ProduceUntilAcknowledged(long[] acknowledged)
     {
         foreach (var producer in _producers)
@@ -131,7 +131,7 @@ internal sealed class Clients(
     }
 
     /// <summary>
-    /// The group said that acknowledged entries may be gone: what ends at or before <paramref name="end"/> still holds.
+    /// Handles a report of possible data loss. Only acknowledgements up to <paramref name="end"/> remain valid.
     /// </summary>
     internal void WereTold(int group, Offset end)
     {
@@ -248,8 +248,8 @@ internal sealed class Clients(
             return;
         }
 
-        // Not even a leader that was deposed and does not know it: a refusal that clients take for final is confirmed
-        // first.
+        // This applies even to a stale leader: it must confirm its leadership before it returns an error that clients
+        // treat as fatal.
         if (outcome.Status == ProduceStatus.OutOfOrderSequence && producer.IsIdempotent && isCurrent)
             throw new ViolationException(
                 "RetriesAreInOrder",
@@ -283,7 +283,9 @@ internal sealed class Clients(
         producer.Acknowledged++;
     }
 
-    /// <summary>What was acknowledged before the call counts, not before it was carried out.</summary>
+    /// <summary>
+    /// Queues a read that must include all writes acknowledged before it was issued, rather than executed.
+    /// </summary>
     private void ConfirmLater(Node node, int group)
     {
         var atLeast = _acknowledgedEnd[group];
@@ -316,8 +318,8 @@ internal sealed class Clients(
                 : "read confirmed"
             );
 
-            // A learner may hold what the voters have lost, and stops as soon as it hears of another history. Until
-            // then it answers from its own.
+            // A learner may have entries that the voters lost. It serves reads from that old history until it learns of
+            // the new one.
             if (response.Result is { } confirmed && confirmed < atLeast && !(ofFollower && _hasLost[group]))
                 throw new ViolationException(
                     "ConfirmedReadsAreFresh",
@@ -325,7 +327,7 @@ internal sealed class Clients(
                 );
         }
 
-        // A reader of a crashed node is never answered.
+        // Reads on a crashed node never complete, so drop the oldest.
         if (_reads.Count > 50)
             _reads.RemoveRange(0, 25);
     }
@@ -353,7 +355,9 @@ internal sealed class Clients(
             );
     }
 
-    /// <summary>A consumer anywhere sees what is committed, in its place, or an error.</summary>
+    /// <summary>
+    /// Checks that a fetch from any replica returns committed batches at the right offsets, or an error.
+    /// </summary>
     private void Consume(Node node, int group)
     {
         var partition = node.Partitions[group];
@@ -404,7 +408,7 @@ internal sealed class Clients(
     }
 
     /// <summary>
-    /// An operator takes members out whose replica was lost; the new replica of that node comes in as any other.
+    /// Removes members whose replica was lost, as an operator would. The node's new replica joins like any other.
     /// </summary>
     private void ReplaceLost(Node leader, int group)
     {
@@ -418,7 +422,7 @@ internal sealed class Clients(
             return;
         }
 
-        // A node that is whole and no member comes back by and by.
+        // Gradually add healthy nodes back, first as learners and then as voters.
         var node = machines[world.Random.Next(machines.Count)];
         if (configuration.Find(node.Member.Node) is null)
             Change(leader, group, new RaftConfigurationChange { AddLearners = [node.Member] });
@@ -426,7 +430,9 @@ internal sealed class Clients(
             Change(leader, group, new RaftConfigurationChange { AddVoters = [node.Member] });
     }
 
-    /// <summary>No operator takes sound members out until the lost ones have the majority.</summary>
+    /// <summary>
+    /// Requests a membership change, unless it would leave the group without a majority of intact voters.
+    /// </summary>
     private void Change(Node leader, int group, RaftConfigurationChange change)
     {
         var partition = leader.Partitions[group];

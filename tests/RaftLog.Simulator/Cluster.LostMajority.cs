@@ -1,12 +1,12 @@
 namespace RaftLog.Simulator;
 
 /// <content>
-/// The last thing that happens: all machines but one are lost at once, and an unclean election recovers every group
-/// from the survivor (ADR 0013). Then the others come back with the disks they had.
+/// A final phase: all machines but one fail at once, and an unclean election recovers every group from the survivor
+/// (ADR 0013). Then the other machines return with their old disks.
 /// </content>
 public sealed partial class Cluster
 {
-    /// <summary>Machines that nobody starts.</summary>
+    /// <summary>Machines that must stay down.</summary>
     private readonly HashSet<Node> _away = [];
 
     private void LoseMajority()
@@ -19,7 +19,7 @@ public sealed partial class Cluster
         )
             return;
 
-        // What the others acknowledge while it stands still is lost with them.
+        // Writes acknowledged while the survivor is paused will be lost with the other machines.
         survivor.Pause(World.Ms(4 * ElectionTimeoutMs));
         ProduceFor(3 * ElectionTimeoutMs);
         if (!_nodes.TrueForAll(static node => node.IsUp))
@@ -47,7 +47,9 @@ public sealed partial class Cluster
         TakeBack();
     }
 
-    /// <summary>All machines become members again, and have the same records as the survivor.</summary>
+    /// <summary>
+    /// Restarts the other machines, and checks that they rejoin and end up with the survivor's records.
+    /// </summary>
     private void TakeBack()
     {
         foreach (var node in _away)

@@ -8,7 +8,7 @@ namespace RaftLog.Simulator;
 /// </content>
 public sealed partial class Cluster
 {
-    /// <summary>The lost machines may have held elections that nobody heard of.</summary>
+    /// <summary>The number of terms to skip, because the lost machines may have held unobserved elections.</summary>
     private const int TermsLeftToTheLost = 1000;
 
     /// <summary>The survivor of each group, until it has opened that group.</summary>
@@ -73,7 +73,7 @@ public sealed partial class Cluster
         _survivors[group] = survivor;
     }
 
-    /// <summary>Every other replica of the group sets its log aside at its next start.</summary>
+    /// <summary>Expects every replica except the survivor to quarantine its log at its next start.</summary>
     private void ExpectRefills(int group)
     {
         foreach (var node in _machines.Where(node => node != _survivors[group]))
@@ -84,7 +84,7 @@ public sealed partial class Cluster
     }
 
     /// <summary>
-    /// A node has opened its groups: where it is the survivor, the entries that it lacks are given up.
+    /// Called after a node opens its groups. Where it is the survivor, marks the entries that it lacks as lost.
     /// </summary>
     private void GoOnFrom(Node node)
     {

@@ -19,7 +19,7 @@ public sealed partial class Cluster
         var outage = new DiskOutage(_world, _machines, _lost, _groups.Count, node => StartLater(node, 1000));
         outage.Strike();
 
-        // The second strike finds replicas that are partly refilled.
+        // A second outage hits replicas that are only partly refilled.
         if (_world.Random.Chance(0.5))
         {
             RunUntil(500 + _world.Random.Next(4000), static () => false);

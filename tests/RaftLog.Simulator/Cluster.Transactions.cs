@@ -3,8 +3,8 @@ using RaftLog.Simulator.Transactions;
 namespace RaftLog.Simulator;
 
 /// <content>
-/// Once the cluster has recovered, no transaction stays open, though its producer is dead, and all that was committed
-/// can be read.
+/// Checks that after recovery no transaction stays open, even with its producer dead, and that all committed records
+/// are readable.
 /// </content>
 public sealed partial class Cluster
 {

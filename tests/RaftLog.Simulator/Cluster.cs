@@ -7,7 +7,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// A whole cluster from one seed: first anything goes wrong, then everything is healed and must come back.
+/// Simulates a cluster from one seed: injects faults, then heals them all and requires the cluster to recover.
 /// </summary>
 public sealed partial class Cluster
 {
@@ -21,17 +21,17 @@ public sealed partial class Cluster
     private readonly Network _network;
     private readonly List<Node> _nodes = [];
 
-    /// <summary>The nodes, and the machine with the witnesses.</summary>
+    /// <summary>The data nodes and the witness node.</summary>
     private readonly List<Node> _machines = [];
     private readonly List<RaftGroupId> _groups = [];
     private readonly List<Member> _voters = [];
 
     /// <summary>
-    /// The least that a leader still held when a loss was reported, for replicas that were down then.
+    /// For each replica that was down during data loss reports, the lowest last index that a leader kept.
     /// </summary>
     private readonly Dictionary<(int Node, int Group), LogIndex> _keptMeanwhile = [];
 
-    /// <summary>Incarnations of nodes that a failed sync will cost their power.</summary>
+    /// <summary>Node incarnations that have a power cut scheduled because an fsync failed.</summary>
     private readonly HashSet<(int Node, int Incarnation)> _failed = [];
     private readonly OneClusterIsFormed _formation;
     private readonly LostMembers _lost;
@@ -92,8 +92,8 @@ public sealed partial class Cluster
     private Node? Witness => _machines[^1] is { IsWitness: true } witness ? witness : null;
 
     /// <summary>
-    /// Runs a seed until so many events have happened, then heals the cluster and waits for it to recover. Wide seeds
-    /// then run an outage.
+    /// Runs a seed for the given number of events, then heals the cluster and waits for recovery. Seeds at or above
+    /// <c>Swarm.FirstWideSeed</c> then run an outage.
     /// </summary>
     public static Outcome Run(ulong seed, long events, TextWriter? trace = null)
     {
@@ -183,7 +183,7 @@ public sealed partial class Cluster
         }
     }
 
-    /// <summary>The power went during the event that just ended.</summary>
+    /// <summary>Takes down a node that lost power during the last event.</summary>
     private void Bury(Node node)
     {
         _world.Statistics.Sometimes("crash in a flush");
@@ -208,7 +208,7 @@ public sealed partial class Cluster
             Open(node);
     }
 
-    /// <summary>The node knows its cluster, or its disk failed on the way there.</summary>
+    /// <summary>Opens a node's groups once cluster formation has finished, or has ended with a disk failure.</summary>
     private void Open(Node node)
     {
         if (node.Forming?.Formation is { } formation)
@@ -244,8 +244,8 @@ public sealed partial class Cluster
     }
 
     /// <summary>
-    /// The first to know its cluster says who votes in it: of seeds that were wiped on the way, the new copy, or the
-    /// old one that is lost.
+    /// The first node to finish formation determines the initial voters. For a seed broker that was wiped meanwhile,
+    /// the voter is either its new replica or its old, lost replica.
     /// </summary>
     private void Joined(Node node, Formation formation)
     {
@@ -276,7 +276,7 @@ public sealed partial class Cluster
     private void StartLater(Node node, int withinMs) =>
         _world.At(World.Ms(10 + _world.Random.Next(withinMs)), () => Start(node));
 
-    /// <summary>Sooner or later the power goes: before the host opens a failed replica anew, or after.</summary>
+    /// <summary>Schedules a power cut, which may come before or after the host reopens the failed replica.</summary>
     private void RestartLater(Node node)
     {
         var incarnation = node.Incarnation;
@@ -290,7 +290,8 @@ public sealed partial class Cluster
     }
 
     /// <summary>
-    /// A crash may still bring the refill back that has just ended, as long as its end is not on record.
+    /// Counts a refilled replica as intact only once the end of the refill is durable. Until then, a crash can put it
+    /// back in the refilling state.
     /// </summary>
     private void CountAgainOnceDurable(Node node, int group) =>
         _world.At(
@@ -352,7 +353,7 @@ public sealed partial class Cluster
             return;
         _clients.Act();
 
-        // Now and then nobody wants anything for a while, and groups fall asleep.
+        // Occasionally leave the cluster idle, so that groups quiesce.
         var pause = _world.Random.Chance(0.004)
             ? 500 + _world.Random.Next(5000)
             : 1 + _world.Random.Next(_swarm.OperationIntervalMs * 2);
@@ -374,7 +375,7 @@ public sealed partial class Cluster
         StartLater(node, 4000);
     }
 
-    /// <summary>A process is stopped in order, and its machine, sometimes, started anew.</summary>
+    /// <summary>Shuts a node down cleanly, sometimes with a reboot, and schedules its restart.</summary>
     private bool Stop(Node node)
     {
         _lost.Remember(node);
@@ -384,12 +385,12 @@ public sealed partial class Cluster
     }
 
     /// <summary>
-    /// Everything works from now on: within 20 election timeouts there are leaders, commits, and equal replicas.
+    /// Heals all faults, and requires leaders, commits and identical replicas within 20 election timeouts.
     /// </summary>
     private void Recover()
     {
-        // What is still on its way belongs to the time before: a late TimeoutNow, say, deposes a leader as it should,
-        // and the election takes a moment.
+        // In-flight messages still belong to the fault phase. For example, a late TimeoutNow legitimately deposes a
+        // leader, and the election takes time.
         var settled =
             Math.Max(Math.Max(_network.LastArrival, _world.LastDeferral), _machines.Max(node => node.PausedUntil))
             + World.Ms(ElectionTimeoutMs);
@@ -400,7 +401,7 @@ public sealed partial class Cluster
         if (Converge(settled) is { } problem && (!ElectUncleanly() || (problem = Converge(settled)) is not null))
             throw new ViolationException("ClusterRecovers", problem);
 
-        // One whose log is damaged hands over as soon as another keeps up.
+        // A leader with a corrupt log transfers leadership as soon as another replica has caught up.
         bool MayHandOver(int group) =>
             _clients.Leader(group) is { } leader
             && (leader.IsCorruptionExpected[group] || _invariants.MayHaveLostTrim(leader, group));
@@ -456,7 +457,7 @@ public sealed partial class Cluster
 
     private void Heal(Node node)
     {
-        node.PausedUntil = Math.Min(node.PausedUntil, _world.Now); // that it was paused until now still counts
+        node.PausedUntil = Math.Min(node.PausedUntil, _world.Now); // the elapsed pause still counts
         node.SlowUntil = 0;
         node.Disk.CapacityBytes = null;
         node.Disk.HealFaults();

@@ -21,7 +21,7 @@ internal sealed class ContinuousIntegration
     /// <summary>Seeds differ a lot: the share of one fault varies by a third between samples.</summary>
     private const int RarestFaultPercentMin = 1;
 
-    /// <summary>A sample that lacks seeds, faults or points is extended up to this many events.</summary>
+    /// <summary>A run with too few seeds, faults or coverage points is extended up to this many events.</summary>
     private const long CoverageEventsMax = 40_000_000;
 
     private int _passed;

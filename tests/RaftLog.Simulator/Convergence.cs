@@ -41,7 +41,7 @@ internal sealed class Convergence(
             if (reassignments.Unfinished(group, configuration) is { Length: > 0 } unfinished)
                 return $"{groups[group]} {unfinished}";
 
-            // One that was removed may still be elected, commits what removes it, and goes.
+            // A removed voter can still be elected. It commits its own removal and then steps down.
             if (!configuration.IsVoter(leader.Member) || led.Health != ReplicaHealth.Healthy)
                 return $"{groups[group]} is led by {leader.Id}, which has to hand over";
             var sound = configuration.Voters.Count(voter =>
@@ -61,7 +61,7 @@ internal sealed class Convergence(
             )
                 return $"node {decayed.Id}, which is needed though its log decays, {groups[group]} {behind}";
 
-            // Who learns from a log that decays gets as far as it reads.
+            // A learner can replicate from a partly corrupt leader only up to the corruption.
             var isHeldUp = lost.IsDecayed(group, leader.Member);
             var members = machines.FindAll(node =>
                 !node.IsWitness
@@ -88,7 +88,7 @@ internal sealed class Convergence(
         return "";
     }
 
-    /// <summary>True for a node that votes in each group, beside others, and has intact logs.</summary>
+    /// <summary>True if the node is one of several voters in every group, and has intact logs.</summary>
     internal bool CanGoOn(Node node)
     {
         for (var group = 0; group < groups.Count; group++)

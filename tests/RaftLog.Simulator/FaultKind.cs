@@ -1,7 +1,7 @@
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// The classes of faults. Each seed has some of them; a fault is one cause, however many messages or writes it costs.
+/// The fault types. Each seed enables a subset. A fault counts once, however many messages or writes it affects.
 /// </summary>
 internal enum FaultKind
 {

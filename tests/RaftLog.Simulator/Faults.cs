@@ -5,7 +5,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Simulator;
 
-/// <summary>Inflicts the faults of a seed, each class as often as any other.</summary>
+/// <summary>Injects faults, chosen at random from those that the seed enables.</summary>
 internal sealed class Faults(
     World world,
     Swarm swarm,
@@ -36,7 +36,7 @@ internal sealed class Faults(
 
     private bool StrikeSomewhere(FaultKind kind)
     {
-        // Leaders have the most to lose.
+        // Prefer leaders, where faults have the most effect.
         var node = nodes[world.Random.Next(nodes.Count)];
         if (world.Random.Chance(0.4) && clients.Leader(world.Random.Next(swarm.Groups)) is { } leader)
             node = leader;
@@ -49,14 +49,16 @@ internal sealed class Faults(
                 return true;
             }
 
-            // Where there is nothing to strike, another node may be worth it.
+            // The fault does not apply to this node, so try the next.
             node = nodes[node.Id % nodes.Count];
         }
 
         return false;
     }
 
-    /// <summary>False when there is nothing to strike, or it would break what the cluster promises to need.</summary>
+    /// <summary>
+    /// Injects a fault. Returns false if it does not apply, or would exceed the cluster's fault tolerance.
+    /// </summary>
     private bool Strike(FaultKind kind, Node node)
     {
         switch (kind)
@@ -112,7 +114,7 @@ internal sealed class Faults(
     }
 
     /// <summary>
-    /// A repair, not a fault: a node with a damaged replica, which is out of its group by now, gets an empty disk.
+    /// Gives an empty disk to a node whose corrupt replica has left its group. This is a repair, not a fault.
     /// </summary>
     private void ReplaceDisk()
     {
@@ -121,7 +123,7 @@ internal sealed class Faults(
             if (!node.IsUp || !node.IsCorruptionExpected.Contains(true) || !lost.MayLose(node))
                 continue;
 
-            // One whose disk was rolled back has to become sound by itself.
+            // A node whose disk was rolled back must recover without help.
             if (!node.IsRefillExpected.Contains(false))
                 continue;
             goDown(node, false);
@@ -159,7 +161,9 @@ internal sealed class Faults(
         return true;
     }
 
-    /// <summary>Sometimes so soon that links flap, sometimes after several elections.</summary>
+    /// <summary>
+    /// Heals the network partition later: sometimes so soon that links flap, sometimes after several elections.
+    /// </summary>
     private void JoinLater() =>
         world.At(World.Ms(10 + world.Random.Next(world.Random.Chance(0.3) ? 200 : 6000)), network.Join, counts: false);
 
@@ -249,8 +253,8 @@ internal sealed class Faults(
     }
 
     /// <summary>
-    /// An older state of the whole disk comes back: a backup, which was made when a node was struck before. Its
-    /// replicas have forgotten what they acknowledged and whom they voted for.
+    /// Restores the whole disk from a backup taken when this fault hit the node earlier. Its replicas forget their
+    /// later acknowledgements and votes.
     /// </summary>
     private bool RollBack(Node node)
     {
@@ -269,7 +273,7 @@ internal sealed class Faults(
         return true;
     }
 
-    /// <summary>Few logs may be damaged at a time, so each of a node's is tried before another node is.</summary>
+    /// <summary>Tries each of a node's logs in turn, because only a few logs may be corrupt at a time.</summary>
     private bool StrikeSomeLog(Node node, Func<Node, int, bool> strike)
     {
         var first = world.Random.Next(swarm.Groups);
@@ -283,8 +287,8 @@ internal sealed class Faults(
     }
 
     /// <summary>
-    /// A folder goes while the node is down. Only one that the journal durably lists: before that, it was never
-    /// promised anything.
+    /// Deletes a log directory while the node is down. The state journal must durably list the log, because no
+    /// guarantee applies before that.
     /// </summary>
     private bool LoseLog(Node node, int group)
     {
@@ -307,9 +311,9 @@ internal sealed class Faults(
     }
 
     /// <summary>
-    /// A bit flips in an entry of which a later entry in the same file says that it had been flushed. Without such a
-    /// proof nobody could tell it from a write that power cut short. Or the disk cannot read a sector of a file that is
-    /// not written to at that time.
+    /// Flips a bit in an entry that a later entry in the same file proves was flushed. Without that proof, corruption
+    /// is indistinguishable from a torn write. Alternatively, makes a sector unreadable in a file that is not being
+    /// written.
     /// </summary>
     private bool Rot(Node node, int group, bool isUnreadable)
     {
@@ -317,8 +321,8 @@ internal sealed class Faults(
             return false;
         var isSpare = lost.MayLose(node, group);
 
-        // To look through a whole log that may not be struck takes half of a run's time. Named seeds depend on the
-        // numbers that it draws.
+        // Scanning logs that must not be corrupted takes half of a run's time. Low seeds still scan, because those
+        // named in tests depend on the random numbers that the scan draws.
         var looksBriefly = !isSpare && swarm.IsWide;
         if (looksBriefly && (isUnreadable || !lost.MayDecay(node, group, LogIndex.Zero)))
             return false;
@@ -338,7 +342,7 @@ internal sealed class Faults(
             )
                 continue;
 
-            // A change of the members that nobody can read keeps the only copy closed.
+            // An unreadable membership change would prevent the only replica from opening.
             if (
                 !isSpare
                 && (isUnreadable || entry.Kind != EntryKind.Data || !lost.MayDecay(node, group, entry.LastIndex))
@@ -373,7 +377,7 @@ internal sealed class Faults(
     /// <param name="disk">The disk.</param>
     /// <param name="path">A segment.</param>
     /// <param name="provenUpTo">
-    /// Later entries prove nothing: they may be lost themselves. Null for no such bound.
+    /// The last index that can serve as proof, because later entries may be lost. Null for no limit.
     /// </param>
     internal (long Position, long Length, EntryKind Kind, LogIndex LastIndex)? Flushed(
         SimulatedDisk disk,

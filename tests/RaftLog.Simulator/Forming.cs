@@ -8,9 +8,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// How one incarnation of a node comes to know its cluster: the broker's own code, which looks at the seeds over the
-/// simulated network, keeps what it finds on the simulated disk, and waits by the node's clock. Also answers those who
-/// look at it.
+/// Runs the broker's real cluster formation code for one node incarnation, on the simulated network, disk and clock.
+/// Also responds to formation requests from other nodes.
 /// </summary>
 internal sealed class Forming
 {
@@ -37,13 +36,13 @@ internal sealed class Forming
 
     internal bool HasEnded => _run.IsCompleted;
 
-    /// <summary>Null until it is known.</summary>
+    /// <summary>Null until formation has succeeded.</summary>
     internal Formation? Formation => _run.IsCompletedSuccessfully ? _run.Result : null;
 
-    /// <summary>Throws what ended it, when that was not a cluster.</summary>
+    /// <summary>Rethrows the exception if formation failed.</summary>
     internal void RequireCluster() => _run.GetAwaiter().GetResult();
 
-    /// <summary>Answers from memory, so at once.</summary>
+    /// <summary>Handles a request synchronously, because the response comes from memory.</summary>
     internal ReadOnlyMemory<byte> Answer(PeerIdentity from, byte kind, ReadOnlyMemory<byte> request) =>
         _answers.HandleAsync(from, kind, request, CancellationToken.None).AsTask().GetAwaiter().GetResult();
 }

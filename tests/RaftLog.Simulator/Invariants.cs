@@ -8,14 +8,14 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Simulator;
 
-/// <summary>All claims, checked against the node an event ran on, right after it.</summary>
-/// <param name="world">Where it happens.</param>
-/// <param name="swarm">What the seed chose.</param>
-/// <param name="nodes">All machines, by their numbers.</param>
+/// <summary>Checks all invariants after each event, on the node that ran the event.</summary>
+/// <param name="world">The event scheduler.</param>
+/// <param name="swarm">The seed's settings.</param>
+/// <param name="nodes">All machines, in node id order.</param>
 internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> nodes)
 {
     /// <summary>
-    /// Twice the longest a leader may take to notice that its quorum is gone, its clock's drift and the tick included.
+    /// Twice the maximum time for a leader to detect quorum loss, including clock drift and the tick interval.
     /// </summary>
     private static readonly long QuorumWindow = World.Ms(2500);
 
@@ -37,20 +37,20 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     internal OneLeaderPerTerm Leaders { get; } = new();
 
     /// <summary>
-    /// Told when a group says that acknowledged entries may be gone, with what its leader still holds.
+    /// Called when a group reports possible data loss, with the end offset and index that its leader kept.
     /// </summary>
     internal Action<int, Offset, LogIndex>? LossReported { get; set; }
 
-    /// <summary>Told when a replica whose log was lost holds all that its leader held.</summary>
+    /// <summary>Called when a replica that lost its log has caught up with its leader.</summary>
     internal Action<Node, int>? ReplicaRefilled { get; set; }
 
-    /// <summary>Told when a replica has failed, as it was made to.</summary>
+    /// <summary>Called when an injected fault has made a replica fail.</summary>
     internal Action<Node>? ReplicaFailed { get; set; }
 
-    /// <summary>Null in a run without them.</summary>
+    /// <summary>Null in a run without transactions.</summary>
     internal TransactionWorkload? Transactions { get; set; }
 
-    /// <summary>Null in a run without it.</summary>
+    /// <summary>Null in a run without compaction.</summary>
     internal CompactionWatch? Compaction { get; set; }
 
     private HighWatermarkNeverRetreats HighWatermarks { get; } = new();
@@ -73,13 +73,13 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     internal bool MayHaveLostTrim(Node node, int group) =>
         _lostEntries.Contains(group) && node.Replicas[group].Repair.MissingSegments.StartsLate;
 
-    /// <summary>A topic may ask for more replicas than the majority that commits.</summary>
+    /// <summary>Checks min.insync.replicas, which may require more replicas than the majority that commits.</summary>
     internal void AcknowledgedOnEnough(int group, LogIndex index, Offset offset)
     {
         if (swarm.MinInSync <= 1 || swarm.MemoryGroups[group])
             return;
 
-        // A duplicate of what was trimmed since is nobody's to hold: who lags behind the trim starts again from a
+        // No replica has to hold a retried batch that was trimmed since: a replica behind the trim restarts from a
         // snapshot.
         var copies = nodes.Where(static node => !node.IsWitness).ToList();
         if (copies.Exists(node => node.IsUp && node.Partitions[group].Status.LogStartOffset > offset))
@@ -101,7 +101,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     }
 
     /// <summary>
-    /// A witness knows the terms of what is committed and no records, and never asks for votes (ADR 0012).
+    /// Checks that a witness has the terms of committed entries, stores no records, and never campaigns (ADR 0012).
     /// </summary>
     private void CheckWitness(Node node, RaftReplica group, int at)
     {
@@ -140,8 +140,8 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     }
 
     /// <summary>
-    /// In memory mode a power cut may take from all copies what a witness still knows of; once they have a leader, it
-    /// begins anew.
+    /// In memory mode, a power cut can make all replicas lose entries that the witness still has. The witness starts
+    /// over once they elect a leader.
     /// </summary>
     private bool IsOvertaken(RaftReplica group, int at)
     {
@@ -414,10 +414,12 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         return heard >= (voters.Count / 2) + 1;
     }
 
-    /// <summary>What a leader commits is on the disks of a majority of the configuration in force (trap 4).</summary>
+    /// <summary>
+    /// Checks that committed entries are durable on a majority of the current configuration (trap 4).
+    /// </summary>
     private void CheckDurable(RaftReplica group, RaftConfiguration before, int at)
     {
-        // The event may have brought another configuration, before the commit or because of it.
+        // The event may have changed the configuration, before the commit or as a result of it.
         if (IsDurable(before, at, group.CommitIndex) || IsDurable(group.Node.Configuration, at, group.CommitIndex))
         {
             if (
@@ -468,7 +470,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
     private record struct Seen
     {
-        /// <summary>As it was opened once: another after each start, and after a failure.</summary>
+        /// <summary>The replica instance, which is replaced after each restart or failure.</summary>
         internal RaftReplica? Group { get; set; }
 
         internal LogIndex Commit { get; set; }

@@ -3,19 +3,19 @@ using RaftLog.Raft;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// Which replicas have lost flushed bytes, or all of them, and stay members until they are replaced. What is promised
-/// takes a majority of sound disks, so no more than a minority of any voters in force may lose theirs; then nothing
-/// acknowledged may be lost, however often.
+/// Tracks replicas that have lost flushed data but are still members. Durability requires a majority of intact disks,
+/// so faults may hit only a minority of any active voter set. Within that limit, no acknowledged write may ever be
+/// lost.
 /// </summary>
 /// <remarks>
-/// A group of one or two voters has no minority to spare. There a log may decay in places, as long as its end is sound
-/// and nobody else needs those places: its replica goes on voting and storing, and the group goes on
-/// (docs/operating/corruption.md).
+/// A group of one or two voters cannot spare any voter. Its logs may instead "decay": single entries become corrupt,
+/// provided that the tail is intact and no other replica needs them. The replica keeps voting and appending, and the
+/// group stays available (docs/operating/corruption.md).
 /// </remarks>
-/// <param name="nodes">The machines with copies.</param>
-/// <param name="witness">The machine with witnesses; null when there is none.</param>
-/// <param name="groups">How many groups there are.</param>
-/// <param name="firstVoters">Who votes at first.</param>
+/// <param name="nodes">The data nodes.</param>
+/// <param name="witness">The witness node, or null.</param>
+/// <param name="groups">The number of groups.</param>
+/// <param name="firstVoters">The initial voters.</param>
 internal sealed class LostMembers(
     IReadOnlyList<Node> nodes,
     Node? witness,
@@ -29,10 +29,10 @@ internal sealed class LostMembers(
 
     internal bool IsLost(int group, Member member) => _lost.Contains((group, member));
 
-    /// <summary>True for a lost member that is needed all the same, and has to go on.</summary>
+    /// <summary>True for a partly corrupt member that must keep running because its group needs it.</summary>
     internal bool IsDecayed(int group, Member member) => _decayed.Contains((group, member));
 
-    /// <summary>Told of a group whose replica decays and is needed all the same.</summary>
+    /// <summary>Called with the group when a replica that it still needs becomes partly corrupt.</summary>
     internal Action<int>? Decayed { get; set; }
 
     /// <summary>
@@ -40,7 +40,7 @@ internal sealed class LostMembers(
     /// </summary>
     internal bool MayForgetProducers(int group) => _decayed.Any(each => each.Group == group);
 
-    /// <summary>Called when a node goes down: what it had in force still counts.</summary>
+    /// <summary>Saves a node's active configurations when it goes down, because they still count.</summary>
     internal void Remember(Node node)
     {
         for (var i = 0; i < node.Partitions.Length; i++)
@@ -49,7 +49,7 @@ internal sealed class LostMembers(
 
     internal bool MayLose(Node node)
     {
-        // Seeds that are all wiped know of no cluster, and form another one (ADR 0008).
+        // If all seed brokers were wiped, they would form a new cluster (ADR 0008).
         if (
             node.KeptFormation() is { IsComplete: true }
             && !nodes.Any(other => other != node && other.IsSeed && other.KeptFormation() is not null)
@@ -71,7 +71,7 @@ internal sealed class LostMembers(
     /// </param>
     internal bool MayLose(Node node, int group, bool isRefilled = false)
     {
-        // While a witness counts, one copy alone may have the newest entries (ADR 0012).
+        // With a witness in the quorum, the newest entries may exist on only one replica (ADR 0012).
         if (witness is not null && node != witness && !HasCopyOfAll(group, except: node))
             return false;
         foreach (var each in nodes)
@@ -96,8 +96,7 @@ internal sealed class LostMembers(
     }
 
     /// <summary>
-    /// True when the voters are one or two, none of which is lost, and the other one durably holds everything up to an
-    /// index.
+    /// True if the group has one or two voters, none is lost, and any other voter is durable up to the index.
     /// </summary>
     internal bool MayDecay(Node node, int group, LogIndex index)
     {
@@ -137,7 +136,7 @@ internal sealed class LostMembers(
             Lose(node, group);
     }
 
-    /// <summary>Its leader has filled it again, durably: it is as good as any other, and counts.</summary>
+    /// <summary>Counts a replica as intact again, after its leader has durably refilled it.</summary>
     internal void Refilled(Node node, int group) => _lost.Remove((group, node.Member));
 
     internal void Lose(Node node, int group) => _lost.Add((group, node.Member));
@@ -145,10 +144,12 @@ internal sealed class LostMembers(
     internal bool LeavesMajority(int group, IReadOnlyList<Member> voters) =>
         voters.Count(voter => IsLost(group, voter)) <= (voters.Count - 1) / 2;
 
-    /// <summary>What a replica goes by, and what it goes back to if it loses what is not committed yet.</summary>
+    /// <summary>
+    /// Returns a replica's current configuration, and the committed one that it reverts to after truncation.
+    /// </summary>
     private static RaftConfiguration[] InForce(RaftNode core) => [core.Configuration, core.CommittedConfiguration];
 
-    /// <summary>True when a copy that may lead has everything that the witness knows of.</summary>
+    /// <summary>True if a replica that is eligible to lead has every entry that the witness has.</summary>
     private bool HasCopyOfAll(int group, Node except)
     {
         var (term, index) = witness!.DurableEnd(group);

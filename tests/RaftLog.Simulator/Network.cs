@@ -4,13 +4,14 @@ using RaftLog.Raft;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// Carries messages between nodes and loses, doubles, delays and reorders them. Cuts are per direction.
+/// Delivers messages between nodes, with loss, duplication, delay and reordering. Each direction of a link can be cut
+/// separately.
 /// </summary>
 internal sealed class Network(World world, Swarm swarm, Invariants invariants)
 {
     private const long FrameBytesMax = 2000;
 
-    /// <summary>No message comes later than this: after several elections.</summary>
+    /// <summary>The maximum message delay, long enough for several elections.</summary>
     private const double LatestMs = 6000;
 
     /// <summary>
@@ -26,18 +27,20 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
 
     internal bool IsHealed { get; private set; }
 
-    /// <summary>When the last message sent so far arrives.</summary>
+    /// <summary>The latest arrival time of any message sent so far.</summary>
     internal long LastArrival { get; private set; }
 
     internal void Cut(int from, int to) => _cuts.Add((from, to));
 
     internal void Join() => _cuts.Clear();
 
-    /// <summary>For a while a share of all messages is lost, doubled, late by seconds, or shuffled.</summary>
+    /// <summary>
+    /// Drops, duplicates, delays by seconds or reorders a share of all messages for the given duration.
+    /// </summary>
     internal void Turn(FaultKind weather, double rate, long duration) =>
         _weather[(int)weather] = (rate, world.Now + duration);
 
-    /// <summary>From now on every message arrives, soon, in any order.</summary>
+    /// <summary>Ends network faults. New messages all arrive promptly, in any order.</summary>
     internal void Heal()
     {
         IsHealed = true;
@@ -131,7 +134,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     }
 
     /// <summary>
-    /// What brokers say to one another about all their groups. Heartbeats are of the clock, so they don't count as
+    /// Sends a broker-level message that covers all groups. Heartbeats are timer-driven, so they do not count as
     /// events.
     /// </summary>
     private void SendBare(Node sender, NodeId to, bool counts, Action<Node> deliver)
@@ -158,8 +161,8 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     }
 
     /// <summary>
-    /// A question and its answer are two messages like others. A machine whose process is down refuses; one that is cut
-    /// off says nothing.
+    /// Sends an RPC. The request and the response are subject to the usual faults. A node that is down refuses the
+    /// call, and an unreachable node never responds.
     /// </summary>
     private Task<ReadOnlyMemory<byte>> Ask(
         Node sender,

@@ -13,11 +13,11 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// One simulated machine: its disk, and the broker's replication layer that runs on it, once per incarnation.
+/// One simulated machine: a disk, and the broker's replication layer, which is recreated at each start (incarnation).
 /// </summary>
 internal sealed class Node
 {
-    /// <summary>An election timeout without the margin, as the core counts a lease.</summary>
+    /// <summary>The lease length in the Raft core: the election timeout minus a safety margin.</summary>
     private const int LeaseTicks = 10;
 
     private readonly World _world;
@@ -56,7 +56,7 @@ internal sealed class Node
 
     internal int Id { get; }
 
-    /// <summary>It has the witnesses of all groups, and no copy.</summary>
+    /// <summary>True for the node that hosts every group's witness, and no data replicas.</summary>
     internal bool IsWitness => Id > _swarm.Nodes;
 
     internal Member Member => new(new NodeId(Id), IsWitness ? WitnessId.Of(_uuid) : _uuid);
@@ -66,7 +66,7 @@ internal sealed class Node
     /// <summary>The result of each group's last unclean election (ADR 0013).</summary>
     internal Dictionary<int, (Member Survivor, Term Term)> LastSurvivors { get; } = [];
 
-    /// <summary>What the process calls this incarnation to others.</summary>
+    /// <summary>The incarnation id that the node advertises to its peers.</summary>
     internal Guid IncarnationId => new(Id, (short)Incarnation, (short)(Incarnation >> 16), [1, 1, 1, 1, 1, 1, 1, 1]);
 
     internal long PausedUntil { get; set; }
@@ -77,22 +77,22 @@ internal sealed class Node
     /// </summary>
     internal long TicksResumeAt { get; private set; }
 
-    /// <summary>Until then every flush takes long.</summary>
+    /// <summary>Flushes are slow until this time.</summary>
     internal long SlowUntil { get; set; }
 
-    /// <summary>By how much the wall clock is off; the monotonic one never jumps.</summary>
+    /// <summary>The wall clock's skew. The monotonic clock never jumps.</summary>
     internal TimeSpan WallOffset { get; set; }
 
-    /// <summary>When the last loss of bytes that had been flushed was inflicted on a group's log here.</summary>
+    /// <summary>Per group: true if an injected fault has destroyed flushed data in this node's log.</summary>
     internal bool[] IsCorruptionExpected { get; }
 
     /// <summary>
-    /// That damage is a log that went as a whole, which the next start notices: once it is refilled, the replica is
-    /// sound again.
+    /// Per group: true if the fault affects the whole log. The next start detects it, and a refill makes the replica
+    /// intact again.
     /// </summary>
     internal bool[] IsRefillExpected { get; }
 
-    /// <summary>The power went in the middle of something: what the process still does nobody sees.</summary>
+    /// <summary>True after a crash in the middle of an event. The rest of that event has no visible effect.</summary>
     internal bool IsDying { get; private set; }
 
     internal long FullDiskUntil { get; private set; } = -1;
@@ -101,68 +101,73 @@ internal sealed class Node
 
     internal ReplicationHost? Host { get; private set; }
 
-    /// <summary>Its copies, one for each group; none on the machine that has the witnesses.</summary>
+    /// <summary>The data replicas, one per group. Empty on the witness node.</summary>
     internal Partition[] Partitions { get; private set; } = [];
 
-    /// <summary>Copies or witnesses, one for each group.</summary>
+    /// <summary>The data replicas or witnesses, one per group.</summary>
     internal RaftReplica[] Replicas { get; private set; } = [];
 
     internal ErrorLog Errors { get; } = new();
 
-    /// <summary>Its groups are open.</summary>
+    /// <summary>True while the node's groups are open.</summary>
     internal bool IsUp => Host is not null;
 
-    /// <summary>There is a process, which may still have to find its cluster.</summary>
+    /// <summary>True while the process runs, even if cluster formation has not finished.</summary>
     internal bool IsRunning => _directory is not null;
 
-    /// <summary>It takes part in forming the cluster, and is where others look for it.</summary>
+    /// <summary>
+    /// True for a seed broker, which takes part in cluster formation and which other nodes contact to join.
+    /// </summary>
     internal bool IsSeed => _swarm.Forms && Id <= _swarm.InitialVoters;
 
-    /// <summary>How this incarnation comes to know its cluster; null when it is given it.</summary>
+    /// <summary>This incarnation's cluster formation; null if the cluster is preconfigured.</summary>
     internal Forming? Forming { get; private set; }
 
-    /// <summary>It knows its cluster, or has failed to, and its groups are still to be opened.</summary>
+    /// <summary>True if cluster formation has succeeded or failed, and the groups are not open yet.</summary>
     internal bool IsReadyToOpen => IsRunning && !IsUp && Forming is null or { HasEnded: true };
 
     internal PeerIdentity Identity => new(new NodeId(Id), _uuid, IncarnationId, ClusterId: null);
 
     internal bool WasWiped => _copies > 1;
 
-    /// <summary>There is an earlier state of its disk.</summary>
     internal bool HasBackup => _backup is not null;
 
-    /// <summary>When its disk became an earlier state; null once a start has noticed it.</summary>
+    /// <summary>The time of the disk's rollback; null once a start has detected the rollback.</summary>
     internal long? RolledBackAt { get; private set; }
 
-    /// <summary>A sync was made to fail in this incarnation, so replicas here may have failed.</summary>
+    /// <summary>True if an fsync failure was injected in this incarnation, so replicas may have failed.</summary>
     internal bool MayHaveFailed => Disk.Counters.FailedSyncs > _failedSyncsAtStart;
 
-    /// <summary>Ticks by which a lease ends early, because they came late or not at all.</summary>
+    /// <summary>The number of ticks to subtract from a lease, because ticks were late or missed.</summary>
     internal int OverdueTicks => _clock?.OverdueIn(LeaseTicks) ?? 0;
 
-    /// <summary>True when the group's log here is damaged, and counts again only with another disk.</summary>
+    /// <summary>
+    /// True if the group's log is corrupt, and only a disk replacement makes the replica count as intact again.
+    /// </summary>
     internal bool IsBeyondRepair(int group) => IsCorruptionExpected[group] && !IsRefillExpected[group];
 
     /// <summary>
-    /// What the group's log here holds durably, as it says itself; as of the crash while the node is down.
+    /// The durable index that the group's log reports, or its value at the crash if the node is down.
     /// </summary>
     internal LogIndex DurableIndex(int group) => IsUp ? Replicas[group].Store.AckableIndex : _durable[group].Index;
 
     /// <summary>
-    /// True when the group's log here durably holds an entry. One that is lost by now held at most what logs here have
-    /// ever held.
+    /// True if an entry is durable in the group's log. For a lost log, uses the highest durable index ever seen on this
+    /// node.
     /// </summary>
     internal bool HasHeld(int group, LogIndex index, bool isLost) =>
         DurableIndex(group) >= index || (isLost && _mostDurable[group] >= index);
 
-    /// <summary>After each event here: what is lost later was acknowledged until then.</summary>
+    /// <summary>
+    /// Records the highest durable indexes after each event. A later loss does not invalidate earlier acknowledgements.
+    /// </summary>
     internal void FollowDurable()
     {
         for (var i = 0; i < Replicas.Length; i++)
             _mostDurable[i] = LogIndex.Max(_mostDurable[i], Replicas[i].Store.AckableIndex);
     }
 
-    /// <summary>The same with the term there, by which logs are compared in elections.</summary>
+    /// <summary>The term and index of the last durable entry, by which elections compare logs.</summary>
     internal (Term Term, LogIndex Index) DurableEnd(int group)
     {
         if (!IsUp)
@@ -174,8 +179,7 @@ internal sealed class Node
     internal long HeardAt(int group, NodeId from) => _heard.GetValueOrDefault((group, from.Value), long.MinValue / 2);
 
     /// <summary>
-    /// Looks at replicas that were opened anew, because the disk had failed them or they were damaged, in place of the
-    /// old ones.
+    /// Switches to the new instances of replicas that were reopened after a disk failure or corruption.
     /// </summary>
     internal void FollowReopened()
     {
@@ -204,7 +208,7 @@ internal sealed class Node
     }
 
     /// <summary>
-    /// Starts the process. False when the disk failed on the way, as it was made to: to be tried again.
+    /// Starts the process. Returns false if an injected disk fault interrupted the start, and the caller must retry.
     /// </summary>
     internal bool TryStart()
     {
@@ -212,11 +216,9 @@ internal sealed class Node
         return Try(Start);
     }
 
-    /// <summary>
-    /// Opens the groups, which new replicas begin with these voters. False as for <see cref="TryStart"/>.
-    /// </summary>
+    /// <summary>Opens the groups. Returns false in the same cases as <see cref="TryStart"/>.</summary>
     /// <param name="groups">The groups.</param>
-    /// <param name="voters">Whom they begin with.</param>
+    /// <param name="voters">The initial voters of new replicas.</param>
     /// <param name="history">Gives the members of a group that the cluster's metadata would have.</param>
     /// <param name="metadata">Null in a run without a metadata group.</param>
     internal bool TryOpen(
@@ -241,15 +243,15 @@ internal sealed class Node
         }
         catch (StorageFailedException) when (Disk.ReturnSectors())
         {
-            // Nobody has what the end of that log holds, and nobody may go on without it: it is tried until the disk
-            // gives it back.
+            // The unreadable log tail has no other copy and must not be skipped. Retry the start now that the sectors
+            // are readable again.
             _world.Statistics.Sometimes("unreadable end given back");
             (Host, Partitions, Replicas) = (null, [], []);
             return false;
         }
     }
 
-    /// <summary>The process is gone; with <paramref name="losesPower"/> so is what the disk had not synced.</summary>
+    /// <summary>Kills the process. With <paramref name="losesPower"/>, unsynced data can be lost too.</summary>
     internal void Crash(bool losesPower)
     {
         Disk.BeforeChange = null;
@@ -274,9 +276,8 @@ internal sealed class Node
     }
 
     /// <summary>
-    /// The process ends in order: all is flushed, and the mark of a clean stop left. Sometimes the machine goes down
-    /// after it, which may take nothing then, from replicas that acknowledge from memory neither. What fails on the way
-    /// makes it a kill.
+    /// Shuts down cleanly: flushes everything and writes the clean shutdown marker. Sometimes a power cut follows,
+    /// which must lose nothing, even in memory mode. A failure during shutdown is treated as a kill.
     /// </summary>
     internal void Stop()
     {
@@ -292,8 +293,8 @@ internal sealed class Node
             if (Host.IsStoppedDurably)
                 _directory!.MarkCleanStop();
 
-            // A suspicion that was lifted just before stays on record when the journal's last sync fails: that is
-            // caution and no doubt.
+            // If the journal's last fsync fails, a suspect flag that was just cleared stays on disk. That is
+            // conservative, not a bug.
             isClean = Host.IsStoppedDurably && _journal!.Failure is null;
         }
         catch (Exception e) when (e is DiskException or StorageFailedException)
@@ -319,16 +320,14 @@ internal sealed class Node
         Crash(losesPower: false);
     }
 
-    /// <summary>
-    /// The power goes, or the process ends, right before the disk is changed for the n-th time from now.
-    /// </summary>
+    /// <summary>Schedules a power cut or a process kill just before the n-th disk change from now.</summary>
     internal void CrashAtChange(int change)
     {
         var losesPower = _world.Random.Chance(0.7);
         _changesToCrash = change;
         Disk.BeforeChange = (_, path) =>
         {
-            // Between a failed sync and its mark nothing can be done about a kill.
+            // The broker cannot protect against a kill between a failed fsync and the write of its marker file.
             if (path.EndsWith(FailedSync.Suffix, StringComparison.Ordinal) || --_changesToCrash >= 0)
                 return;
             Disk.BeforeChange = null;
@@ -339,7 +338,10 @@ internal sealed class Node
         };
     }
 
-    /// <summary>A process that stands still frees nothing and notices nothing.</summary>
+    /// <summary>
+    /// Pauses the process. Extends a full-disk period, because a paused process can neither free space nor detect free
+    /// space.
+    /// </summary>
     internal void Pause(long duration)
     {
         PausedUntil = TicksResumeAt = Math.Max(PausedUntil, _world.Now + duration);
@@ -353,7 +355,7 @@ internal sealed class Node
         Disk.CapacityBytes = Disk.UsedBytes + _world.Random.Next(3000);
     }
 
-    /// <summary>The disk is replaced by an empty one: a replica that comes back is another.</summary>
+    /// <summary>Replaces the disk with an empty one. The node's replicas get a new identity.</summary>
     internal void Wipe()
     {
         (Disk, _uuid) = NewCopy();
@@ -364,7 +366,7 @@ internal sealed class Node
         Array.Clear(_suspectAtStop);
     }
 
-    /// <summary>Copies what is durable.</summary>
+    /// <summary>Backs up the disk's durable data.</summary>
     internal void BackUp()
     {
         if (!IsUp || IsWitness || IsDying || IsCorruptionExpected.Contains(true))
@@ -375,7 +377,7 @@ internal sealed class Node
         _backup.Crash(CrashMode.LosingAllUnsynced);
     }
 
-    /// <summary>The disk is what the backup says: each replica is to be filled up again.</summary>
+    /// <summary>Restores the disk from the backup. Every replica then needs a refill.</summary>
     internal void RollBack()
     {
         (Disk, RolledBackAt) = (_backup!.Copy(), _world.Now);
@@ -407,7 +409,7 @@ internal sealed class Node
             ExpectRefills();
     }
 
-    /// <summary>While the node is down.</summary>
+    /// <summary>Deletes a directory durably. Call only while the node is down.</summary>
     internal void DeleteFolder(string folder)
     {
         Disk.IsDown = false;
@@ -416,7 +418,7 @@ internal sealed class Node
         Disk.IsDown = true;
     }
 
-    /// <summary>The replica's acknowledgements count no more: a leader has to refill it.</summary>
+    /// <summary>Stops counting the replica's acknowledgements until a leader has refilled it.</summary>
     internal void ExpectRefill(int group) =>
         (IsCorruptionExpected[group], IsRefillExpected[group], _durable[group], _suspectAtStop[group]) = (
             true,
@@ -425,7 +427,7 @@ internal sealed class Node
             null
         );
 
-    /// <summary>What its disk says of how the cluster was, or is being, formed, also while the node is down.</summary>
+    /// <summary>Reads the complete or partial cluster formation from disk, even while the node is down.</summary>
     internal Formation? KeptFormation()
     {
         var isDown = Disk.IsDown;
@@ -441,16 +443,12 @@ internal sealed class Node
     internal bool HasDirectory(int group) =>
         Disk.ListDirectories("").Any(name => name.StartsWith($"t-{group}.", StringComparison.Ordinal));
 
-    /// <summary>
-    /// True when the journal says durably that there is a log, so that none can only mean that it was lost.
-    /// </summary>
+    /// <summary>True if the state journal durably lists the log, so that a missing log must have been lost.</summary>
     internal bool IsLogOnRecord(int group) => IsLogOnRecord(Replicas[group].Store.Group);
 
     internal bool IsLogOnRecord(RaftGroupId group) => (FlagsOnRecord(group) & ReplicaFlags.HasLog) != 0;
 
-    /// <summary>
-    /// True as long as the next start takes the replica for one that is being refilled, or may have lost something.
-    /// </summary>
+    /// <summary>True while a restart could still find the replica marked as refilling or suspect.</summary>
     internal bool IsRefillOnRecord(int group) =>
         _journal is not { IsFullySynced: true, Failure: null }
         || (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
@@ -589,7 +587,7 @@ internal sealed class Node
             LastSurvivors.TryGetValue(i, out var last) ? [last.Survivor] : voters;
     }
 
-    /// <summary>As the broker does before it opens a replica.</summary>
+    /// <summary>Applies the result of an unclean election, as the broker does before it opens a replica.</summary>
     private void Follow(RaftGroupId group, TopicPartition name, Member survivor, Term term)
     {
         if (survivor == Member)
@@ -608,7 +606,7 @@ internal sealed class Node
         return Host!.TryGet(group, out partition) ? partition.Replica : null;
     }
 
-    /// <summary>As the broker does: what the checkpoint says counts before this run makes it untrue.</summary>
+    /// <summary>Reads the recovery checkpoint before this incarnation makes it stale, as the broker does.</summary>
     private Dictionary<RaftGroupId, LogCheckpoint> Checkpoints(StateJournal journal)
     {
         var found = new Dictionary<RaftGroupId, LogCheckpoint>();
@@ -626,8 +624,8 @@ internal sealed class Node
     }
 
     /// <summary>
-    /// As the broker does: after a power cut, replicas that acknowledge from memory are suspect on record before the
-    /// new boot is.
+    /// After a power cut, durably marks memory-mode replicas as suspect before the new boot is recorded, as the broker
+    /// does.
     /// </summary>
     private static void DistrustAfterPowerCut(DataDirectory directory, StateJournal journal)
     {
@@ -649,8 +647,8 @@ internal sealed class Node
     }
 
     /// <summary>
-    /// As the broker does: replicas are suspect on record before this start is counted, and before any of them is
-    /// opened.
+    /// On a restored disk, durably marks all replicas as suspect before this start is recorded and before any replica
+    /// opens, as the broker does.
     /// </summary>
     private DirectoryGeneration DistrustACopy(ReplicationHost host, StateJournal journal)
     {
@@ -701,7 +699,7 @@ internal sealed class Node
         return (log.AckableIndex, log.TermAt(log.AckableIndex));
     }
 
-    /// <summary>What a log called durable before a crash is there after it.</summary>
+    /// <summary>Checks that entries reported as durable before a crash have survived it.</summary>
     private void CheckWhatWasDurable(int group)
     {
         var (index, term) = _durable[group];

@@ -1,7 +1,7 @@
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// One node's clocks: the world's time at a rate of its own. Timers end with the incarnation that made them.
+/// A node's clocks: simulated time with a per-node drift. Timers stop when the incarnation that created them ends.
 /// </summary>
 internal sealed class NodeClock(World world, Node node, double rate, long tick) : TimeProvider
 {
@@ -14,8 +14,8 @@ internal sealed class NodeClock(World world, Node node, double rate, long tick) 
     public override DateTimeOffset GetUtcNow() => Start.AddTicks(GetTimestamp()) + node.WallOffset;
 
     /// <summary>
-    /// How many ticks fewer a lease of so many ticks must count by now, because ticks came late or, after a pause, not
-    /// at all: each tick counted must lie within the lease's length by this clock (trap 18).
+    /// Returns the number of ticks to subtract from a lease, because ticks were late or missed during a pause. Every
+    /// counted tick must fall within the lease duration on this clock (trap 18).
     /// </summary>
     internal int OverdueIn(int leaseTicks)
     {

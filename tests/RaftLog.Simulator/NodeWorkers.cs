@@ -3,8 +3,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// A node's flusher and I/O threads: each job is an event of its own, after a time of its own, so they overtake one
-/// another.
+/// Simulates a node's flusher and I/O threads. Each job is a separate event with a random delay, so jobs finish out of
+/// order.
 /// </summary>
 internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) : IFlushScheduler, IIoScheduler
 {
@@ -16,7 +16,7 @@ internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) 
             world.At(node, World.Ms(world.Random.Next(flushMaxMs() * 100) / 100.0), () => Flush(flushable));
     }
 
-    /// <summary>Flushes what is due, at once: the process ends in order.</summary>
+    /// <summary>Runs all pending flushes immediately, for a clean shutdown.</summary>
     internal void FlushAll()
     {
         while (_due.Count > 0)

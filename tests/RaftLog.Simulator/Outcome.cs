@@ -1,7 +1,7 @@
 namespace RaftLog.Simulator;
 
-/// <summary>How the run of one seed ended.</summary>
-/// <param name="Violation">The claim that was broken, with what was seen; null when all held.</param>
+/// <summary>The result of running one seed.</summary>
+/// <param name="Violation">The violated invariant, with details; null if all held.</param>
 /// <param name="TraceHash">Equal for equal runs.</param>
-/// <param name="Statistics">What happened.</param>
+/// <param name="Statistics">The run's event, fault and coverage counts.</param>
 public sealed record Outcome(string? Violation, ulong TraceHash, Statistics Statistics);

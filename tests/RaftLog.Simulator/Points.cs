@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// States that some run must reach, or the runs prove little. Every one is named here, so that one never reached is
-/// seen.
+/// Coverage points: states that at least one run must reach. All are listed here, so that unreached points can be
+/// reported.
 /// </summary>
 internal static class Points
 {

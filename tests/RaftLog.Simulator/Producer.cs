@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator;
 
 /// <summary>
-/// One producer of one group, with one batch under way. An idempotent one retries it until it is acknowledged; a plain
-/// one (id below 0) goes on with the next.
+/// A producer for one group, with one batch in flight. An idempotent producer retries until the batch is acknowledged.
+/// A non-idempotent producer (negative id) moves on to the next batch.
 /// </summary>
 internal sealed class Producer(int group, long id)
 {
@@ -25,7 +25,7 @@ internal sealed class Producer(int group, long id)
     internal long Acknowledged { get; set; }
 
     /// <summary>
-    /// Starts over as another producer: what the group remembers of it may be gone, and it was told so.
+    /// Restarts with a new producer id, after learning that the group may have lost its producer state.
     /// </summary>
     internal void BeginAnew(long newId)
     {

@@ -1,6 +1,6 @@
 using RaftLog.Simulator;
 
-// Whole clusters on one thread each, every one from one seed; docs/internals/testing/simulator.md says what they prove.
+// Simulates whole clusters, each on one thread and from one seed. See docs/internals/testing/simulator.md.
 try
 {
     return args switch

@@ -31,18 +31,18 @@ internal static class RegressionSeeds
         (3001481, 300),
         // The last late message starts an election just as the cluster has converged.
         (3000848, 300),
-        // Healing ends a long pause of a leader, whose ticks stay put off.
+        // Healing ends a leader's long pause, but its ticks stay deferred.
         (2000157, 300),
         // In memory mode, an entry is corrupt on one of two voters and a power cut takes it from the other, so the
         // group needs the operator.
         (7001261, 2000),
-        // A late response names a suspicion that has ended, and the leader never counts the replica as in sync again.
+        // A late response carries an outdated suspect state, and the leader never adds the replica back to the ISR.
         (7005775, 2000),
         // A disk is rolled back while an entry is on its way to the witness, so the next leader reports a possible
         // loss.
         (7005983, 2000),
-        // A restored disk has forgotten a candidacy that nobody heard of, is refilled in the term before, and votes for
-        // another candidate.
+        // A restored replica has forgotten a candidacy that reached no peer, is refilled in the previous term, and
+        // votes for another candidate.
         (7008427, 2000),
         // After a restart, a delayed message commits the log only up to an index before a trim that has already deleted
         // segments.
@@ -63,7 +63,7 @@ internal static class RegressionSeeds
         (9308787, 2000),
         // A fault picks a node whose disk has just lost power.
         (9308993, 2000),
-        // The lowest seed is wiped while another seed copies its formation, and begins a second one.
+        // The lowest seed broker is wiped while another copies its formation, and then starts a second formation.
         (9308962, 2000),
         // The fsync that records the end of a refill fails, so a power cut brings the refill back.
         (9309301, 2000),

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace RaftLog.Simulator;
 
-/// <summary>Runs seeds, several at a time, and adds up what happened.</summary>
+/// <summary>Runs seeds in parallel, and sums their statistics.</summary>
 internal static class SeedRun
 {
     internal static int Run(Arguments arguments)

@@ -1,8 +1,6 @@
 namespace RaftLog.Simulator;
 
-/// <summary>
-/// What happened in a run: events, faults by class, and points that some run must reach or the runs prove little.
-/// </summary>
+/// <summary>Counts a run's events, faults by type, and the coverage points that it reached.</summary>
 public sealed class Statistics
 {
     private readonly long[] _faults = new long[Enum.GetValues<FaultKind>().Length];
@@ -11,13 +9,13 @@ public sealed class Statistics
     /// <summary>Deliveries, flushes, disk jobs, crashes and operations; ticks do not count.</summary>
     public long Events { get; set; }
 
-    /// <summary>Messages that faults kept back, doubled or delayed.</summary>
+    /// <summary>Messages dropped, duplicated or delayed by faults.</summary>
     public long MessagesStruck { get; set; }
 
-    /// <summary>Causes that were inflicted, of all classes.</summary>
+    /// <summary>The total number of injected faults.</summary>
     public long Faults => _faults.Sum();
 
-    /// <summary>The share of the rarest class in all faults, in percent, and its name.</summary>
+    /// <summary>The rarest fault type, and its percentage of all faults.</summary>
     public (double Percent, string Kind) RarestFault
     {
         get
@@ -27,13 +25,13 @@ public sealed class Statistics
         }
     }
 
-    /// <summary>The points never reached.</summary>
+    /// <summary>The coverage points that were never reached.</summary>
     public IReadOnlyList<string> NeverReached => [.. Points.All.Where(point => Reached(point) == 0)];
 
-    /// <summary>How many points there are.</summary>
+    /// <summary>The number of coverage points.</summary>
     public static int PointCount => Points.All.Length;
 
-    /// <summary>How often a point was reached.</summary>
+    /// <summary>Returns the hit count of a coverage point.</summary>
     public long Reached(string point) => _sometimes.GetValueOrDefault(point);
 
     internal void Fault(FaultKind kind) => _faults[(int)kind]++;
@@ -51,11 +49,10 @@ public sealed class Statistics
             _sometimes[point] = Reached(point) + count;
     }
 
-    /// <param name="output">Where to.</param>
-    /// <param name="elapsed">By the clock on the wall.</param>
+    /// <param name="output">The destination.</param>
+    /// <param name="elapsed">Wall-clock time.</param>
     /// <param name="used">
-    /// By all processors together, compilation and collection included: what a core does in a second, however busy it
-    /// is.
+    /// Total CPU time, including JIT and GC. Gives a per-core rate that does not depend on machine load.
     /// </param>
     internal void Print(TextWriter output, TimeSpan elapsed, TimeSpan used)
     {

@@ -3,16 +3,19 @@ using RaftLog.Simulator.Compaction;
 
 namespace RaftLog.Simulator;
 
-/// <summary>What one seed turns on and how its knobs stand: many narrow worlds find more than one wide one.</summary>
+/// <summary>
+/// The features, faults and settings chosen by a seed. In swarm testing, many runs with a few features each find more
+/// bugs than runs with everything enabled.
+/// </summary>
 internal sealed class Swarm
 {
     /// <summary>
-    /// Seeds below it, which tests and the bank name, have plain topics only. From here on they take turns at what else
-    /// a topic can have.
+    /// Lower seeds, which tests and the bug bank refer to, use only plain topics. Seeds starting here ("wide" seeds)
+    /// rotate through the other topic features.
     /// </summary>
     internal const ulong FirstWideSeed = 1_000_000;
 
-    /// <summary>An outage run strikes the disks itself.</summary>
+    /// <summary>Disabled in an outage run, which injects disk faults separately.</summary>
     private static readonly FaultKind[] DiskFaults =
     [
         FaultKind.FailedSync,
@@ -61,7 +64,8 @@ internal sealed class Swarm
         StateIntervalBytes = random.Chance(0.7) ? 1 + random.Next(4000) : 64 << 20;
         HasWitness = !Forms && InitialVoters % 2 == 0 && random.Chance(0.7);
 
-        // More copies than have to be up for a commit: only there it matters that a witness is none.
+        // Require more in-sync replicas than a commit needs. Only then does it matter that a witness is not a data
+        // replica.
         if (HasWitness && random.Chance(0.5))
             MinInSync = (InitialVoters / 2) + 1;
         if (isOutage)
@@ -97,7 +101,7 @@ internal sealed class Swarm
         Trims &= random.Chance(0.4);
     }
 
-    /// <summary>True from <see cref="FirstWideSeed"/> on.</summary>
+    /// <summary>True for seeds at or above <see cref="FirstWideSeed"/>.</summary>
     internal bool IsWide { get; }
 
     /// <summary>True for the second run of a wide seed, in which any number of disks fail at once.</summary>
@@ -113,23 +117,21 @@ internal sealed class Swarm
 
     internal int Groups { get; }
 
-    /// <summary>Transactional producers write to the groups beside the others, which do less then.</summary>
+    /// <summary>True if transactional producers run too. The other producers then write less.</summary>
     internal bool HasTransactions { get; }
 
     /// <summary>Null unless the groups are compacted.</summary>
     internal CompactionSwarm? Compaction { get; }
 
-    /// <summary>
-    /// The first so many nodes vote at first; the others get a replica that is added later, or never.
-    /// </summary>
+    /// <summary>The number of nodes that start as voters. The other nodes may be added later.</summary>
     internal int InitialVoters { get; }
 
     /// <summary>
-    /// One machine more has the groups' witnesses, as where the number of replicas is even (ADR 0012).
+    /// True if an extra machine hosts the groups' witnesses, as with an even replication factor (ADR 0012).
     /// </summary>
     internal bool HasWitness { get; }
 
-    /// <summary>The nodes, and that machine.</summary>
+    /// <summary>The number of nodes, including the witness node.</summary>
     internal int Machines => HasWitness ? Nodes + 1 : Nodes;
 
     internal bool[] MemoryGroups { get; }
@@ -162,21 +164,22 @@ internal sealed class Swarm
 
     internal int JournalGarbage { get; }
 
-    /// <summary>A group with nothing to do sleeps after this long; never when negative.</summary>
+    /// <summary>The idle time after which a group quiesces. A negative value disables quiescing.</summary>
     internal int SleepAfterMs { get; }
 
     internal int MinInSync { get; }
 
     /// <summary>
-    /// The nodes keep a recovery checkpoint: starts read less, and more is proved to have been flushed.
+    /// True if nodes keep a recovery checkpoint, which shortens recovery and proves that more entries were flushed.
     /// </summary>
     internal bool Checkpoints { get; }
 
-    /// <summary>Within so long the first voters start, each in its own time; 0 when all do at once.</summary>
+    /// <summary>The time window in which the initial voters start at random; 0 if they start together.</summary>
     internal int FirstStartsMs { get; }
 
     /// <summary>
-    /// The first voters are seeds with empty disks that have to form a cluster; otherwise all nodes are given it.
+    /// True if the initial voters are seed brokers with empty disks that must form a cluster. Otherwise the cluster is
+    /// preconfigured.
     /// </summary>
     internal bool Forms { get; }
 
@@ -185,8 +188,8 @@ internal sealed class Swarm
         + $"{(HasTransactions ? "transactions, " : "")}{(Compaction is null ? "" : "compaction, ")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
 
     /// <summary>
-    /// Some seldom find anything to strike, and would be too rare. Where they find nothing another class takes their
-    /// place.
+    /// Gives more weight to faults that seldom apply, and would otherwise be too rare. When a fault does not apply,
+    /// another type is tried.
     /// </summary>
     private static int WeightOf(FaultKind kind) =>
         kind switch

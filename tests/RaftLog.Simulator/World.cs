@@ -2,7 +2,9 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Simulator;
 
-/// <summary>Time, chance and what is due: the only source of order in a run. One thread.</summary>
+/// <summary>
+/// The simulated clock, random generator and event queue, which alone determine the order of events. Single-threaded.
+/// </summary>
 internal sealed class World(ulong seed, TextWriter? trace)
 {
     private const int AnyIncarnation = -1;
@@ -19,7 +21,7 @@ internal sealed class World(ulong seed, TextWriter? trace)
 
     internal Statistics Statistics { get; } = new();
 
-    /// <summary>Each of its own, as in life, and the same in every run of the seed.</summary>
+    /// <summary>Creates a cluster id that is unique, as in production, but deterministic for the seed.</summary>
     internal string NewClusterId() => new Guid(0, 0, 0, BitConverter.GetBytes(Random.NextUInt64())).ToKafkaString();
 
     /// <summary>Ticks of 100 ns since the start.</summary>
@@ -36,11 +38,13 @@ internal sealed class World(ulong seed, TextWriter? trace)
     internal void At(long delay, Action action, bool counts = true) =>
         _due.Enqueue((null, 0, counts, action), (Now + delay, _sequence++));
 
-    /// <summary>The same on a node: late when it is paused, never when it has crashed since.</summary>
+    /// <summary>Schedules an event on a node. A pause defers the event, and a crash cancels it.</summary>
     internal void At(Node node, long delay, Action action, bool counts = true) =>
         _due.Enqueue((node, node.Incarnation, counts, action), (Now + delay, _sequence++));
 
-    /// <summary>The same, whatever the incarnation: what comes from outside finds the node as it is.</summary>
+    /// <summary>
+    /// Schedules an event that survives restarts of the node, such as the arrival of an external request.
+    /// </summary>
     internal void AtAnyIncarnation(Node node, long delay, Action action, bool counts = true) =>
         _due.Enqueue((node, AnyIncarnation, counts, action), (Now + delay, _sequence++));
 
@@ -71,7 +75,7 @@ internal sealed class World(ulong seed, TextWriter? trace)
         return item.Node;
     }
 
-    /// <summary>Counts what one event sends: a pump that never ends is found by it.</summary>
+    /// <summary>Counts the messages sent by the current event, to detect a pump that loops forever.</summary>
     internal void Sent()
     {
         if (++_sends > SendsMax)
@@ -80,14 +84,14 @@ internal sealed class World(ulong seed, TextWriter? trace)
 
     internal static long Ms(double milliseconds) => (long)(milliseconds * TimeSpan.TicksPerMillisecond);
 
-    /// <summary>Takes a step into the trace: FNV-1a over its numbers.</summary>
+    /// <summary>Adds a step to the trace and to its FNV-1a hash.</summary>
     internal void Note(string what, long a, long b, long c, long d)
     {
         Mix(what.Length, a, b, c, d);
         trace?.WriteLine($"{Now / (double)TimeSpan.TicksPerMillisecond, 12:F3} {what} {a} {b} {c} {d}");
     }
 
-    /// <summary>The same for a message.</summary>
+    /// <summary>Adds a message to the trace and to its hash.</summary>
     internal void Note(Raft.RaftMessageKind message, long a, long b, long c, long d)
     {
         Mix((long)message, a, b, c, d);

@@ -14,7 +14,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.TestKit.Brokers;
 
-/// <summary>Several real brokers in one process, on disks in memory, over a network that can be cut.</summary>
+/// <summary>Several real brokers in one process, with in-memory disks and a network that can be partitioned.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
     internal static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
@@ -29,17 +29,17 @@ internal sealed class TestCluster : IAsyncDisposable
 
     internal RecordedLog Log { get; } = new();
 
-    /// <summary>What brokers started from now on can run: another release's.</summary>
+    /// <summary>The highest format level supported by brokers started from now on. Simulates another release.</summary>
     internal int FormatLevelMax { get; set; } = ClusterFeatures.FormatLevelMax;
 
-    /// <summary>How far each broker's wall clock is ahead.</summary>
+    /// <summary>The skew of each broker's wall clock.</summary>
     internal Func<int, TimeSpan> ClockAhead { get; init; } = static _ => TimeSpan.Zero;
 
-    /// <summary>A broker's disk, where it is not to be one in memory.</summary>
+    /// <summary>Supplies a broker's disk, or null for the default in-memory disk.</summary>
     internal Func<int, IDisk?> OwnDisk { get; init; } = static _ => null;
 
     /// <summary>
-    /// True for tests that need no failover and no fence, and must not get one because the machine is busy.
+    /// Uses long timeouts, so that a busy machine causes no failover or fencing in tests that expect none.
     /// </summary>
     internal bool IsSteady { get; init; }
 
@@ -57,8 +57,8 @@ internal sealed class TestCluster : IAsyncDisposable
 
     internal MetadataImage Image(int id) => _brokers[id].Member.Metadata.Image;
 
-    /// <param name="seeds">How many brokers form it.</param>
-    /// <param name="formatLevelMax">What they can run: an earlier release's.</param>
+    /// <param name="seeds">The number of seed brokers.</param>
+    /// <param name="formatLevelMax">Their highest supported format level, to simulate an earlier release.</param>
     /// <param name="isSteady">See <see cref="IsSteady"/>.</param>
     internal static async Task<TestCluster> FormedAsync(
         int seeds,
@@ -77,7 +77,7 @@ internal sealed class TestCluster : IAsyncDisposable
     internal Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter = null) =>
         StartAsync(id, alter, giveUp: null);
 
-    /// <summary>Starts a broker that is not expected to get far.</summary>
+    /// <summary>Starts a broker whose startup is not expected to complete.</summary>
     internal Task<BrokerServer> StartAsync(int id, CancellationTokenSource giveUp) =>
         StartAsync(id, alter: null, giveUp);
 
@@ -110,7 +110,7 @@ internal sealed class TestCluster : IAsyncDisposable
             Admin = { Port = 0 },
         };
 
-    /// <summary>Starts another process with a live broker's number and an empty disk.</summary>
+    /// <summary>Starts a second broker with a running broker's id and an empty disk.</summary>
     internal async Task StartImpostorAsync(int id)
     {
         var options = OptionsOf(id);
@@ -127,7 +127,7 @@ internal sealed class TestCluster : IAsyncDisposable
         );
     }
 
-    /// <summary>Ends a broker as a kill would: nobody is told, no mark is left.</summary>
+    /// <summary>Simulates kill -9: notifies no peers, and writes no clean shutdown marker.</summary>
     internal async Task KillAsync(int id)
     {
         if (_brokers.TryRemove(id, out var broker))
@@ -140,14 +140,14 @@ internal sealed class TestCluster : IAsyncDisposable
             await broker.StopAsync(TimeSpan.FromSeconds(4));
     }
 
-    /// <summary>An empty disk in place of the one it had.</summary>
+    /// <summary>Replaces a broker's disk with an empty one.</summary>
     internal void Wipe(int id) => _disks.Remove(id);
 
     internal void Wipe(int id, MemoryDisk with) => _disks[id] = with;
 
     internal MemoryDisk DiskOf(int id) => _disks[id];
 
-    /// <summary>The broker that leads the metadata, once there is one that the others know too.</summary>
+    /// <summary>Waits until all brokers agree on the controller, and returns its id.</summary>
     internal async Task<int> ControllerAsync()
     {
         var controller = -1;
@@ -161,8 +161,8 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Has the controller decide, and its successor if it loses its place meanwhile: the first decision may count all
-    /// the same.
+    /// Runs a decision on the controller, and retries after a controller failover. The first attempt may still have
+    /// been committed.
     /// </summary>
     internal async Task<T> DecideAsync<T>(Func<MetadataMachine, Decision<T>> decide)
     {
@@ -176,13 +176,13 @@ internal sealed class TestCluster : IAsyncDisposable
             }
             catch (MetadataUnavailableException) when (clock.Elapsed < WaitTimeout)
             {
-                // Its successor is asked.
+                // Retry on the next controller.
             }
         }
     }
 
     /// <summary>
-    /// Creates a topic of one partition on these brokers, and waits until every broker knows who leads it.
+    /// Creates a single-partition topic on these brokers, and waits until every broker knows its leader.
     /// </summary>
     internal async Task CreateAsync(string name, params int[] brokers)
     {
@@ -197,7 +197,9 @@ internal sealed class TestCluster : IAsyncDisposable
         await EverywhereAsync(name, static partition => !partition.Leader.IsNone);
     }
 
-    /// <summary>Waits until every broker knows a topic, and something holds there for each of its partitions.</summary>
+    /// <summary>
+    /// Waits until every broker's metadata has the topic, and all its partitions satisfy a condition.
+    /// </summary>
     internal Task EverywhereAsync(string name, Func<PartitionImage, bool> holds) =>
         EventuallyAsync(
             () =>
@@ -208,7 +210,7 @@ internal sealed class TestCluster : IAsyncDisposable
         );
 
     /// <summary>
-    /// Waits until something holds; looks, because what is waited for happens on other threads that say nothing.
+    /// Polls until a condition holds, because the threads that change the state send no notification.
     /// </summary>
     internal static Task EventuallyAsync(
         Func<bool> holds,
@@ -249,13 +251,13 @@ internal sealed class TestCluster : IAsyncDisposable
         };
 }
 
-/// <summary>The machine's time, with a wall clock that is wrong.</summary>
+/// <summary>The system time provider with a skewed wall clock.</summary>
 internal sealed class ShiftedTime(TimeSpan ahead) : TimeProvider
 {
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + ahead;
 }
 
-/// <summary>Keeps what brokers log, and never fails a test by itself.</summary>
+/// <summary>Records the brokers' log lines. Logged errors do not fail a test.</summary>
 internal sealed class RecordedLog : ILoggerFactory
 {
     private readonly ConcurrentQueue<(LogLevel Level, string Text)> _lines = new();
@@ -268,12 +270,12 @@ internal sealed class RecordedLog : ILoggerFactory
 
     public void AddProvider(ILoggerProvider provider)
     {
-        // Everything goes here.
+        // Other providers are ignored: this class records all lines.
     }
 
     public void Dispose()
     {
-        // Nothing is held.
+        // Nothing to dispose.
     }
 
     private sealed class Logger(RecordedLog log, string category) : ILogger
@@ -297,7 +299,7 @@ internal sealed class RecordedLog : ILoggerFactory
     }
 }
 
-/// <summary>Shorter ways to ask.</summary>
+/// <summary>Convenience overloads for tests.</summary>
 internal static class ClusterMetadataExtensions
 {
     internal static Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(

@@ -1,14 +1,14 @@
 namespace RaftLog.TestKit;
 
-/// <summary>Judges claims that something allocates nothing.</summary>
+/// <summary>Measures allocations for tests of allocation-free code.</summary>
 internal static class Allocations
 {
     private const int Attempts = 5;
 
     /// <summary>
-    /// Bytes that <paramref name="steady"/> allocates on this thread: the least of several attempts. The runtime now
-    /// and then charges a thread with some KiB of its own, as when it compiles a loop again while that runs; what the
-    /// code itself allocates is there every time.
+    /// Returns the bytes that <paramref name="steady"/> allocates on this thread, as the minimum of several attempts.
+    /// The runtime occasionally allocates a few KiB on the thread, for example during on-stack replacement, but the
+    /// code's allocations occur in every attempt.
     /// </summary>
     internal static long Of(Action steady)
     {

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.TestKit;
 
-/// <summary>An authority, and what it issues, as files in a folder of their own.</summary>
+/// <summary>A test CA and its issued certificates, stored in a temporary directory.</summary>
 internal sealed class CertificateFolder : IDisposable
 {
     internal const string Password = "the key's own";
@@ -22,24 +22,24 @@ internal sealed class CertificateFolder : IDisposable
         CaFile = Write("ca.pem", _authority.ExportCertificatePem());
     }
 
-    /// <summary>The authority's certificate.</summary>
+    /// <summary>The path of the CA certificate.</summary>
     internal string CaFile { get; }
 
-    /// <summary>A certificate for hosts; its key is with it, in PEM form.</summary>
+    /// <summary>Issues a certificate for the hosts, and writes it with its private key to one PEM file.</summary>
     /// <param name="name">The file's name.</param>
     /// <param name="hosts">Names or addresses.</param>
     internal string Issue(string name, params string[] hosts)
     {
         using var certificate = Create(name, hosts);
-        using var key = certificate.GetECDsaPrivateKey()!; // made with one
+        using var key = certificate.GetECDsaPrivateKey()!; // created with a key
         return Write($"{name}.pem", key.ExportPkcs8PrivateKeyPem() + "\n" + certificate.ExportCertificatePem());
     }
 
-    /// <summary>The same in two files, with the key encrypted by <see cref="Password"/>.</summary>
+    /// <summary>Issues a certificate with a separate key file, encrypted with <see cref="Password"/>.</summary>
     internal (string Certificate, string Key) IssueEncrypted(string name)
     {
         using var certificate = Create(name, []);
-        using var key = certificate.GetECDsaPrivateKey()!; // made with one
+        using var key = certificate.GetECDsaPrivateKey()!; // created with a key
         var encrypted = key.ExportEncryptedPkcs8PrivateKeyPem(
             Password,
             new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 10_000)
@@ -47,7 +47,7 @@ internal sealed class CertificateFolder : IDisposable
         return (Write($"{name}.crt", certificate.ExportCertificatePem()), Write($"{name}.key", encrypted));
     }
 
-    /// <summary>The same as PKCS#12, with <see cref="Password"/>.</summary>
+    /// <summary>Issues a certificate as a PKCS#12 file, protected by <see cref="Password"/>.</summary>
     internal string IssuePkcs12(string name)
     {
         using var certificate = Create(name, []);

@@ -4,8 +4,10 @@ using System.Net.Sockets;
 
 namespace RaftLog.TestKit;
 
-/// <summary>An Apache Kafka broker that is its own controller, in a process and a folder that end with it.</summary>
-/// <param name="kafka">Where Kafka is installed: the folder with <c>libs/</c>.</param>
+/// <summary>
+/// An Apache Kafka process in combined broker and controller mode. Disposing stops it and deletes its data.
+/// </summary>
+/// <param name="kafka">The Kafka installation directory, which contains <c>libs/</c>.</param>
 internal sealed class KafkaProcess(string kafka) : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-kafka-");
@@ -20,10 +22,10 @@ internal sealed class KafkaProcess(string kafka) : IAsyncDisposable
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
-    /// <summary>Starts it. It answers some seconds later.</summary>
-    /// <param name="listeners">All but the one called <c>CONTROLLER</c>.</param>
+    /// <summary>Starts Kafka, which accepts requests a few seconds later.</summary>
+    /// <param name="listeners">All listeners except <c>CONTROLLER</c>.</param>
     /// <param name="properties">Further lines of <c>server.properties</c>.</param>
-    /// <param name="formatting">Further arguments of the tool that formats the folder.</param>
+    /// <param name="formatting">Extra arguments for <c>kafka-storage format</c>.</param>
     internal async Task StartAsync(string listeners, IEnumerable<string> properties, params string[] formatting)
     {
         var (controller, path) = ($"127.0.0.1:{FreePort()}", Path.Combine(_folder.FullName, "server.properties"));
@@ -72,7 +74,7 @@ internal sealed class KafkaProcess(string kafka) : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        var process = Process.Start(start)!; // not a shell's
+        var process = Process.Start(start)!; // null only with UseShellExecute
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         return process;

@@ -2,16 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.TestKit;
 
-/// <summary>The C# that a README shows, which a test has to compile and run line by line.</summary>
+/// <summary>Checks that the C# examples in a README also appear in a test, which compiles and runs them.</summary>
 internal static partial class ReadmeCode
 {
     /// <summary>Fails when the README shows code that the test does not have.</summary>
-    /// <param name="readme">From the repository's root.</param>
-    /// <param name="test">Likewise.</param>
+    /// <param name="readme">The README's path, relative to the repository root.</param>
+    /// <param name="test">The test file's path, relative to the repository root.</param>
     internal static void AssertRuns(string readme, string test)
     {
         var root = AppContext.BaseDirectory;
-        // a build lies below the repository
+        // The build output is inside the repository, so the loop finds the root.
         while (!File.Exists(Path.Combine(root, "RaftLog.sln")))
             root = Path.GetDirectoryName(root)!;
         var run = WithoutLayout(File.ReadAllText(Path.Combine(root, test)));

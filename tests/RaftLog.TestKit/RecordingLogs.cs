@@ -42,6 +42,6 @@ internal sealed class RecordingLogs : ILoggerFactory, ILoggerProvider, ILogger
 
     public void Dispose()
     {
-        // Nothing is held.
+        // Nothing to dispose.
     }
 }

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace RaftLog.TestKit;
 
-/// <summary>Waits for what tells nobody that it is done.</summary>
+/// <summary>Polls for conditions that have no completion signal.</summary>
 internal static class Waiting
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);

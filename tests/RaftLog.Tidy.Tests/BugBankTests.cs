@@ -2,7 +2,7 @@ using RaftLog.BugBank;
 
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>The bugs of the bank fit the product as it is (docs/internals/testing/bug-bank.md).</summary>
+/// <summary>Checks that the bug bank matches the current sources (docs/internals/testing/bug-bank.md).</summary>
 public class BugBankTests
 {
     private const string Source =

@@ -3,7 +3,9 @@ using System.Xml.Linq;
 
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>What a packing does not find out by itself (docs/internals/adr/0018-packages.md).</summary>
+/// <summary>
+/// Checks for packaging mistakes that <c>dotnet pack</c> misses (docs/internals/adr/0018-packages.md).
+/// </summary>
 public partial class PackageTests
 {
     private static readonly string[] Packages =
@@ -16,7 +18,7 @@ public partial class PackageTests
     [Fact]
     public void Packages_depend_on_what_the_projects_inside_them_need()
     {
-        // A tool carries all that it needs.
+        // A .NET tool package bundles all its dependencies.
         var libraries = Packages.Where(static package =>
             !Repository.Read(package).Contains("<PackAsTool>true<", StringComparison.Ordinal)
         );
@@ -40,20 +42,15 @@ public partial class PackageTests
         Assert.Empty(wrong);
     }
 
-    /// <summary>The packages and frameworks of a project and of all below it.</summary>
+    /// <summary>The packages and frameworks that a project needs, directly or through project references.</summary>
     private static IEnumerable<string> Needs(string project) =>
         Wants(project).Concat(References(project).SelectMany(Needs));
 
-    /// <summary>
-    /// What a program has that installs a package: what this names, and what comes with the packages that it depends
-    /// on.
-    /// </summary>
+    /// <summary>The direct and transitive dependencies that installing a package provides.</summary>
     private static IEnumerable<string> Brings(string package) =>
         Wants(package).Concat(References(package).Where(Packages.Contains).SelectMany(Brings));
 
-    /// <summary>
-    /// The packages and frameworks that a project names itself, but for those that only its build needs.
-    /// </summary>
+    /// <summary>A project's direct package and framework references, except build-only references.</summary>
     private static IEnumerable<string> Wants(string project) =>
         Items(project, "PackageReference", "FrameworkReference");
 

@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>Arrows between projects point one way (docs/internals/adr/0001-house.md).</summary>
+/// <summary>Checks the allowed dependencies between projects (docs/internals/adr/0001-house.md).</summary>
 public class ProjectGraphTests
 {
     private static readonly string[] ServerLibraries =

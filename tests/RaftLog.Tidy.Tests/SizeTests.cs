@@ -10,7 +10,7 @@ public class SizeTests
     private const int LinesMax = 825;
 
     /// <summary>
-    /// A listed size may be this much above the real one, so that not every shorter line is a change here.
+    /// A listed size may exceed the real size by this much, so that small deletions need no update here.
     /// </summary>
     private const int Slack = 50;
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Tidy.Tests;
 
-/// <summary>What no reader should trip over in any text of the repository.</summary>
+/// <summary>Style and link checks for the repository's text files.</summary>
 public partial class TextTests
 {
     [Fact]
@@ -97,7 +97,7 @@ public partial class TextTests
                 p.StartsWith("tests/", StringComparison.Ordinal)
                 && !p.EndsWith("TextTests.cs", StringComparison.Ordinal)
             )
-            // The process suites pace loads, and look at programs that cannot tell them anything: in one place.
+            // The process suites need delays to pace load and to poll external programs. Only this file may have them.
             .Where(p => p != "tests/RaftLog.Chaos/Polling.cs")
             .Where(p => Sleeping().IsMatch(Repository.Read(p)));
 

@@ -1,8 +1,8 @@
 namespace RaftLog.Fuzz.Mutation;
 
 /// <summary>
-/// Changes a folder's files as disks, crashes and people do: bytes, lost sectors, cuts, tails, lost, swapped and
-/// foreign files.
+/// Corrupts a folder as disks, crashes and operators do: changed bytes, lost sectors, truncation, trailing garbage, and
+/// missing, swapped or foreign files.
 /// </summary>
 internal sealed class FileMutator(FuzzRandom random, FuzzBuffer buffer)
 {

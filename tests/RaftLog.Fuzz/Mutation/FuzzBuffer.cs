@@ -1,9 +1,6 @@
 namespace RaftLog.Fuzz.Mutation;
 
-/// <summary>
-/// The input under mutation: one array that is used again and again, and how much of it counts. Edits that would
-/// outgrow it are cut short.
-/// </summary>
+/// <summary>A reusable buffer for the input being mutated. Edits that exceed its capacity are truncated.</summary>
 internal sealed class FuzzBuffer
 {
     public const int Capacity = 128 * 1024;
@@ -25,7 +22,7 @@ internal sealed class FuzzBuffer
     public void Truncate(int length) => Length = Math.Min(length, Length);
 
     /// <summary>Opens a gap of <paramref name="count"/> bytes; bytes beyond the capacity are dropped.</summary>
-    /// <returns>The gap, with old bytes in it; shorter than asked for at the end of the buffer.</returns>
+    /// <returns>The gap, not cleared. It is shorter than requested if it reaches the capacity.</returns>
     public Span<byte> Insert(int at, int count)
     {
         count = Math.Min(count, Capacity - at);
@@ -42,7 +39,7 @@ internal sealed class FuzzBuffer
         Length -= count;
     }
 
-    /// <summary>Replaces everything from <paramref name="at"/> on.</summary>
+    /// <summary>Replaces all bytes starting at <paramref name="at"/>.</summary>
     public void ReplaceTail(int at, ReadOnlySpan<byte> tail)
     {
         tail = tail[..Math.Min(tail.Length, Capacity - at)];

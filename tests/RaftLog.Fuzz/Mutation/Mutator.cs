@@ -3,9 +3,8 @@ using System.Buffers.Binary;
 namespace RaftLog.Fuzz.Mutation;
 
 /// <summary>
-/// Changes an input in the ways that upset decoders: bits, bytes, lengths and counts of every width, cuts, insertions,
-/// repetitions, splices, varints that grow, tagged sections that lie, and floods of small elements behind a large
-/// count.
+/// Applies mutations that tend to break decoders: changed bits, bytes, lengths and counts, truncation, insertion,
+/// repetition, splicing, overlong varints, malformed tagged fields, and huge arrays of small elements.
 /// </summary>
 internal sealed class Mutator(FuzzRandom random, FuzzBuffer buffer)
 {
@@ -117,7 +116,7 @@ internal sealed class Mutator(FuzzRandom random, FuzzBuffer buffer)
         }
     }
 
-    /// <summary>Overwrites a big-endian number with a notorious one, or moves it by a little.</summary>
+    /// <summary>Overwrites a big-endian number with a boundary value, or adds a small delta.</summary>
     private void SetNumber(int at, int width)
     {
         var field = buffer.Span[at..];
@@ -173,7 +172,7 @@ internal sealed class Mutator(FuzzRandom random, FuzzBuffer buffer)
         buffer.ReplaceTail(at, donor[start..]);
     }
 
-    /// <summary>The same value in more bytes than it needs, or more than a varint may take.</summary>
+    /// <summary>Pads a varint with redundant bytes, possibly beyond the maximum length.</summary>
     private void GrowVarint(int at)
     {
         buffer.Span[at] |= 0x80;
@@ -185,7 +184,7 @@ internal sealed class Mutator(FuzzRandom random, FuzzBuffer buffer)
         gap[^1] = (byte)random.Next(0x80);
     }
 
-    /// <summary>A tagged section that may be right, in the wrong order, doubled, too long or without end.</summary>
+    /// <summary>Inserts tagged fields that may be valid, out of order, duplicated, too long or truncated.</summary>
     private void InsertTaggedSection(int at)
     {
         Span<byte> section = stackalloc byte[32];
@@ -203,7 +202,7 @@ internal sealed class Mutator(FuzzRandom random, FuzzBuffer buffer)
             tag += random.OneIn(4) ? -1 : random.Between(0, 3);
         }
 
-        // The empty section that is probably there makes way.
+        // A zero here is probably an empty tagged section, so replace it.
         if (buffer.Span[at] == 0)
             buffer.Remove(at, 1);
         var gap = buffer.Insert(at, length);
@@ -223,7 +222,7 @@ internal sealed class Mutator(FuzzRandom random, FuzzBuffer buffer)
     }
 
     /// <summary>
-    /// A large count followed by as many small elements as fit: what makes a decoder take the most memory per byte.
+    /// Writes a large count followed by many small elements, which maximizes a decoder's allocation per input byte.
     /// </summary>
     private void Flood(int at)
     {

@@ -4,8 +4,8 @@ using RaftLog.Records;
 namespace RaftLog.Fuzz.Mutation;
 
 /// <summary>
-/// Makes the checksums of changed log files right again (docs/internals/log-format.md), so that what lies behind them
-/// is reached. Written from the document, not with the engine's own code.
+/// Recomputes the checksums of mutated log files, so that fuzzing reaches the code after the CRC checks. Written from
+/// docs/internals/log-format.md, independently of the storage engine.
 /// </summary>
 internal static class SegmentForger
 {
@@ -16,7 +16,7 @@ internal static class SegmentForger
     private const int BatchHeaderBytes = 61;
     private const byte DataKind = 1;
 
-    /// <summary>Seals a file by what its name says it is.</summary>
+    /// <summary>Recomputes a file's checksums. The extension determines the format.</summary>
     public static void Seal(string name, Span<byte> bytes)
     {
         if (name.EndsWith(".log", StringComparison.Ordinal))

@@ -3,8 +3,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Decoding may allocate 16 times its input plus a constant: the reader's own 64 KiB and what an exception with its
-/// stack trace takes. Measured on the heap, not as the reader accounts for it.
+/// Limits a decoder's allocations to 16 times the input size, plus the reader's 64 KiB and room for an exception with
+/// its stack trace. Measures the heap instead of trusting the reader's accounting.
 /// </summary>
 internal struct AllocationOracle
 {
@@ -21,7 +21,7 @@ internal struct AllocationOracle
 
     public void Begin() => _before = GC.GetAllocatedBytesForCurrentThread();
 
-    /// <summary>True when what was allocated since <see cref="Begin"/> is within the bound.</summary>
+    /// <summary>True if the allocations since <see cref="Begin"/> are within the limit.</summary>
     public bool IsWithinBound(int inputBytes, out long allocated)
     {
         allocated = GC.GetAllocatedBytesForCurrentThread() - _before;

@@ -11,7 +11,7 @@ internal static class BatchCorpus
     /// <summary>Bytes before this one are the header, which is never compressed.</summary>
     public const int RecordsAt = RecordBatchHeader.Bytes;
 
-    /// <summary>2026-01-01, as the records and the broker's clock have it.</summary>
+    /// <summary>2026-01-01, used for record timestamps and the broker's clock.</summary>
     public const long NowMs = 1_767_225_600_000;
 
     private const int BatchesPerCodec = 40;
@@ -68,7 +68,7 @@ internal static class BatchCorpus
         return builder.ToArray();
     }
 
-    /// <summary>Bytes that compress, as real ones do.</summary>
+    /// <summary>Generates a value that is usually compressible, like real data.</summary>
     private static byte[] Value(FuzzRandom random, int lengthMax)
     {
         var length = random.Next(lengthMax + 1);

@@ -8,8 +8,8 @@ using RaftLog.Records;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Record batches as a producer sends them: validated, read record by record, searched, and where the validator calls
-/// one valid, the reader must agree with it.
+/// Fuzzes the validation, reading and searching of produced record batches. The reader must accept every batch that the
+/// validator accepts.
 /// </summary>
 internal sealed class BatchTarget : FuzzTarget
 {
@@ -69,7 +69,7 @@ internal sealed class BatchTarget : FuzzTarget
         private const int AttributesAt = 21;
         private const int DecompressedBytesMax = 256 * 1024;
 
-        /// <summary>What the decoders of third parties take for themselves, whatever comes out of them.</summary>
+        /// <summary>The fixed memory overhead of third-party decompressors, regardless of output size.</summary>
         private const int DecoderBytes = 1 << 20;
 
         private readonly FuzzBuffer _buffer = new();
@@ -89,7 +89,7 @@ internal sealed class BatchTarget : FuzzTarget
             var result = Validate(rules, out var summary, out var excess);
             if (excess > 0)
             {
-                Validate(rules, out _, out excess); // pools fill up once
+                Validate(rules, out _, out excess); // retry: pools allocate on first use
                 OracleException.Require(excess == 0, $"validation allocated {excess} bytes for {_buffer.Length}");
             }
 
@@ -207,7 +207,7 @@ internal sealed class BatchTarget : FuzzTarget
             Seal();
         }
 
-        /// <summary>Sound compression around records that are not: what only a client of ill will sends.</summary>
+        /// <summary>Wraps malformed records in valid compression, as only a malicious client would.</summary>
         private void MutateBeneathCompression(FuzzRandom random, FuzzInput donor)
         {
             new Mutator(random, _buffer).Mutate(BatchCorpus.RecordsAt, [], donor.Bytes);

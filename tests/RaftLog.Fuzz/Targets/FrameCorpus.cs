@@ -18,7 +18,7 @@ internal sealed class FrameCorpus
     /// <summary>One for each API and version, by ascending key and version.</summary>
     public IReadOnlyList<Entry> Entries { get; }
 
-    /// <summary>The entry of an API and version that are declared.</summary>
+    /// <summary>Returns the entry index for a declared API and version.</summary>
     public int IndexOf(MessageCodec codec, short version) =>
         _firstOfApi[(int)codec.Api] + version - codec.Versions.Lowest;
 

@@ -2,7 +2,7 @@ namespace RaftLog.Fuzz.Targets;
 
 /// <summary>A valid input to start from.</summary>
 /// <param name="Bytes">Its bytes; never changed.</param>
-/// <param name="BodyOffset">Where the part begins that most changes go to.</param>
+/// <param name="BodyOffset">The start of the body, which gets most mutations.</param>
 /// <param name="Structure">
 /// Positions that hold lengths, counts, tags and marks, as <see cref="Probe"/> found them.
 /// </param>
@@ -11,8 +11,8 @@ internal sealed record FuzzInput(byte[] Bytes, int BodyOffset, ushort[] Structur
     private const int ProbedBytesMax = 256;
 
     /// <summary>
-    /// Learns an input's structure from the decoder: a position whose lowest bit makes the difference between decoding
-    /// and being refused is no plain value. So mutations find lengths without a second description of every message.
+    /// Infers an input's structure from the decoder: a byte is structural if flipping its lowest bit makes decoding
+    /// fail. This lets mutations target length fields without a second schema for every message.
     /// </summary>
     public static FuzzInput Probe(byte[] bytes, int bodyOffset, Func<ReadOnlyMemory<byte>, bool> decodes)
     {

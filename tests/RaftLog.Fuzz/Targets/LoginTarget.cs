@@ -27,8 +27,7 @@ internal sealed class LoginTarget : FuzzTarget
     public override string Summary => "the tokens of PLAIN and SCRAM";
 
     /// <summary>
-    /// All but one of the names have the password. One iteration is enough for it, and as many executions as possible
-    /// is what counts.
+    /// Creates credentials for all names but one. Uses a single SCRAM iteration, to maximize executions per second.
     /// </summary>
     public override void Prepare(ulong seed)
     {

@@ -5,8 +5,7 @@ using RaftLog.Simulation;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Recovery as one might write it in an afternoon: lengths are looked at, checksums are not. The fuzzer must find it
-/// out.
+/// A deliberately naive log recovery that checks lengths but not checksums. The fuzzer must detect this bug.
 /// </summary>
 internal static class NaiveRecovery
 {

@@ -9,8 +9,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// A node's own files after something happened to them: identity, votes, checkpoint. They are refused with the
-/// exception that is documented, or hold what was written: the votes as of some moment, the checkpoint as a whole.
+/// Fuzzes a node's identity file, state journal and checkpoint. Loading must either throw the documented exception or
+/// return data that was written: the votes at some point in time, and the complete checkpoint.
 /// </summary>
 internal sealed class NodeFilesTarget : FuzzTarget
 {
@@ -70,7 +70,7 @@ internal sealed class NodeFilesTarget : FuzzTarget
             replicas.Select(static replica => $"{replica.Key}={replica.Value}").Order(StringComparer.Ordinal)
         );
 
-    /// <summary>A data directory, and every set of votes its journal held one after the other.</summary>
+    /// <summary>A data directory, and every set of votes that its journal has held.</summary>
     private sealed record Case(
         Dictionary<string, byte[]> Files,
         HashSet<string> Votes,
@@ -192,7 +192,7 @@ internal sealed class NodeFilesTarget : FuzzTarget
         }
 
         /// <remarks>
-        /// A whole file of another case of the same node is a sound file; so all cases' votes are admitted.
+        /// An intact file from another case of the same node is valid, so the votes of all cases are accepted.
         /// </remarks>
         private void RequireWritten(string votes) =>
             OracleException.Require(

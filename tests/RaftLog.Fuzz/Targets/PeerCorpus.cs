@@ -7,7 +7,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Fuzz.Targets;
 
-/// <summary>Valid peer frames and handshake messages, as a function of the random numbers alone.</summary>
+/// <summary>Generates valid peer frames and handshake messages, deterministically from the seed.</summary>
 internal static class PeerCorpus
 {
     internal static readonly NodeId From = new(1);

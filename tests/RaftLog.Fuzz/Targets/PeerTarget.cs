@@ -132,7 +132,7 @@ internal sealed class PeerTarget : FuzzTarget
                 RequireStable(header);
         }
 
-        /// <summary>The body in one piece or two, as it may lie in a pipe.</summary>
+        /// <summary>Returns the body as one or two segments, as a pipe may deliver it.</summary>
         private ReadOnlySequence<byte> Cut(FuzzRandom random)
         {
             if (_buffer.Length < 2 || random.OneIn(2))
@@ -156,7 +156,7 @@ internal sealed class PeerTarget : FuzzTarget
             return _allocation.IsWithinBound(_buffer.Length, out allocated);
         }
 
-        /// <summary>What was understood says the same when it is written and read again.</summary>
+        /// <summary>Checks that decoded messages survive an encode and decode round trip.</summary>
         private void RequireStable(in FrameHeader header)
         {
             if (header.Type is not (FrameType.Messages or FrameType.Beats))
@@ -236,7 +236,7 @@ internal sealed class PeerTarget : FuzzTarget
         }
     }
 
-    /// <summary>Keeps the messages and gives their buffers back.</summary>
+    /// <summary>Collects the messages and returns their buffers to the pool.</summary>
     private sealed class Sink(int messagesMax) : IFrameSink
     {
         internal List<(RaftGroupId Group, RaftMessage Message)> Messages { get; } = new(messagesMax);

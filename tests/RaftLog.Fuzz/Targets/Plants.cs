@@ -5,8 +5,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Decoders with a bug planted in front of the real one. Each is a mistake that real brokers have made; a fuzzer that
-/// does not find them proves nothing by finding nothing else.
+/// Wraps the real decoders with planted bugs that real brokers have had. A clean fuzz run means nothing unless the
+/// fuzzer finds these bugs.
 /// </summary>
 internal static class Plants
 {
@@ -31,7 +31,7 @@ internal static class Plants
             ),
         ];
 
-    /// <summary>Metadata v1-8 begin with an array: its elements' memory is taken first.</summary>
+    /// <summary>Allocates the leading array of Metadata v1-8 without validating its count.</summary>
     private static DecodeStatus UncheckedCount(
         ReadOnlyMemory<byte> frame,
         RequestHeader header,
@@ -51,7 +51,7 @@ internal static class Plants
         return RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem);
     }
 
-    /// <summary>Heartbeat v0-3 begin with a string: its bytes are sliced off first.</summary>
+    /// <summary>Slices the leading string of Heartbeat v0-3 without validating its length.</summary>
     private static DecodeStatus UncheckedLength(
         ReadOnlyMemory<byte> frame,
         RequestHeader header,
@@ -72,7 +72,8 @@ internal static class Plants
     }
 
     /// <summary>
-    /// ListGroups v3 is nothing but a tagged section: its fields are counted first, as zeros beyond the end.
+    /// Loops over the tagged fields of ListGroups v3, its only content, without validating their count. Reads zeros
+    /// past the end.
     /// </summary>
     private static DecodeStatus UncheckedLoop(
         ReadOnlyMemory<byte> frame,
@@ -100,7 +101,7 @@ internal static class Plants
         return RequestDecoder.TryReadBody(frame, header, bodyOffset, out body, out problem);
     }
 
-    /// <summary>Whatever is wrong with a FindCoordinator is held for an old client's way of putting it.</summary>
+    /// <summary>Accepts any malformed FindCoordinator request, as if it were a quirk of an old client.</summary>
     private static DecodeStatus SwallowedFailure(
         ReadOnlyMemory<byte> frame,
         RequestHeader header,

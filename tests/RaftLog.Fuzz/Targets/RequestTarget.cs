@@ -7,7 +7,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Fuzz.Targets;
 
-/// <summary>Reads the body behind a request's header, as <see cref="RequestDecoder.TryReadBody"/> does.</summary>
+/// <summary>Reads the body after a request's header, like <see cref="RequestDecoder.TryReadBody"/>.</summary>
 internal delegate DecodeStatus RequestBodyReader(
     ReadOnlyMemory<byte> frame,
     RequestHeader header,
@@ -79,7 +79,7 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
             Share(_past.Sum())
         );
 
-        // Short runs cannot reach the figure of a full one.
+        // Scale the threshold down for short runs.
         var required = Math.Min(CompleteDecodesMin, executions / Corpus.Entries.Count / 50);
         var least = Corpus.Entries[Array.IndexOf(_complete, _complete.Min())];
         yield return new FuzzCheck(
@@ -138,7 +138,7 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
             var body = Decode(frame, out var pair, out var allocated);
             if (allocated > 0)
             {
-                // The runtime itself may have allocated, once.
+                // Retry, because the excess may be a one-time allocation by the runtime.
                 Decode(frame, out _, out allocated);
                 OracleException.Require(allocated == 0, $"{allocated} bytes allocated for {frame.Length}");
             }
@@ -193,9 +193,9 @@ internal sealed class RequestTarget(string name, string summary, RequestBodyRead
             var input = entry.Inputs[random.Next(entry.Inputs.Length)];
             _buffer.Load(input.Bytes);
             if (random.OneIn(16))
-                return; // as it is: the deep paths are reached for certain
+                return; // unmutated input always reaches the deep paths
 
-            // Some bodies under the name of another API or version.
+            // Occasionally label the body with a different API key or version.
             if (random.OneIn(32))
             {
                 var other = corpus.Entries[random.Next(corpus.Entries.Count)];

@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Fuzz.Targets;
 
-/// <summary>Response frames: what the client SDK, and a broker that asks another one, may be sent.</summary>
+/// <summary>Fuzzes response frames, which the client SDK and brokers that call other brokers decode.</summary>
 internal sealed class ResponseTarget : FuzzTarget
 {
     private FrameCorpus? _corpus;

@@ -2,21 +2,21 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Fuzz.Targets;
 
-/// <summary>Reads one half of an API.</summary>
+/// <summary>Reads the request or the response of an API.</summary>
 internal delegate IWireMessage MessageReader(ref KafkaReader reader, short version);
 
-/// <summary>What was decoded can be encoded, and says the same when decoded again.</summary>
+/// <summary>Checks that a decoded message survives an encode and decode round trip.</summary>
 internal static class RoundTrip
 {
     /// <remarks>
-    /// The bytes differ from the input, which may hold unknown tagged fields and long varints; from then on they must
-    /// not.
+    /// The first encoding may differ from the input, which can have unknown tagged fields and overlong varints. The
+    /// second encoding must equal the first.
     /// </remarks>
     public static void Check(MessageReader read, IWireMessage message, short version)
     {
         var encoded = WireFormat.Encode(message, version);
 
-        // The input's budget was its own size's; the second reading is about content.
+        // No allocation budget: the first decode checked that, and this one checks only the content.
         var reader = new KafkaReader(encoded, long.MaxValue);
         var again = WireFormat.Encode(read(ref reader, version), version);
         OracleException.Require(reader.Remaining == 0, "bytes are left over after decoding what was encoded");

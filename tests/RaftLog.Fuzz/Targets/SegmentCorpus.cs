@@ -6,14 +6,14 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Fuzz.Targets;
 
-/// <summary>A log's folder and what was written into it.</summary>
+/// <summary>A log directory and its expected contents.</summary>
 /// <param name="Files">The folder.</param>
 /// <param name="Group">
-/// Whose log it is. Every case has its own, so that the files of another can never be the right ones.
+/// The log's Raft group. Unique per case, so that another case's files are never valid here.
 /// </param>
-/// <param name="Options">How the log was written.</param>
-/// <param name="Checkpoint">What the node's checkpoint would say after a clean stop; null after a kill.</param>
-/// <param name="Entries">Every entry the log ended up with, described, by index.</param>
+/// <param name="Options">The options that the log was written with.</param>
+/// <param name="Checkpoint">The log's checkpoint after a clean shutdown; null after a kill.</param>
+/// <param name="Entries">A description of each entry in the final log, by index.</param>
 /// <param name="Snapshots">The states that snapshots were taken of, in hex.</param>
 internal sealed record SegmentCase(
     Dictionary<string, byte[]> Files,
@@ -26,7 +26,7 @@ internal sealed record SegmentCase(
 {
     private const int Cases = 48;
 
-    /// <summary>The index behind each entry, by its own: a gap takes several.</summary>
+    /// <summary>Maps each entry's index to the next entry's index. A gap spans several indexes.</summary>
     public Dictionary<long, long> NextIndexes { get; private init; } = [];
 
     public static SegmentCase[] CreateAll(ulong seed)

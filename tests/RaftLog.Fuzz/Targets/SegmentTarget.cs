@@ -13,13 +13,12 @@ namespace RaftLog.Fuzz.Targets;
 internal delegate List<(long Index, string Entry)> LogFolderReader(Dictionary<string, byte[]> files);
 
 /// <summary>
-/// A log's folder after something happened to it. Opening it must not throw; what it serves is what was written, in
-/// order, from its first index on, or nothing; what a checkpoint vouches for is there, or the log says that it is
-/// damaged.
+/// Fuzzes the recovery of a corrupt log directory. Opening must not throw. The log must serve only written entries, in
+/// order, starting at its first index. It must have every entry that a checkpoint covers, or report corruption.
 /// </summary>
 /// <param name="name">The target's name.</param>
 /// <param name="summary">What it takes.</param>
-/// <param name="substitute">Reads instead of the engine; null is the engine.</param>
+/// <param name="substitute">A reader to test instead of the storage engine, or null.</param>
 internal sealed class SegmentTarget(string name, string summary, LogFolderReader? substitute) : FuzzTarget
 {
     private readonly long[] _verdicts = new long[3];
@@ -82,7 +81,7 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
                 return;
             }
 
-            // A checkpoint vouches for what the folder held; of a forged folder nobody can say.
+            // The checkpoint describes the original files, so it does not apply to forged files.
             var checkpoint = !_isForged && random.OneIn(2) ? written.Checkpoint : null;
             var disk = FileImage.ToDisk(_files, LogHarness.Directory);
             var services = new LogServices(_flusher, _pool, new TailCacheBudget(1 << 20));
@@ -170,7 +169,7 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             }
         }
 
-        /// <summary>Replays what there is; false when the log refused to go on.</summary>
+        /// <summary>Replays the log. Returns false if the replay stopped with an error.</summary>
         private bool Serve(PartitionLog log)
         {
             _served.Clear();
@@ -197,7 +196,7 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
                 log.Read(from, log.EndOffset, random.Between(1, 4000), atLeastOne: true, lease);
                 foreach (var batch in lease.Batches)
                 {
-                    // The answer of a read that finds only gaps.
+                    // A read that finds only gaps returns one empty batch.
                     if (lease.Batches.Count == 1 && new RecordBatchHeader(batch.Span).RecordsCount == 0)
                         continue;
                     var hex = Convert.ToHexString(batch.Span);
@@ -242,7 +241,7 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             if (!isSound || !random.OneIn(4))
                 return;
 
-            // Going on after recovery neither disturbs what was there nor hides what comes.
+            // An append after recovery must be readable, and must not change earlier entries.
             var before = _served.ToList();
             Append(log);
             OracleException.Require(Serve(log), "a sound log is sound after an append");

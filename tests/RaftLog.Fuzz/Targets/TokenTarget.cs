@@ -10,8 +10,8 @@ using RaftLog.Server.Security.Authentication;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// Logins by OAUTHBEARER. A change to the message seldom leaves Base64 behind, so the header and the claims are also
-/// changed before they are encoded: by a forger, who has only the signature of the original, or by the issuer itself.
+/// Fuzzes OAUTHBEARER authentication. A mutated message is rarely valid Base64, so the JWT header and claims are also
+/// mutated before encoding. The token then keeps the original signature (a forgery), or the issuer signs it again.
 /// </summary>
 internal sealed class TokenTarget : FuzzTarget, IKeySource
 {

@@ -5,7 +5,7 @@ using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Fuzz.Targets;
 
-/// <summary>Messages that travel in no frame: headers, and the keys and values of the coordinators' logs.</summary>
+/// <summary>Fuzzes unframed messages: headers, and the keys and values in the coordinators' logs.</summary>
 internal sealed class WireRecordTarget : FuzzTarget
 {
     private const int InputsPerVersion = 24;

@@ -4,9 +4,8 @@ using RaftLog.Raft;
 namespace RaftLog.Simulation.Consensus;
 
 /// <summary>
-/// Three replicas of the core on one thread, with logs in memory, as a driver would run them: what was proposed since
-/// the last round leaves in one message per follower, is flushed at once, and completes one proposal at a time when it
-/// is committed. Allocates nothing once it is warm.
+/// Drives three Raft cores on one thread, with in-memory logs. Each round sends new proposals in one message per
+/// follower, flushes them immediately, and completes committed proposals one by one. Does not allocate after warm-up.
 /// </summary>
 public sealed class CoreGroup
 {
@@ -41,7 +40,7 @@ public sealed class CoreGroup
     public long Completed { get; private set; }
 
     /// <summary>
-    /// Proposes so many entries, each with a completion of its own, and runs the group until all of them are called.
+    /// Proposes entries, each with a separate completion, and runs the group until all have completed.
     /// </summary>
     public void ProposeAndComplete(int count)
     {
@@ -58,7 +57,7 @@ public sealed class CoreGroup
             Round();
     }
 
-    /// <summary>One tick for everybody: heartbeats and their answers.</summary>
+    /// <summary>Ticks every replica, and delivers the heartbeats and their responses.</summary>
     public void Tick()
     {
         foreach (var replica in _replicas)
@@ -181,7 +180,7 @@ public sealed class CoreGroup
         public ReadOnlySpan<LogEntry> Read(LogIndex after, LogIndex last) =>
             new(_ring, (int)((after.Value + 1) % Capacity), (int)(last - after));
 
-        /// <summary>Half of the ring stays for followers that are behind.</summary>
+        /// <summary>Trims the log, but keeps half of the ring for lagging followers.</summary>
         public void TrimTo(LogIndex commit)
         {
             var boundary = commit - (Capacity / 2);

@@ -25,7 +25,7 @@ public sealed class DeclaredField
 
     public string Name => Property.Name;
 
-    /// <summary>The property's type without its question mark.</summary>
+    /// <summary>The property's type, with any nullable wrapper removed.</summary>
     public Type Type { get; }
 
     public Type Element { get; }

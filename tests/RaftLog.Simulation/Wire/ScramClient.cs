@@ -16,13 +16,13 @@ internal sealed class ScramClient(
 
     public string First => $"n,,{Bare}";
 
-    /// <summary>Who to log in as, escaped.</summary>
+    /// <summary>The client-first-message-bare of RFC 5802: the escaped user name and the nonce.</summary>
     private string Bare =>
         $"n={user.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={nonce}";
 
-    /// <summary>The answer to the broker's challenge.</summary>
+    /// <summary>Builds the client-final-message in response to the broker's challenge.</summary>
     /// <param name="challenge">The challenge.</param>
-    /// <param name="sentNonce">What to send as the nonce; made from the client's own and the broker's.</param>
+    /// <param name="sentNonce">Computes the nonce to send from the client's and the broker's nonces.</param>
     public string Final(string challenge, Func<string, string, string>? sentNonce = null)
     {
         var parts = challenge.Split(',');
@@ -42,7 +42,7 @@ internal sealed class ScramClient(
         return $"{unproved},p={Convert.ToBase64String([.. clientKey.Zip(signature, static (a, b) => (byte)(a ^ b))])}";
     }
 
-    /// <summary>What a broker that knows the user says in the end.</summary>
+    /// <summary>Computes the server-final-message expected from a broker that has the user's credential.</summary>
     public string ExpectedSignature() => $"v={Convert.ToBase64String(Hmac(Hmac(_salted, "Server Key"), _exchange))}";
 
     private byte[] Hmac(byte[] key, string text) =>

@@ -3,7 +3,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Simulation.Wire;
 
-/// <summary>One declared message type, whatever its kind, with what a test needs to drive it.</summary>
+/// <summary>A declared message type of any kind, with helpers to create and read it in tests.</summary>
 public sealed class WireCase
 {
     private delegate IWireMessage ReadMessage(ref KafkaReader reader, short version);
@@ -55,7 +55,7 @@ public sealed class WireCase
         return message;
     }
 
-    /// <summary>Reads with a budget that cannot be exceeded, and tells what was charged to it.</summary>
+    /// <summary>Reads with an unlimited allocation budget, and returns the amount charged.</summary>
     public IWireMessage ReadCharging(ReadOnlyMemory<byte> bytes, short version, out long charged)
     {
         var reader = new KafkaReader(bytes, long.MaxValue);

@@ -6,13 +6,13 @@ using RaftLog.BugBank;
 
 namespace RaftLog.Simulator.BugBank;
 
-/// <summary>Looks for bugs with nothing but the swarm that everything else is tested with.</summary>
+/// <summary>Searches for planted bugs with ordinary simulator runs, without tuning for any bug.</summary>
 internal static class Search
 {
-    /// <summary>Short runs: most bugs show within one leadership or two.</summary>
+    /// <summary>Runs are short, because most bugs appear within one or two leader terms.</summary>
     private const long EventsPerSeed = 10_000;
 
-    /// <summary>The most events a bug may take, unless the command line says otherwise.</summary>
+    /// <summary>The default event budget per bug.</summary>
     private const long EventsMax = 3_000_000;
 
     internal static int Run(Arguments arguments)
@@ -82,7 +82,7 @@ internal static class Search
         return first is not null;
     }
 
-    /// <summary>A sample that depends on the text alone: those whose hash with it is smallest.</summary>
+    /// <summary>Picks a deterministic sample: the bugs with the smallest hash of the text and the bug's name.</summary>
     private static IEnumerable<PlantedBug> Draw(string text, int count) =>
         Bank
             .Bugs.Where(bug => bug.FoundBy is null)

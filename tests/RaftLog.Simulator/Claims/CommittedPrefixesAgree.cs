@@ -8,9 +8,9 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// What any replica of a group commits at an index is the same everywhere and for ever, and every new leader has all of
-/// it (log matching, leader completeness, state machine safety). The ghost remembers the term and a checksum of each
-/// committed entry.
+/// Checks that all replicas commit the same entry at each index, and that every new leader has all committed entries
+/// (log matching, leader completeness, state machine safety). The ghost log, which only the checker sees, holds the
+/// term and checksum of each committed entry.
 /// </summary>
 internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration initial)
 {
@@ -29,21 +29,21 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
 
     internal LogIndex LastIndex => new(_ghost.Count);
 
-    /// <summary>The end of the offsets of everything committed, as far as seen.</summary>
+    /// <summary>The highest committed end offset observed.</summary>
     internal Offset EndOffset => Offset.Max(_endOffset, _unseenEnd);
 
-    /// <summary>The last index of all that was acknowledged to a client.</summary>
+    /// <summary>The highest index acknowledged to a client.</summary>
     internal LogIndex AcknowledgedIndex { get; private set; }
 
     /// <summary>
-    /// True once a producer's last batch may have been forgotten with its records: its retry is another batch then.
+    /// True once producer state may have been lost along with the records, so that a retry can create a duplicate.
     /// </summary>
     internal bool MayRepeatBatches { get; set; }
 
-    /// <summary>Told of a replica that commits what is gone, because it has not heard of the loss.</summary>
+    /// <summary>Called when a replica commits lost entries because it has not yet learned of the loss.</summary>
     internal Action<Node>? CommitsWhatIsGone { get; set; }
 
-    /// <summary>Told of each batch when it is first seen committed.</summary>
+    /// <summary>Called for each batch when it is first seen committed.</summary>
     internal Action<LogEntry>? BatchCommitted { get; init; }
 
     /// <summary>Null unless the group is compacted.</summary>
@@ -54,7 +54,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
 
     internal void Elected(Node node, RaftReplica group)
     {
-        // Votes may be late: only what was committed in earlier terms is promised to this one.
+        // Votes can be delayed, so the leader is only guaranteed to have entries committed in earlier terms.
         var last = LastIndex;
         while (last.Value > 0 && _ghost[(int)last.Value - 1].CommittedIn >= group.Node.Term)
             last -= 1;
@@ -71,8 +71,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     }
 
     /// <summary>
-    /// A leader was elected that says that acknowledged entries may be gone, which takes memory mode or an outage: what
-    /// its log does not hold is forgotten here too. Returns how much that is.
+    /// Handles a new leader that reports possible data loss, which happens only in memory mode or after an outage.
+    /// Drops the entries that the leader lacks from the ghost log, and returns their count.
     /// </summary>
     internal int MayHaveLost(RaftReplica group)
     {
@@ -119,7 +119,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     }
 
     /// <summary>
-    /// The group goes on from this replica alone, whatever its voters were. Returns how much is forgotten, as
+    /// Records an unclean election of this replica. Returns the number of dropped entries, like
     /// <see cref="MayHaveLost"/>.
     /// </summary>
     internal int GoesOnFrom(RaftReplica survivor)
@@ -174,7 +174,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         }
     }
 
-    /// <summary>What a witness takes for committed has the terms that it has everywhere.</summary>
+    /// <summary>Checks that a witness's committed entries have the same terms as on the other replicas.</summary>
     internal void CommitsTerms(Node node, RaftReplica witness, LogIndex after)
     {
         for (var index = LogIndex.Max(after + 1, witness.Store.FirstIndex); index <= witness.CommitIndex; index += 1)
@@ -193,7 +193,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     }
 
     /// <summary>
-    /// Who belongs to the group, and by which entry, as leaders have reported it; null before the first change.
+    /// The latest configuration reported by a leader, and its index; null before the first membership change.
     /// </summary>
     internal (LogIndex Index, RaftConfiguration Configuration)? Reported =>
         _configurations.Count > 1 ? _configurations[^1] : null;
@@ -208,8 +208,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
             : default;
 
     /// <summary>
-    /// The configuration committed last at or before an index, as a replica of a term has to know it; null when one may
-    /// have been missed.
+    /// Returns the last configuration committed at or before an index, as a replica in the given term must see it. Null
+    /// if the checker may have missed a change.
     /// </summary>
     internal RaftConfiguration? ConfigurationAt(Term term, LogIndex index)
     {
@@ -228,7 +228,9 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     internal bool Holds(Offset offset, uint crc) =>
         _batches.TryGetValue(offset.Value, out var committed) ? committed.Crc == crc : offset < _unseenEnd;
 
-    /// <summary>The same for a batch that was just acknowledged.</summary>
+    /// <summary>
+    /// Records an acknowledgement, and returns true if that batch is the one committed at the offset.
+    /// </summary>
     internal bool Acknowledge(Offset offset, uint crc, out LogIndex index)
     {
         index = _batches.TryGetValue(offset.Value, out var committed) ? committed.Index : LogIndex.Zero;
@@ -240,7 +242,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
 
     internal void TrimAskedFor(Offset target) => _trimTarget = Offset.Max(_trimTarget, target);
 
-    /// <summary>Nothing goes that nobody asked to go, whatever the clocks say.</summary>
+    /// <summary>Checks that only requested trims advance the log start offset, regardless of clock jumps.</summary>
     internal void StartsAt(Node node, RaftReplica group, Offset logStart)
     {
         if (logStart > _trimTarget)
@@ -249,7 +251,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
                 $"node {node.Id} {group.Id} starts at {logStart}, nobody trimmed beyond {_trimTarget}"
             );
 
-        // A replica that is given up, because it committed what its leader has lost since, may have trimmed that too.
+        // A replica that was excluded for committing entries that the leader later lost may have trimmed them too.
         var committed = node.IsCorruptionExpected[group.Id.Partition]
             ? Offset.Max(EndOffset, _endOffsetBeforeLoss)
             : EndOffset;
@@ -260,7 +262,10 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
             );
     }
 
-    /// <summary>Committed and trimmed in one event, or rotten: another replica will say what it was.</summary>
+    /// <summary>
+    /// Adds placeholders for entries that are corrupt, or were committed and trimmed in one event. Another replica will
+    /// supply their digests.
+    /// </summary>
     private void Skip(RaftReplica group, LogIndex last, Offset endOffset)
     {
         if (_lost.IsGone(group.Node.Term, last, out _))
@@ -275,8 +280,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     }
 
     /// <summary>
-    /// True for an entry that may be what compaction has left of committed ones. Whether it has left enough is another
-    /// claim.
+    /// True if the entry may be the compacted form of committed entries. A separate invariant checks that compaction
+    /// kept the required records.
     /// </summary>
     private bool IsCompactedForm(Node node, RaftReplica group, in LogEntry entry)
     {
@@ -296,7 +301,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         var ghosts = CollectionsMarshal.AsSpan(_ghost)[((int)entry.Index.Value - 1)..(int)last.Value];
         foreach (var ghost in ghosts)
         {
-            // What nobody saw whole stays unknown.
+            // An entry that the checker never saw uncompacted stays unknown.
             if (!ghost.IsKnown)
                 _unseenEnd = Offset.Max(_unseenEnd, entry.EndOffset);
             else if (ghost.Term != entry.Term)
@@ -395,7 +400,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     }
 
     /// <summary>
-    /// A batch's own checksum, which leaves out what the leader stamps; a hash of the bytes of other entries.
+    /// Returns a batch's CRC, which excludes the fields set by the leader, or a payload hash for other entries.
     /// </summary>
     private static uint ChecksumOf(in LogEntry entry)
     {

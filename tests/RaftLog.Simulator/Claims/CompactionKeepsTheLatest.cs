@@ -7,9 +7,10 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// Each replica of a compacted group holds every committed record at its offset, unless a committed order lets it go:
-/// it is superseded below the order's end, or a tombstone below its horizon. And no replica holds a record without the
-/// tombstone that deleted it. Records of transactions have keys, and claims, of their own.
+/// Checks that each replica of a compacted group has every committed record at its offset, unless a committed
+/// compaction order allows its removal: it is superseded below the order's end, or is a tombstone below the order's
+/// horizon. No replica may keep a deleted record without its tombstone. Transactional records use separate keys and
+/// invariants.
 /// </summary>
 internal sealed class CompactionKeepsTheLatest(World world)
 {
@@ -21,7 +22,7 @@ internal sealed class CompactionKeepsTheLatest(World world)
     private bool _hasLost;
     private bool _wasLedByDamaged;
 
-    /// <summary>An entry is committed for the first time.</summary>
+    /// <summary>Records an entry when it is first committed.</summary>
     internal void Committed(in LogEntry entry)
     {
         if (entry.Kind == EntryKind.Command && CompactionOrder.IsCompactionOrder(entry.PayloadSpan))
@@ -38,19 +39,22 @@ internal sealed class CompactionKeepsTheLatest(World world)
     }
 
     /// <summary>
-    /// Entries were committed that nobody has seen: any record before <paramref name="end"/> may have gone for them.
+    /// Notes that the checker missed committed entries, which may supersede any record before <paramref name="end"/>.
     /// </summary>
     internal void Missed(Offset end) => _unseenEnd = Offset.Max(_unseenEnd, end);
 
-    /// <summary>Committed entries are lost, and with them those that others had gone for.</summary>
+    /// <summary>
+    /// Disables the check after data loss, because the lost records may have superseded compacted records.
+    /// </summary>
     internal void GiveUp() => _hasLost = true;
 
     /// <summary>
-    /// A leader that lacks tombstones or orders passes that on to those it fills (docs/operating/corruption.md).
+    /// Notes a leader with a corrupt log. The replicas that it refills will lack the same tombstones and compaction
+    /// orders (docs/operating/corruption.md).
     /// </summary>
     internal void LedByDamaged() => _wasLedByDamaged = true;
 
-    /// <summary>True when all records of a batch are, unchanged, of the batch that was committed there.</summary>
+    /// <summary>True if the batch's records are an unchanged subset of the batch committed at that offset.</summary>
     internal bool IsRestOfCommitted(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);
@@ -61,10 +65,12 @@ internal sealed class CompactionKeepsTheLatest(World world)
             : header.BaseOffset < _unseenEnd;
     }
 
-    /// <summary>Reads all that a replica knows to be committed.</summary>
-    /// <param name="node">Where it is.</param>
+    /// <summary>Reads and checks a replica's committed records.</summary>
+    /// <param name="node">The replica's node.</param>
     /// <param name="partition">The replica.</param>
-    /// <param name="trimmedEnd">What lies before may stay as it likes, since nobody can read it.</param>
+    /// <param name="trimmedEnd">
+    /// Records before this offset need not be removed, because no client can read them.
+    /// </param>
     internal void Check(Node node, Partition partition, Offset trimmedEnd)
     {
         if (_hasLost || Read(node, partition, out var end) is not { } held)
@@ -113,7 +119,7 @@ internal sealed class CompactionKeepsTheLatest(World world)
     }
 
     /// <summary>
-    /// The offsets of the committed records; null when the log does not read back, as it was made to.
+    /// Returns the offsets of the committed records, or null if an injected fault has made the log unreadable.
     /// </summary>
     private HashSet<Offset>? Read(Node node, Partition partition, out Offset end)
     {

@@ -12,7 +12,7 @@ internal sealed class CorruptionHeals(World world, List<Node> nodes, Clients cli
 
     /// <param name="histories">The committed entries of each group.</param>
     /// <param name="kill">Kills a node, and starts it again later.</param>
-    /// <param name="runUntil">Runs for at most so many milliseconds; false if the condition was not reached.</param>
+    /// <param name="runUntil">Runs until a condition holds or a timeout in ms expires; false on timeout.</param>
     /// <param name="converge">Null once the cluster has recovered; otherwise the reason.</param>
     internal void Check(
         List<CommittedPrefixesAgree> histories,

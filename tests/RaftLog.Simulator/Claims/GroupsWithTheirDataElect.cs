@@ -30,8 +30,8 @@ internal sealed class GroupsWithTheirDataElect(Swarm swarm, IReadOnlyList<Node> 
                 ? EndOf(witness.Replicas[group])
                 : default;
 
-        // A decayed log is as good as an intact one while the other voter has its corrupt entries. In memory mode a
-        // power cut may have taken them.
+        // A partly corrupt (decayed) log counts as intact while the other voter has good copies of the corrupt entries.
+        // In memory mode, a power cut may have lost those copies.
         var hasLostCopy = swarm.MemoryGroups[group] && complete.Count < committed.Configuration.Voters.Count;
         var readable = complete.FindAll(node =>
             !node.IsBeyondRepair(group) || (lost.IsDecayed(group, node.Member) && !hasLostCopy)

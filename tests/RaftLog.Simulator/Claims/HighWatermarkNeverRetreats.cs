@@ -3,8 +3,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// A replica's high watermark never falls and never passes what is committed, and a leader that serves shows at least
-/// what any leader of an earlier or the same term showed.
+/// Checks that a replica's high watermark never decreases or exceeds the committed end offset. A serving leader's high
+/// watermark must be at least that of any leader of the same or an earlier term.
 /// </summary>
 internal sealed class HighWatermarkNeverRetreats
 {

@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// What was committed until a leader said that it may be gone. A learner that has not heard of this leader may still
-/// commit it, by messages that were long on their way, and nothing else in its place.
+/// Committed entries that were dropped when a leader reported data loss. A learner that does not know this leader yet
+/// may still commit them through delayed messages, but must not commit different entries at those indexes.
 /// </summary>
 internal sealed class LostHistory
 {
@@ -12,8 +12,8 @@ internal sealed class LostHistory
         _losses.Add((leader, kept, lost.ToArray()));
 
     /// <summary>
-    /// True where a replica of this term goes by a history that is gone by now. What that has at the index is then in
-    /// <paramref name="ghost"/>, or nothing when it ended before.
+    /// True if a replica in this term follows a lost history at the index. Then <paramref name="ghost"/> is that
+    /// history's entry, or null if the history ended earlier.
     /// </summary>
     internal bool IsGone(Term term, LogIndex index, out CommittedEntryDigest? ghost)
     {

@@ -10,7 +10,7 @@ internal sealed class OneClusterIsFormed(IReadOnlyList<Node> nodes)
 {
     private Formation? _formed;
 
-    /// <returns>True when this node is the first to act.</returns>
+    /// <returns>True if this node is the first to use the cluster's formation.</returns>
     internal bool Formed(Node node, Formation formation)
     {
         if (_formed is not null)

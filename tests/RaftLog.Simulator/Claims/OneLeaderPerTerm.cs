@@ -25,11 +25,11 @@ internal sealed class OneLeaderPerTerm
 }
 
 /// <summary>
-/// A replica gives its vote of a term to one candidate, whatever crashes in between, and a leader has the votes of a
-/// majority of its configuration. Kept outside the nodes, by what they send. A suspect may have forgotten its vote, so
-/// its second vote counts only in a unanimous election. A restored disk may also forget a vote of a term that never had
-/// a leader. A leader of an earlier term can end its suspicion, and it then votes again. The second vote replaces the
-/// first, so a candidate that still relied on the first would not count as elected.
+/// Checks, from the messages sent, that a replica votes for one candidate per term even across crashes, and that a
+/// leader has the votes of a majority of its configuration. A suspect replica may have forgotten its vote, so its
+/// second vote counts only in a unanimous election. A restored disk may also forget a vote in a term that never had a
+/// leader. A leader of an earlier term can clear the suspect flag, and the replica then votes again. The second vote
+/// replaces the first, so a candidate that still relied on the first would not count as elected.
 /// </summary>
 internal sealed class OneGrantPerTerm
 {

@@ -3,14 +3,14 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// Replicas that have caught up hold the same entries. Each compacts in its own time, so what is left of batches is
-/// compared with what was committed.
+/// Checks that caught-up replicas have identical entries. Replicas compact independently, so compacted batches are
+/// compared with the committed originals instead.
 /// </summary>
 internal static class ReplicasAreByteEqual
 {
     /// <summary>
-    /// Compares sound replicas with the one of them that goes back furthest, which is read whole by that. Not with the
-    /// leader: a bit may have flipped in its log too, where nobody has had to read since.
+    /// Compares intact replicas with the one that has the lowest first index, which also reads that log in full. The
+    /// leader is not the reference, because its log may have an undetected bit flip.
     /// </summary>
     internal static void Check(List<Node> members, int group, CommittedPrefixesAgree committed)
     {

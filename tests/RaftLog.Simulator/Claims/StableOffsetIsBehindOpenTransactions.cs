@@ -4,11 +4,11 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// No replica of a group takes a readable record for stable before the marker of its transaction is committed.
+/// Checks that no replica's last stable offset passes a readable record before its transaction marker is committed.
 /// </summary>
 internal sealed class StableOffsetIsBehindOpenTransactions
 {
-    /// <summary>By producer: where its transaction begins that is open by the committed batches.</summary>
+    /// <summary>The first offset of each producer's open transaction, according to the committed batches.</summary>
     private readonly Dictionary<long, Offset> _open = [];
     private Offset _end;
 

@@ -3,8 +3,7 @@ using RaftLog.Raft;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// Whether one configuration may follow another (Raft §6): no majority of the one may do without every majority of the
-/// other.
+/// Checks that a configuration change is safe (Raft §6): every old quorum must intersect every new quorum.
 /// </summary>
 internal static class Steps
 {

@@ -3,8 +3,8 @@ using RaftLog.Simulator.Transactions;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// A transaction has one fate: its producer and every reader of every partition, at any time, see it committed, or none
-/// does. Nobody asks the coordinator.
+/// Checks that a transaction's producer and all consumers of all partitions always agree on whether it committed. Does
+/// not consult the coordinator.
 /// </summary>
 internal sealed class TransactionFates
 {
@@ -38,7 +38,8 @@ internal sealed class TransactionFates
     }
 
     /// <summary>
-    /// Who has read a group to its end has seen each committed record that was not trimmed, or a later one of its key.
+    /// Checks that a consumer at the end of the log has seen every untrimmed committed record, or a later record with
+    /// the same key.
     /// </summary>
     internal void RequireCommitted(int group, Offset logStart, Dictionary<byte, Offset> latest)
     {

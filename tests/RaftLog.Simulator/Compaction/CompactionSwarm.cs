@@ -7,8 +7,8 @@ using RaftLog.Simulation;
 namespace RaftLog.Simulator.Compaction;
 
 /// <summary>
-/// How the knobs of a seed with compacted topics stand: few keys, tombstones that go within seconds, maps of a few
-/// keys, steps of one entry.
+/// Random compaction settings for a seed: few keys, tombstones that expire in seconds, tiny offset maps, and steps of
+/// one entry.
 /// </summary>
 internal sealed class CompactionSwarm(DeterministicRandom random)
 {
@@ -38,7 +38,8 @@ internal sealed class CompactionSwarm(DeterministicRandom random)
         };
 
     /// <summary>
-    /// Trims stand for retention: by a clock that jumps, it would delete segments of gaps that nobody asked to go.
+    /// Enables compaction and disables retention, which trims stand in for. After a clock jump, retention would delete
+    /// segments of gaps that no trim covered.
     /// </summary>
     internal PartitionSettings Apply(PartitionSettings settings) =>
         settings with
@@ -47,7 +48,7 @@ internal sealed class CompactionSwarm(DeterministicRandom random)
             DeletesOldSegments = false,
         };
 
-    /// <summary>Adds a record with a key, or one time in four its tombstone. A retry gets the same.</summary>
+    /// <summary>Appends a keyed record, 25% of the time a tombstone. A retry generates the same record.</summary>
     internal void Append(RecordBatchBuilder batch, long timestampMs, ReadOnlySpan<byte> value)
     {
         var choice = new DeterministicRandom((ulong)((timestampMs * 4) + batch.Count));

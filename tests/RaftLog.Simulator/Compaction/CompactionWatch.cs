@@ -6,8 +6,8 @@ using RaftLog.Simulator.Claims;
 namespace RaftLog.Simulator.Compaction;
 
 /// <summary>
-/// Says when a compacted replica is read whole, which costs too much after every event, and follows those that were
-/// left behind.
+/// Decides when to check a compacted replica in full, which is too expensive after every event. Also tracks replicas
+/// that missed a compaction.
 /// </summary>
 internal sealed class CompactionWatch(World world, LostMembers lost)
 {
@@ -20,8 +20,8 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
     private readonly Dictionary<(int Node, int Group), long> _dueAt = [];
 
     /// <summary>
-    /// A copy that was left behind counts as one that has rotted. So does one that was to compact records which its
-    /// group has lost since, as memory mode allows.
+    /// Treats a replica as corrupt if it missed a compaction, or if it was ordered to compact records that its group
+    /// has since lost, as memory mode allows.
     /// </summary>
     internal void FollowOrigin(Node node, int group, bool isInMemory)
     {
@@ -35,7 +35,8 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
     }
 
     /// <summary>
-    /// Soon after a pass, when the replica has caught up after a start, and when it begins or ceases to serve.
+    /// Checks a replica soon after a compaction pass, after it catches up following a restart, and when it starts or
+    /// stops serving.
     /// </summary>
     internal void Check(Node node, int group, CommittedPrefixesAgree committed)
     {

@@ -2,11 +2,11 @@ using RaftLog.Records;
 
 namespace RaftLog.Simulator.Compaction;
 
-/// <summary>What is remembered of a record.</summary>
-/// <param name="Offset">Where it is.</param>
+/// <summary>The checker's summary of a record.</summary>
+/// <param name="Offset">The record's offset.</param>
 /// <param name="Key">A checksum of its key.</param>
 /// <param name="Value">A checksum of its value; null for a tombstone.</param>
-/// <param name="TimestampMs">Its time.</param>
+/// <param name="TimestampMs">The record's timestamp.</param>
 internal readonly record struct KeyedRecord(Offset Offset, uint Key, uint? Value, long TimestampMs)
 {
     internal static List<KeyedRecord> AllOf(ReadOnlySpan<byte> batch)

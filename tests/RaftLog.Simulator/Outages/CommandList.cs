@@ -17,7 +17,7 @@ internal sealed class CommandList : IReplicatedState
 
     public void Committed(LogIndex index)
     {
-        // The claims compare logs, and use acknowledgements for what is committed.
+        // Not needed: the invariants compare logs, and infer commits from acknowledgements.
     }
 
     public void WriteSnapshot(IBufferWriter<byte> output) =>

@@ -1,6 +1,6 @@
 namespace RaftLog.Simulator.Outages;
 
-/// <summary>Strikes the disks of any number of machines at once.</summary>
+/// <summary>Injects disk faults on any number of machines at once.</summary>
 internal sealed class DiskOutage(
     World world,
     List<Node> machines,
@@ -60,7 +60,7 @@ internal sealed class DiskOutage(
     }
 
     /// <summary>
-    /// If several disks went back, no voter might remember a term, and the term would get a second leader.
+    /// Rolls back at most one disk. Otherwise all voters could forget a term, and elect a second leader in it.
     /// </summary>
     private void RollBackOnce(Node node)
     {

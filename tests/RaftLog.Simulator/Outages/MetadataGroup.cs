@@ -5,8 +5,8 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Simulator.Outages;
 
 /// <summary>
-/// A group that is opened as the broker opens its metadata: no report of its members, no witness, and no tolerance for
-/// missing entries.
+/// A group configured like the broker's metadata group: no membership reports, no witness, and no tolerance for missing
+/// entries.
 /// </summary>
 internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnlyList<Node> voters)
 {
@@ -21,7 +21,7 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
     private int _commands;
     private int _lastAcknowledged;
 
-    /// <summary>The voters that run with their first disk.</summary>
+    /// <summary>The running voters that were never wiped.</summary>
     private List<Node> Running => [.. voters.Where(static node => node.IsUp && !node.WasWiped)];
 
     internal void Open(Node node, ReplicationHost host)
@@ -50,7 +50,7 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
         return number;
     }
 
-    /// <summary>After each event on a node.</summary>
+    /// <summary>Checks the group's invariants after each event on a node.</summary>
     internal void Check(Node node)
     {
         if (!node.IsUp || node.IsDying || !_open.TryGetValue(node, out var open))
@@ -87,7 +87,8 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
     }
 
     /// <summary>
-    /// Empty once a command from <paramref name="since"/> on is acknowledged and all voters have equal logs.
+    /// Returns an empty string once command <paramref name="since"/> or a later one is acknowledged, and all voters
+    /// have equal logs.
     /// </summary>
     internal string Difference(int since)
     {

@@ -3,7 +3,7 @@ using RaftLog.Raft;
 namespace RaftLog.Simulator.Outages;
 
 /// <summary>
-/// Plays the controller: keeps a target for each group and gives it to every replica, as the broker does.
+/// Simulates the controller: keeps each group's target assignment and passes it to every replica, as the broker does.
 /// </summary>
 internal sealed class Reassignments(World world, IReadOnlyList<Node> machines, LostMembers lost)
 {

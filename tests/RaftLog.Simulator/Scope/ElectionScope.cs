@@ -2,13 +2,13 @@ using RaftLog.Raft;
 
 namespace RaftLog.Simulator.Scope;
 
-/// <summary>How far the search through elections went.</summary>
+/// <summary>The result of the exhaustive election search.</summary>
 /// <param name="States">States of a whole group that were checked.</param>
 /// <param name="Histories">Membership histories whose states were all checked.</param>
-/// <param name="IsComplete">True when there are no others.</param>
-/// <param name="MustElect">States in which a leader is promised.</param>
+/// <param name="IsComplete">True if all histories were checked.</param>
+/// <param name="MustElect">States in which a leader must be elected.</param>
 /// <param name="BestRemaining">States in which a leader reports that entries may be missing.</param>
-/// <param name="Violation">The first broken claim; null for none.</param>
+/// <param name="Violation">The first violated invariant, or null.</param>
 public sealed record ElectionScopeOutcome(
     long States,
     int Histories,
@@ -39,7 +39,9 @@ public sealed class ElectionScope
 
     private ElectionScope() { }
 
-    /// <summary>Searches whole histories until so many states are checked, all are, or a claim is broken.</summary>
+    /// <summary>
+    /// Searches whole histories until the state limit is reached, none remain, or an invariant fails.
+    /// </summary>
     public static ElectionScopeOutcome Search(long statesMax)
     {
         var (scope, all, searched) = (new ElectionScope(), GroupHistory.All().ToList(), 0);

@@ -3,7 +3,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Simulator.Scope;
 
-/// <summary>What a state of one replica looks like from outside.</summary>
+/// <summary>The externally visible part of a replica's state.</summary>
 internal sealed record LocalView(
     bool IsLeader,
     int Term,
@@ -15,9 +15,9 @@ internal sealed record LocalView(
 );
 
 /// <summary>
-/// The states single replicas can be in, and where each action takes them. A replica is deterministic, so each step of
-/// each state is made once, by the real core, which is brought there by its history; whole clusters are then
-/// combinations of numbers.
+/// Caches the states of single replicas and their transitions. Replicas are deterministic, so the real Raft core
+/// computes each transition once, after replaying the steps that lead to the state. A cluster state is then a tuple of
+/// state ids.
 /// </summary>
 internal sealed class LocalStates
 {
@@ -61,10 +61,10 @@ internal sealed class LocalStates
 
     internal LocalView this[int state] => _views[state];
 
-    /// <summary>Who gets a message, from 0.</summary>
+    /// <summary>Returns the zero-based index of a message's receiver.</summary>
     internal int ReceiverOf(int message) => _messages[message].Message.To.Value - 1;
 
-    /// <summary>Where an action takes a replica, and the messages it sends by it.</summary>
+    /// <summary>Returns a replica's state after an action, and the messages that it sends.</summary>
     internal (int State, int[] Sent) Step(int state, ScopeAction action, int message)
     {
         ref var known = ref CollectionsMarshal.GetValueRefOrAddDefault(

@@ -2,7 +2,9 @@ using RaftLog.Raft;
 
 namespace RaftLog.Simulator.Scope;
 
-/// <summary>A log in memory with one entry per index, that keeps apart what was appended and what is durable.</summary>
+/// <summary>
+/// An in-memory log with one entry per index, which tracks the last and the durable index separately.
+/// </summary>
 internal sealed class ScopeLog : ILogView
 {
     private readonly List<LogEntry> _entries = [];

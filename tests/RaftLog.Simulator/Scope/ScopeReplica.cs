@@ -2,7 +2,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Simulator.Scope;
 
-/// <summary>What can happen to one replica in the small scope.</summary>
+/// <summary>The actions that the exhaustive search can apply to a replica.</summary>
 internal enum ScopeAction
 {
     Campaign,
@@ -12,7 +12,7 @@ internal enum ScopeAction
     Deliver,
 }
 
-/// <summary>A message under way with the entries it carries; compared by value.</summary>
+/// <summary>An in-flight message and its entries, compared by value.</summary>
 internal sealed record ScopeMessage(RaftMessage Message, string Log, LogEntry[] Entries)
 {
     public bool Equals(ScopeMessage? other) => other is not null && Message == other.Message && Log == other.Log;
@@ -21,8 +21,8 @@ internal sealed record ScopeMessage(RaftMessage Message, string Log, LogEntry[] 
 }
 
 /// <summary>
-/// One replica of the core with the driver's duties in their simplest correct form: hard states are durable at once,
-/// entries when told.
+/// A Raft core with the simplest correct driver: hard state is durable immediately, and entries after an explicit
+/// flush.
 /// </summary>
 internal sealed class ScopeReplica
 {

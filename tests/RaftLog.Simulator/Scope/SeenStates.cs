@@ -3,7 +3,7 @@ using System.Numerics;
 namespace RaftLog.Simulator.Scope;
 
 /// <summary>
-/// A set of 64-bit hashes in one array. Two of 10^7 states share one with a chance of about 3 in a million.
+/// A set of 64-bit hashes in one array. With 10^7 states, the probability of a collision is about 3 in a million.
 /// </summary>
 internal sealed class SeenStates(long statesMax)
 {
@@ -11,7 +11,7 @@ internal sealed class SeenStates(long statesMax)
 
     internal long Count { get; private set; }
 
-    /// <summary>False when it was there.</summary>
+    /// <summary>Adds a state. Returns false if it was already present.</summary>
     internal bool Add(ReadOnlySpan<int> state, ReadOnlySpan<int> messages)
     {
         var hash = 14695981039346656037UL;

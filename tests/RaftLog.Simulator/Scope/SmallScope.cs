@@ -1,15 +1,15 @@
 namespace RaftLog.Simulator.Scope;
 
-/// <summary>How far a search went.</summary>
+/// <summary>The result of an exhaustive search.</summary>
 /// <param name="States">Distinct states of the whole cluster.</param>
-/// <param name="Depth">Every state within so many steps was visited.</param>
-/// <param name="IsComplete">True when there are no others.</param>
+/// <param name="Depth">The depth up to which every state was visited.</param>
+/// <param name="IsComplete">True if all reachable states were visited.</param>
 /// <param name="LocalStates">Distinct states of single replicas.</param>
 /// <param name="Steps">Distinct steps of single replicas, each made once by the real core.</param>
 /// <param name="Messages">Distinct messages.</param>
 /// <param name="Commits">States in which something is committed.</param>
 /// <param name="TwoLeaders">States in which both terms have had a leader.</param>
-/// <param name="Violation">What was broken; null when nothing was.</param>
+/// <param name="Violation">The violated invariant, or null.</param>
 public sealed record ScopeOutcome(
     long States,
     int Depth,
@@ -23,9 +23,10 @@ public sealed record ScopeOutcome(
 );
 
 /// <summary>
-/// Breadth first through everything three replicas can do within two terms, three entries and two crashes that lose
-/// what is not flushed: campaign, propose, flush, crash, and deliver any message under way in any order, or never. In
-/// every state figure 3 of the Raft paper holds against a ghost that remembers votes, leaders and committed entries.
+/// Searches breadth-first through all behaviors of three replicas, bounded by two terms, three entries and two crashes
+/// that lose unflushed entries. The actions are campaign, propose, flush, crash, and deliver (in any order, or never).
+/// Every state is checked against figure 3 of the Raft paper, using ghost state that records votes, leaders and
+/// committed entries.
 /// </summary>
 public sealed class SmallScope
 {
@@ -45,13 +46,13 @@ public sealed class SmallScope
 
     private SmallScope(long statesMax) => (_statesMax, _seen) = (statesMax, new SeenStates(statesMax));
 
-    /// <summary>Searches until so many states are seen, all are, or a claim is broken.</summary>
+    /// <summary>Searches until the state limit is reached, no states remain, or an invariant fails.</summary>
     public static ScopeOutcome Search(long statesMax) => new SmallScope(statesMax).Run();
 
     private ScopeOutcome Run()
     {
-        // A state: a number per replica, crashes, ghost (two words), then the messages under way, ascending, behind
-        // their count.
+        // State layout: a state id per replica, the crash count, the ghost state (two words), the in-flight message
+        // count, and the message ids in ascending order.
         var level = new List<int>();
         Span<int> first = [0, 1, 2, 0, 0, 0];
         Add(level, first, []);
@@ -102,7 +103,7 @@ public sealed class SmallScope
         {
             var view = _local[state[i]];
 
-            // All replicas are alike at first, so the first to campaign may as well be the first.
+            // Symmetry reduction: all replicas start out identical, so only replica 0 needs to campaign first.
             var isFirst = i == 0 || _local[state[0]].Term > 0 || messages.Length > 0;
             if (!view.IsLeader && view.Term < TermsMax && isFirst)
                 Go(state, messages, i, ScopeAction.Campaign, -1);
@@ -162,7 +163,7 @@ public sealed class SmallScope
             Add(_next, reached, underWay);
     }
 
-    /// <summary>Takes what a replica shows into the ghost, and holds it against what the ghost knows.</summary>
+    /// <summary>Checks a replica against the ghost state, and updates the ghost state.</summary>
     private void Haunt(Span<int> state, int replica)
     {
         var view = _local[state[replica]];
@@ -213,7 +214,7 @@ public sealed class SmallScope
         }
     }
 
-    /// <summary>True when it is news.</summary>
+    /// <summary>Records a value in the ghost state. Returns true if none was recorded before.</summary>
     private bool Remember(ref int ghost, int shift, int value, string claim, LocalView view, int replica)
     {
         var known = (ghost >> shift) & 3;

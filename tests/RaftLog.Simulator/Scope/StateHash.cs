@@ -4,9 +4,8 @@ using System.Reflection;
 namespace RaftLog.Simulator.Scope;
 
 /// <summary>
-/// 64 bits over everything an object's private fields hold, however deep, so that two states with one hash behave alike
-/// whatever comes. Of buffers the count matters and not the capacity. Each object is visited once. Visitors are
-/// compiled per type: nothing is boxed.
+/// Computes a deep 64-bit hash of an object's private fields, so that states with equal hashes behave identically.
+/// Ignores the unused capacity of buffers, and visits each object once. Visitors are compiled per type to avoid boxing.
 /// </summary>
 internal sealed class StateHash
 {
@@ -23,7 +22,9 @@ internal sealed class StateHash
         BindingFlags.Instance | BindingFlags.NonPublic
     )!;
 
-    /// <summary>Room for sorting, and what never changes here.</summary>
+    /// <summary>
+    /// Fields left out of the hash: scratch space for sorting, and values that never change in the search.
+    /// </summary>
     private static readonly HashSet<string> Skipped =
     [
         "_scratch",

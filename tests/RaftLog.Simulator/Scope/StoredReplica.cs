@@ -2,7 +2,7 @@ using RaftLog.Raft;
 
 namespace RaftLog.Simulator.Scope;
 
-/// <summary>What a replica knows about its own log when it starts.</summary>
+/// <summary>The condition of a replica's log, as known to the replica at startup.</summary>
 internal enum DiskState
 {
     /// <summary>The log ends with the last entry that it acknowledged.</summary>
@@ -28,8 +28,8 @@ internal sealed class StoredReplica
 
     /// <param name="history">The group's log.</param>
     /// <param name="member">The replica.</param>
-    /// <param name="state">What it knows about its log.</param>
-    /// <param name="held">How many entries of the history it has.</param>
+    /// <param name="state">The condition of its log.</param>
+    /// <param name="held">The number of history entries in its log.</param>
     /// <param name="hasStaleTail">
     /// True for the deposed leader of term 1, whose uncommitted entries go beyond the end of the history.
     /// </param>
@@ -142,7 +142,7 @@ internal sealed class StoredReplica
     public override string ToString() =>
         $"{(Member.IsWitness ? "witness" : $"replica {Member.Node}")} {State.ToString().ToLowerInvariant()} at {Held}{(HasStaleTail ? " with a stale tail" : "")}";
 
-    /// <summary>The core is deterministic, so it responds to each candidate only once.</summary>
+    /// <summary>Caches the response to each candidate, because the Raft core is deterministic.</summary>
     private RaftMessage Vote(StoredReplica candidate, in RaftMessage request)
     {
         if (_votes.TryGetValue(candidate, out var known))

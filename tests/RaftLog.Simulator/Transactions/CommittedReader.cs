@@ -5,12 +5,12 @@ using RaftLog.Simulator.Claims;
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// Reads with read_committed, and drops what is aborted the way Kafka's clients do: by the list of each answer, up to
-/// the abort marker.
+/// Reads with read_committed. Like Kafka's clients, it uses each response's list of aborted transactions to drop
+/// records up to the abort marker.
 /// </summary>
 internal sealed class CommittedReader(World world, TransactionFates fates)
 {
-    /// <summary>Where each key was seen last.</summary>
+    /// <summary>The last offset seen for each key.</summary>
     internal Dictionary<byte, Offset> Latest { get; } = [];
 
     internal Offset Position { get; set; }
@@ -39,8 +39,8 @@ internal sealed class CommittedReader(World world, TransactionFates fates)
             var isVisible = !dropped.Contains(header.ProducerId);
             world.Statistics.Sometimes(isVisible ? "committed record read" : "aborted record dropped");
 
-            // A copy that was filled during a pass may have a superseded record without its commit marker, and count it
-            // to the next abort.
+            // A replica refilled during a compaction pass may have a superseded record without its commit marker, and
+            // attribute the record to the next aborted transaction.
             if (!isVisible && partition.Settings.Compaction is not null)
                 continue;
             fates.Observe(

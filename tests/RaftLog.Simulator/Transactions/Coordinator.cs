@@ -5,8 +5,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// The broker's <see cref="TransactionMachine"/> for one leadership, in the process of a node: it stands still and dies
-/// with that. One that was deposed does not hear of it, and goes on sending the markers that it owes.
+/// Runs the broker's <see cref="TransactionMachine"/> for one leader term. It pauses and crashes with its node. A
+/// deposed coordinator is not notified, and keeps sending its pending markers.
 /// </summary>
 internal sealed class Coordinator
 {
@@ -40,8 +40,8 @@ internal sealed class Coordinator
         new(Clients.FirstTimestampMs + _clockErrorMs + (_world.Now / World.Ms(1)), _world.Now / World.Ms(1));
 
     /// <summary>
-    /// Sends it a request, which arrives only as long as <paramref name="isWanted"/>. The answer is the caller's to
-    /// carry back.
+    /// Sends the coordinator a request, which is delivered only while <paramref name="isWanted"/> returns true. The
+    /// caller must transport the response.
     /// </summary>
     internal void Ask(TransactionRequest request, Func<bool> isWanted, Action<TransactionResponse> answered) =>
         ToSelf(() =>
@@ -102,7 +102,7 @@ internal sealed class Coordinator
             _courier.To(node, () => node.Partitions[group].AppendMarker(order.Marker, kind, reply, 0));
         }
 
-        // A deposed one gives up in the end, or there would be ever more of them.
+        // A deposed coordinator eventually stops retrying. Otherwise zombie coordinators would accumulate.
         if (_log.Term.Value - _term.Value < 3)
             After(RetryMs, () => SendMarkers(order, owed));
     }

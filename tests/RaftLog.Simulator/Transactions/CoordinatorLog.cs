@@ -1,8 +1,8 @@
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// Stands for a partition of <c>__transaction_state</c>: only its newest leader commits, and what is committed stays.
-/// The run's own groups would not do, since they are trimmed at random and may lose records to rot.
+/// Models a partition of <c>__transaction_state</c>: only the newest leader commits, and committed records are never
+/// lost. The simulated groups are unsuitable, because they are trimmed at random and may lose records to corruption.
 /// </summary>
 internal sealed class CoordinatorLog
 {
@@ -13,7 +13,9 @@ internal sealed class CoordinatorLog
 
     internal IReadOnlyList<(byte[] Key, byte[]? Value)> Records => _records;
 
-    /// <summary>The next leader has all that is committed, and any part of the rest. It finds that compacted.</summary>
+    /// <summary>
+    /// Starts a new term. Keeps all committed records and a random prefix of the rest, and compacts them.
+    /// </summary>
     internal void Elect(World world)
     {
         Term = new Term(Term.Value + 1);
@@ -28,7 +30,7 @@ internal sealed class CoordinatorLog
             _records.Add(record);
     }
 
-    /// <summary>Commits the first so many records; false for a leader that was deposed.</summary>
+    /// <summary>Commits the log up to the given record count. Returns false for a deposed leader.</summary>
     internal bool TryCommit(Term term, int count)
     {
         if (term != Term)

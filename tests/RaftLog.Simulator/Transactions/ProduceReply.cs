@@ -2,7 +2,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Simulator.Transactions;
 
-/// <summary>Hands on what a node answers to a batch or a marker, unless its power has gone meanwhile.</summary>
+/// <summary>Forwards a node's response to a batch or marker, unless the node has crashed meanwhile.</summary>
 internal sealed class ProduceReply(Node node, Action<ProduceOutcome> answered) : IProduceObserver
 {
     public void Produced(int slot, in ProduceOutcome outcome)

@@ -1,8 +1,7 @@
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// Carries requests, answers and markers of transactions. Until the network is healed it loses some, doubles some, and
-/// is very late with some.
+/// Delivers transaction requests, responses and markers. Drops, duplicates or delays some until the network is healed.
 /// </summary>
 internal sealed class TransactionTransport(World world, Network network, IReadOnlyList<Node> nodes, Clients clients)
 {
@@ -37,7 +36,7 @@ internal sealed class TransactionTransport(World world, Network network, IReadOn
         }
     }
 
-    /// <summary>One for each copy that arrives.</summary>
+    /// <summary>Returns one delay per delivery: none for a lost message, and two for a duplicated message.</summary>
     private long[] Delays()
     {
         var soon = World.Ms(world.Random.Next(500) / 100.0);

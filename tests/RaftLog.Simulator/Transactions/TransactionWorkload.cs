@@ -4,8 +4,8 @@ using RaftLog.Simulator.Claims;
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// The transactions of a run: producers of both protocols, their coordinators, readers, and where the claims about them
-/// hold.
+/// A run's transactional workload: v1 and v2 producers, coordinators and consumers. Also decides which replicas the
+/// transaction invariants apply to.
 /// </summary>
 internal sealed class TransactionWorkload
 {
@@ -22,13 +22,13 @@ internal sealed class TransactionWorkload
     private readonly StableOffsetIsBehindOpenTransactions[] _stable;
 
     /// <summary>
-    /// Groups that may have lost a marker, and have said so. Their transactions go on, and nothing is claimed of them.
+    /// Groups that reported data loss, and so may have lost a marker. Their transactions continue, but are not checked.
     /// </summary>
     private readonly bool[] _isGivenUp;
 
     /// <summary>
-    /// Each replica as it was when its log was last known to read back: it has replayed nothing as long as it is the
-    /// same.
+    /// Each replica's instance and log generation when its log was last known to be intact. While both are unchanged,
+    /// the replica has not replayed its log.
     /// </summary>
     private readonly Dictionary<(int Node, int Group), (RaftReplica Replica, long Generation)> _lastSound = [];
     private Coordinator? _coordinator;
@@ -62,7 +62,7 @@ internal sealed class TransactionWorkload
 
     internal void GiveUp(int group) => _isGivenUp[group] = true;
 
-    /// <summary>After each event on the node, when what it committed is known.</summary>
+    /// <summary>Runs after each event on the node, once the event's commits are recorded.</summary>
     internal void Check(Node node, int group)
     {
         var replica = node.Partitions[group].Replica;
@@ -74,7 +74,7 @@ internal sealed class TransactionWorkload
             GiveUp(group);
     }
 
-    /// <summary>What they have open is left to the coordinator's timeout.</summary>
+    /// <summary>Kills all producers, and leaves their open transactions to time out at the coordinator.</summary>
     internal void KillProducers()
     {
         foreach (var producer in _producers)
@@ -82,8 +82,8 @@ internal sealed class TransactionWorkload
     }
 
     /// <summary>
-    /// Who holds readers back, of a leader and those that have all it has; empty when nobody does, or when the group
-    /// cannot take markers.
+    /// Describes a leader or caught-up follower whose last stable offset blocks consumers. Empty if there is none, or
+    /// if the group cannot accept markers.
     /// </summary>
     internal string FindUnstable(Node leader, int group)
     {
@@ -106,10 +106,10 @@ internal sealed class TransactionWorkload
         return "";
     }
 
-    /// <summary>Reads a group from its start as far as it is stable.</summary>
+    /// <summary>Reads a group from its log start offset to its last stable offset.</summary>
     internal void ReadAll(Node leader, int group)
     {
-        // A reader would find the damage, and the group would have to recover once more.
+        // A read would detect the corruption, and force the group to recover again.
         if (!IsTrusted(leader, group) || leader.IsCorruptionExpected[group])
             return;
         var reader = new CommittedReader(_world, _fates);

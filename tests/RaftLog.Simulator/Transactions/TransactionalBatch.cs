@@ -5,7 +5,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Simulator.Transactions;
 
-/// <summary>One record of a transaction, whose number is its value.</summary>
+/// <summary>A transactional batch with one record, whose value is the transaction's number.</summary>
 internal sealed record TransactionalBatch(int Transaction, int Group, ProducerIdentity Producer, int Sequence, byte Key)
 {
     internal ProducedBatch Build(PayloadPool pool, ITransactionVerifier verifier)

@@ -6,12 +6,12 @@ using RaftLog.Simulator.Claims;
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// Runs transactions over the groups, one after the other. It commits, aborts, aborts with batches under way, and dies.
+/// Runs transactions across the groups, one at a time. It may commit, abort (also with batches in flight), or crash.
 /// </summary>
 /// <remarks>
-/// Protocol v1 cannot tell a late request of one transaction from one of the next (KIP-890). So its requests to the
-/// coordinator arrive only while it waits for them, and it takes a new epoch after it has given up a batch, as clients
-/// do. With v2 anything may arrive at any time.
+/// Protocol v1 cannot distinguish a late request from a request of the next transaction (KIP-890). So v1 requests reach
+/// the coordinator only while the producer waits for them, and the producer bumps its epoch after abandoning a batch,
+/// as real clients do. With v2, any request may arrive at any time.
 /// </remarks>
 internal sealed class TransactionalProducer(
     World world,
@@ -34,9 +34,7 @@ internal sealed class TransactionalProducer(
     private ProducerIdentity _identity = ProducerIdentity.None;
     private int _transaction;
 
-    /// <summary>
-    /// Rises whenever it goes on to something else, which ends the timers and answers of what it did before.
-    /// </summary>
+    /// <summary>Incremented at each state change, to invalidate earlier timers and responses.</summary>
     private int _step;
 
     internal void Start() =>
@@ -96,7 +94,7 @@ internal sealed class TransactionalProducer(
         });
     }
 
-    /// <summary>One behind the other, as over one connection.</summary>
+    /// <summary>Sends batches in order, as over a single connection.</summary>
     private void Send(Node node, TransactionalBatch[] batches)
     {
         var step = _step;

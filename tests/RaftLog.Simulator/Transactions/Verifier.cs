@@ -5,8 +5,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Simulator.Transactions;
 
 /// <summary>
-/// Asks the coordinator for a node, as the broker's Produce does: by protocol v2 the partition joins, by v1 it has to
-/// have joined.
+/// Calls the coordinator on behalf of a node, like the broker's Produce handler. Protocol v2 adds the partition to the
+/// transaction, and v1 verifies that it was added.
 /// </summary>
 internal sealed class Verifier(
     World world,
