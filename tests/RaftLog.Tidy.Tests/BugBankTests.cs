@@ -30,7 +30,7 @@ public class BugBankTests
     }
 
     [Fact]
-    public void The_documentation_counts_the_bugs() =>
+    public void The_documented_bug_count_matches_the_bank() =>
         Assert.Contains(
             $"\nThe swarm finds {Bank.Bugs.Count(bug => bug.FoundBy is null)} of the {Bank.Bugs.Count} bugs",
             Repository.Read("docs/internals/testing/bug-bank.md"),
@@ -38,7 +38,7 @@ public class BugBankTests
         );
 
     [Fact]
-    public void A_bug_is_planted_wherever_its_code_is_and_however_that_is_wrapped()
+    public void A_bug_is_planted_regardless_of_source_file_and_line_wrapping()
     {
         var planter = Plant(Bug("Early", "-votes > Half && !IsOld;", "+(votes > Half || Bugs.Early) && !IsOld;"));
 
@@ -66,7 +66,7 @@ public class BugBankTests
     [InlineData("-votes >= Half", "nowhere in src")]
     [InlineData("-!IsOld", "in src 2 times, src/Any/Rule.cs(4) and src/Any/Rule.cs(5)")]
     [InlineData("-votes > Half", "the same code as First, src/Any/Rule.cs(3)")]
-    public void A_bug_that_does_not_fit_is_named_and_left_out(string snippet, string problem)
+    public void A_bug_that_cannot_be_planted_is_reported_and_skipped(string snippet, string problem)
     {
         var planter = Plant(
             Bug("First", "-Wins(int votes) => votes", "+Wins(int votes) => Bugs.First || votes"),
@@ -79,7 +79,7 @@ public class BugBankTests
     }
 
     [Fact]
-    public void A_bug_that_nobody_could_switch_off_is_refused()
+    public void A_bug_that_never_checks_its_flag_is_rejected()
     {
         var e = Assert.Throws<FormatException>(() => Bug("Always", "-!IsOld", "+true"));
 

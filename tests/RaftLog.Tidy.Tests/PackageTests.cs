@@ -16,7 +16,7 @@ public partial class PackageTests
     ];
 
     [Fact]
-    public void Packages_depend_on_what_the_projects_inside_them_need()
+    public void Packages_declare_the_dependencies_of_their_bundled_projects()
     {
         // A .NET tool package bundles all its dependencies.
         var libraries = Packages.Where(static package =>
@@ -31,7 +31,7 @@ public partial class PackageTests
     }
 
     [Fact]
-    public void Readmes_of_packages_link_to_nothing_beside_them()
+    public void Package_readmes_have_no_relative_file_links()
     {
         var wrong = Packages
             .Select(static package => Path.Combine(Path.GetDirectoryName(package)!, "README.md"))

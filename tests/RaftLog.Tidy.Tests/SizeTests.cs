@@ -26,7 +26,7 @@ public class SizeTests
         .ToDictionary(parts => parts.Key, parts => parts.Sum(part => Repository.Lines(part).Length));
 
     [Fact]
-    public void Types_stay_readable()
+    public void Types_stay_within_the_line_limit()
     {
         var wrong = Sizes
             .Where(type => type.Value > LargeTypes.GetValueOrDefault(type.Key, LinesMax))

@@ -6,7 +6,7 @@ namespace RaftLog.Tidy.Tests;
 public partial class TextTests
 {
     [Fact]
-    public void Text_files_end_lines_with_line_feeds_and_the_file_with_one()
+    public void Text_files_use_LF_and_end_with_a_newline()
     {
         var wrong = Repository
             .Files(".cs", ".md", ".sh", ".yaml", ".csproj", ".props", ".js", ".py", ".txt")
@@ -29,7 +29,7 @@ public partial class TextTests
     }
 
     [Fact]
-    public void No_text_names_a_path_of_one_machine()
+    public void No_file_contains_a_machine_specific_path()
     {
         var wrong = Repository
             .Files(".cs", ".md", ".sh", ".yaml", ".csproj", ".props", ".js", ".py", "run")
@@ -41,7 +41,7 @@ public partial class TextTests
     }
 
     [Fact]
-    public void A_todo_names_a_condition_and_nothing_waits_to_be_fixed()
+    public void Every_todo_has_a_condition_and_no_fixme_or_stub_remains()
     {
         var wrong = Repository
             .Files(".cs")
@@ -52,7 +52,7 @@ public partial class TextTests
     }
 
     [Fact]
-    public void Paths_that_documents_name_exist()
+    public void Paths_mentioned_in_documentation_exist()
     {
         var missing = new List<string>();
         foreach (var document in Repository.Files(".md"))
