@@ -8,7 +8,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests;
 
-/// <summary>Who is let in, who is not, and how both sides say so.</summary>
+/// <summary>Admission and rejection of peers, and how both sides report a rejection.</summary>
 public class AdmissionTests
 {
     private static readonly RaftGroupId Group = new(new Guid("11111111-2222-3333-4444-555555555555"), 7);
@@ -65,7 +65,7 @@ public class AdmissionTests
         a.Transport.SendHeartbeat(b.Node, default);
         Assert.Equal(1, a.Status.MessagesDropped);
 
-        // The one that forms the cluster joins it first; the answer of the one that joins while it is asked still
+        // The node that forms the cluster joins first. The other node joins during a call, and its response still
         // arrives.
         a.Transport.BindToCluster("formed");
         Assert.Equal(2, (await a.Transport.CallAsync(b.Node, 2, default, Token)).Span[0]);
@@ -136,7 +136,7 @@ public class AdmissionTests
         using var one = new TcpClient();
         using var other = new TcpClient();
 
-        // Accepted connections are served side by side, so either may get the place.
+        // Connections are served concurrently, so either may get the slot.
         Task<byte[]>[] responses = [ListenAsync(one), ListenAsync(other)];
         var response = await await Task.WhenAny(responses);
 

@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol.Tests.Support;
 
 namespace RaftLog.PeerProtocol.Tests;
 
-/// <summary>Requests between brokers: answered, or failed with the reason.</summary>
+/// <summary>Calls between brokers get a response, or fail with a reason.</summary>
 public class CallTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

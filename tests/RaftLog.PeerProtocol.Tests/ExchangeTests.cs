@@ -2,7 +2,7 @@ using RaftLog.PeerProtocol.Tests.Support;
 
 namespace RaftLog.PeerProtocol.Tests;
 
-/// <summary>Two transports over loopback: everything they can say to each other arrives as it was said.</summary>
+/// <summary>Two transports over loopback: every kind of message arrives unchanged.</summary>
 public class ExchangeTests
 {
     private static readonly RaftGroupId Group = new(new Guid("11111111-2222-3333-4444-555555555555"), 7);

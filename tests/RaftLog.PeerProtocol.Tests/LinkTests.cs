@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol.Tests.Support;
 
 namespace RaftLog.PeerProtocol.Tests;
 
-/// <summary>What two transports do when the network, the other broker or its speed misbehave.</summary>
+/// <summary>Two transports under network faults, peer restarts and slow peers.</summary>
 public class LinkTests
 {
     private static readonly RaftGroupId Group = new(new Guid("11111111-2222-3333-4444-555555555555"), 7);
@@ -66,8 +66,7 @@ public class LinkTests
         var log = new FakeLog(a.Options.Payloads, 64 * 1024);
         var sent = 0;
 
-        // What the kernel and the pipe hold fills first; on a busy machine the sender may be faster than its writer
-        // even before.
+        // The kernel and pipe buffers fill first. On a busy machine, the sender may outrun its writer even earlier.
         while (a.Status.MessagesDropped < 1000)
         {
             a.Transport.Send(Group, FakeLog.Append(a, b, sent, sent + 1), log);
@@ -109,7 +108,7 @@ public class LinkTests
         a.Transport.SendHeartbeat(b.Node, default);
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length >= 2, "a heartbeat after the reconnection");
 
-        // Dropped while there was no connection: leaders probe again at once.
+        // Messages were dropped while disconnected, so leaders are notified to probe again immediately.
         await a.Pulse.UntilAsync(() => a.Unreachable >= 3, "the word after the reconnection");
         Assert.True(a.Status.Reconnects >= 2);
         Assert.Contains(a.Logs.Of(LogLevel.Warning), static line => line.Contains("lost", StringComparison.Ordinal));
@@ -177,8 +176,7 @@ public class LinkTests
         await a.UntilConnectedAsync();
         await using var again = await TestPeer.StartAsync(2, configure: Quick);
 
-        // The machine of the first one lost its power: nothing more comes from there, not even the end of its
-        // connections.
+        // Simulates a power loss: the old peer sends nothing more, not even a FIN or RST.
         proxy.Swallow();
         proxy.Target = again.Address;
         again.Introduce(a);
@@ -203,7 +201,7 @@ public class LinkTests
         var log = new FakeLog(a.Options.Payloads, 1 << 20) { MemoryFrom = long.MaxValue };
         using var mayGoOn = new ManualResetEventSlim();
 
-        // The bulk lane stands still in its third message, whatever else waits behind it.
+        // Blocks the bulk lane at its third message.
         b.OnDeliver = message =>
         {
             if (message.Kind == RaftMessageKind.AppendEntries && message.PrevIndex.Value == 2)
@@ -309,8 +307,8 @@ public class LinkTests
         await using var b = await TestPeer.StartAsync(2, configure: Quick);
         await TestPeer.ConnectAsync(a, b);
 
-        // Bytes are counted once they are read or written, and a pong can overtake both counts. The next pong is a
-        // reason to look again.
+        // Bytes are counted after the read or write, so a pong can precede both counts. The next pong triggers another
+        // check.
         await a.Pulse.UntilAsync(
             () => a.Status is { RoundTrip.Ticks: > 0, BytesReceived: > 0, BytesSent: > 0, Version: 1 },
             "a pong, and the bytes that it took"

@@ -6,7 +6,7 @@ using RaftLog.PeerProtocol.Tests.Support;
 
 namespace RaftLog.PeerProtocol.Tests;
 
-/// <summary>The same over TLS, with a certificate on both sides.</summary>
+/// <summary>Peer transports over mutual TLS.</summary>
 public sealed class TlsTests : IDisposable
 {
     private readonly X509Certificate2 _authority = Create("CN=test authority", issuer: null);
@@ -116,7 +116,7 @@ public sealed class TlsTests : IDisposable
     }
 
     /// <summary>
-    /// With TLS 1.3 the one that dials has finished by then, and only sees that the other one closes.
+    /// With TLS 1.3, the dialler completes its handshake before the rejection, and sees only a closed connection.
     /// </summary>
     [Fact]
     public async Task While_tls_is_being_enabled_a_rejected_certificate_is_reported_but_blocks_no_peer()

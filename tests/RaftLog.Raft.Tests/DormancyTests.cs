@@ -4,7 +4,9 @@ using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Sleeping groups (ADR 0010, trap 32): who may sleep, what wakes whom, and that waking is no herd.</summary>
+/// <summary>
+/// Quiesced groups (ADR 0010, trap 32): conditions for quiescing, wake-up triggers, and avoiding a thundering herd.
+/// </summary>
 public class DormancyTests
 {
     private static readonly NodeId Leader = new(1);

@@ -38,7 +38,7 @@ public class LogReplicationTests
         cluster[2].Preload(term: 4, 1, 1, 2, 2, 2);
         cluster.Append(1, 2, term: 4, prev: (5, 3), commit: 0, 4);
 
-        // Every term-2 entry could stand before a term-3 one: the last of them is worth a try.
+        // Any term-2 entry could precede a term-3 entry, so the hint is the last of those candidates.
         var missing = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
         Assert.True(missing.Rejected);
         Assert.Equal((new LogIndex(4), new Term(2)), (missing.HintIndex, missing.HintTerm));
@@ -152,7 +152,7 @@ public class LogReplicationTests
 
         cluster.Propose(1, "a");
         cluster[2].Node.RequestEntry();
-        cluster[1].Node.RequestEntry(); // a leader has nobody to ask
+        cluster[1].Node.RequestEntry(); // no effect on a leader
         cluster.Settle();
         Assert.All(cluster.Replicas, replica => Assert.Equal("1@1 2@1 3@1", replica.LogText()));
     }

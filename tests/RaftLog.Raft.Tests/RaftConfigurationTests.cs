@@ -4,7 +4,7 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>The configuration's bytes: golden, round trip, and every way to be wrong.</summary>
+/// <summary>Configuration encoding: golden bytes, round trips and malformed input.</summary>
 public class RaftConfigurationTests
 {
     private static readonly RaftConfiguration Joint = RaftConfiguration.Create(

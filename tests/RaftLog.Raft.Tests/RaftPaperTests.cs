@@ -255,7 +255,7 @@ public class RaftPaperTests
         Assert.Equal(new LogIndex(2), progress.AckableIndex);
         Assert.Equal(LogIndex.Zero, cluster[1].Node.CommitIndex);
 
-        // For S5 may still win and overwrite it.
+        // The reason: S5 can still win an election and overwrite the entry.
         cluster.Crash(1);
         cluster.Network.Clear();
         cluster.Restart(4);

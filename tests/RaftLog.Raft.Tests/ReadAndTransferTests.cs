@@ -3,7 +3,7 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>thesis §6.4 and §3.10: reads that are never stale, and leadership handed over.</summary>
+/// <summary>Raft thesis §6.4 and §3.10: linearizable reads and leadership transfer.</summary>
 public class ReadAndTransferTests
 {
     [Fact]
@@ -30,7 +30,8 @@ public class ReadAndTransferTests
         cluster.Isolate(1);
         cluster.Network.Clear();
 
-        // The others move on, and A is asked again before the answer of the first round arrives, twice.
+        // The others elect a new leader. The old leader gets another read before the first round's response arrives,
+        // duplicated.
         cluster.ForgetLeader(2, 3);
         cluster.Elect(2);
         cluster.Propose(2, "newer");
@@ -118,7 +119,7 @@ public class ReadAndTransferTests
         Assert.True(cluster[1].Node.TryLeaseRead(out var index));
         Assert.Equal(new LogIndex(1), index);
 
-        // A pause: the ticks were not delivered yet, but the driver's clock knows them.
+        // A process pause: the ticks are not delivered yet, but the driver reports them as overdue.
         Assert.False(cluster[1].Node.TryLeaseRead(out _, overdueTicks: 12));
 
         cluster.Isolate(1);
@@ -267,7 +268,7 @@ public class ReadAndTransferTests
         cluster[3].Preload(1, 1);
         cluster.Propose(1, [.. Enumerable.Range(0, 50).Select(each => $"v{each}")]);
 
-        // It refuses append after append, which is contact all the same.
+        // The follower rejects every append, but each still counts as leader contact.
         for (var tick = 0; tick < 60; tick++)
         {
             cluster.Tick(settle: false);

@@ -3,7 +3,7 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>What a driver may rely on, and what it may not do.</summary>
+/// <summary>The contract between the Raft core and its driver.</summary>
 public class ReadyContractTests
 {
     [Fact]
@@ -27,7 +27,7 @@ public class ReadyContractTests
         Assert.Throws<InvariantBrokenException>(node.Tick);
         Assert.Throws<InvariantBrokenException>(() => node.TryTakeReady(out _));
 
-        // Completions may come at any time; what they cause is in the next Ready.
+        // Completions may arrive at any time. Their effects appear in the next Ready.
         node.HardStatePersisted(hardState);
         Assert.True(node.IsLeader);
         node.Advance();

@@ -4,8 +4,8 @@ using RaftLog.Raft.Tests.Harness;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// Every script gives the transcript it states. <c>RAFTLOG_REWRITE=1</c> writes what comes out now into the sources;
-/// commit only a difference you can explain.
+/// Every script produces its expected transcript. <c>RAFTLOG_REWRITE=1</c> regenerates the transcripts; commit only
+/// differences that you can explain.
 /// </summary>
 public class ScriptTests
 {

@@ -4,8 +4,7 @@ using RaftLog.Raft.Tests.Harness;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// Raft §7 and figure 13: snapshots sent in chunks, resumed, guarded, and never at the price of newer entries (trap
-/// 11).
+/// Raft §7 and figure 13: snapshots are chunked, resumed and validated, and never discard newer entries (trap 11).
 /// </summary>
 public class SnapshotTests
 {
@@ -42,7 +41,7 @@ public class SnapshotTests
 
         cluster.Tick(10);
 
-        // The first chunk was written once; its answer was lost, and the follower told the leader how far it was.
+        // The first chunk was written once. Its response was lost, and the follower reported its offset to the leader.
         Assert.Equal(4, cluster.Sent[RaftMessageKind.InstallSnapshot]);
         Assert.Equal(cluster[1].LogText(), cluster[3].LogText());
     }
@@ -192,14 +191,14 @@ public class SnapshotTests
     {
         var cluster = new RaftTestCluster(3);
 
-        // Not the first: it is not written, and the answer says where to begin.
+        // A chunk out of order is not written, and the response has the expected offset.
         Chunk(cluster, AtFive, offset: 4, length: 4);
         Assert.Equal(0, cluster.TakeLast(RaftMessageKind.InstallSnapshotResponse, 2, 1).SnapshotOffset);
 
         Chunk(cluster, AtFive, offset: 0, length: 4);
         Assert.Equal(4, cluster.TakeLast(RaftMessageKind.InstallSnapshotResponse, 2, 1).SnapshotOffset);
 
-        // The same once more, from before a lost answer.
+        // The same chunk again, as after a lost response.
         Chunk(cluster, AtFive, offset: 0, length: 4);
         var again = cluster.TakeLast(RaftMessageKind.InstallSnapshotResponse, 2, 1);
         Assert.Equal((4L, false), (again.SnapshotOffset, again.SnapshotDone));
@@ -257,7 +256,7 @@ public class SnapshotTests
         cluster[1].Log.TrimTo(new LogIndex(4));
         cluster.Heal();
 
-        // There is no snapshot yet: until there is one, heartbeats and their answers go on.
+        // Heartbeats and their responses continue until a snapshot exists.
         cluster.Tick(4);
         Assert.True(cluster[1].SnapshotWanted);
         Assert.True(cluster[1].Node.IsLeader);

@@ -4,8 +4,7 @@ using RaftLog.Raft.Tests.Harness;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// Replicas that may have lost what they acknowledged: memory durability and a new boot, or a disk that lied (trap 20,
-/// D5).
+/// Replicas that may have lost acknowledged entries, after a reboot in memory mode or a lost fsync (trap 20, D5).
 /// </summary>
 public class SuspectTests
 {
@@ -20,7 +19,7 @@ public class SuspectTests
         Assert.True(lost.LostAcknowledgedTail);
         Assert.False(lost.IsInSync);
 
-        // It is told, refilled, and clean again once it durably holds what the leader held.
+        // The follower is marked suspect and refilled. It is clean once it durably has the leader's entries.
         cluster.Tick(2, settle: false);
         cluster[3].AutoFlush = false;
         cluster.Deliver(cluster.Network.First(packet => packet.Message.To.Value == 3 && packet.Message.Suspect));
@@ -126,7 +125,7 @@ public class SuspectTests
     [Fact]
     public void A_refilling_replica_does_not_elect_itself()
     {
-        // Its log, while it is filled, brings back configurations of long ago: here one in which it is the only voter.
+        // Refilling replays old configurations. In this one, the replica is the only voter.
         var cluster = new RaftTestCluster(1).Elect(1);
         cluster[1].IsRefillingOnRestart = true;
         cluster.Crash(1);
@@ -157,7 +156,7 @@ public class SuspectTests
         cluster.Restart(1);
         Assert.Equal("voters(1)", cluster[1].Node.Configuration.ToString());
 
-        // It is told of the leader and nothing more, so that it stays the only voter it knows.
+        // The replica gets only heartbeats, so it remains the only voter in its own configuration.
         cluster.Tick(2, settle: false);
         cluster.Settle(message => message.Kind == RaftMessageKind.Heartbeat || message.To.Value != 1);
         cluster.Isolate(1);
@@ -434,8 +433,8 @@ public class SuspectTests
         cluster.Settle();
         cluster[3].Log.TrimTo(new LogIndex(5));
 
-        // The leader of term 3 was elected with entries 1 and 2 only: its entry 3 lies where this log has nothing left
-        // to compare.
+        // The leader of term 3 was elected with entries 1 and 2 only. Its entry 3 is in this log's trimmed prefix, and
+        // cannot be compared.
         cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2);
         cluster.Settle();
         Assert.Throws<InvariantBrokenException>(() => cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2, 3));
@@ -466,7 +465,7 @@ public class SuspectTests
         return cluster;
     }
 
-    /// <summary>Node 3 has lost what it had acknowledged, and its answers say so.</summary>
+    /// <summary>Node 3 has lost acknowledged entries, and its responses show the loss.</summary>
     private static RaftTestCluster WithLostTail()
     {
         var cluster = new RaftTestCluster(3).Elect(1);

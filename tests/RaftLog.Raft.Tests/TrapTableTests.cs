@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// Tables in docs say which test guards what, such as testing-traps.md; a table that nobody reads goes out of date.
+/// Checks that the tests named in tables such as testing-traps.md exist, so that the tables do not go stale.
 /// </summary>
 public sealed partial class TrapTableTests
 {

@@ -4,7 +4,7 @@ using RaftLog.Raft.Tests.Harness;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// The traps other implementations fell into, by number, as far as the core decides them. Owned elsewhere, because they
+/// Numbered bugs of other implementations (traps) that concern the Raft core. Owned elsewhere, because they
 /// are about bytes, clocks or clients:
 /// <list type="table">
 /// <item>
@@ -18,7 +18,7 @@ namespace RaftLog.Raft.Tests;
 /// <term>25</term><description>holds by construction here: the core has no clock (banned symbols); the driver owns the
 /// rest.</description>
 /// </item>
-/// <item><term>32</term><description>sleeping groups: <see cref="DormancyTests"/>.</description></item>
+/// <item><term>32</term><description>quiesced groups: <see cref="DormancyTests"/>.</description></item>
 /// <item><term>33</term><description>the group's pump; here <see cref="ReadyContractTests"/>.</description></item>
 /// <item><term>34</term><description>the high watermark served to clients: the group.</description></item>
 /// <item>
@@ -191,7 +191,7 @@ public class TrapTests
         cluster[1].AutoFlush = cluster[2].AutoFlush = cluster[3].AutoFlush = false;
         cluster.Elect(1);
 
-        // The no-op is nowhere durable, its predecessors are on a majority.
+        // The no-op is not durable on any replica. Earlier entries are on a majority.
         Assert.Equal(LogIndex.Zero, cluster[1].Node.CommitIndex);
 
         cluster[1].Flush();
@@ -368,8 +368,8 @@ public class TrapTests
     }
 
     /// <summary>
-    /// A crash took back a truncation and what followed it, so the replica's log is longer than what it had
-    /// acknowledged, and another.
+    /// A crash undid a truncation and the later appends, so the replica's log is longer than the log it acknowledged,
+    /// and diverges from it.
     /// </summary>
     [Fact]
     public void Trap_31_a_follower_whose_old_tail_is_back_after_a_crash_is_brought_up_again()
@@ -397,7 +397,7 @@ public class TrapTests
         Assert.Equal(cluster[1].Node.CommitIndex, cluster[3].Node.CommitIndex);
     }
 
-    /// <summary>It leads again in the very term that the answer was to tell it of.</summary>
+    /// <summary>The stale response carries the same term in which the node now leads again.</summary>
     [Fact]
     public void Trap_31_a_reelected_leader_ignores_responses_from_its_earlier_term()
     {

@@ -3,9 +3,7 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>
-/// Replicas that would rather not lead, learners that are held back, and what a leader says of its followers.
-/// </summary>
+/// <summary>Replicas that avoid leadership, throttled learners, and the leader's view of its followers.</summary>
 public class WillingnessTests
 {
     [Theory]
@@ -23,7 +21,7 @@ public class WillingnessTests
         Assert.Equal((true, new Term(1)), (cluster[1].Node.IsLeader, cluster[1].Node.Term));
         Assert.Equal(ProposeResult.Accepted, cluster[1].Propose("a", out _));
 
-        // The TimeoutNow was sent, and could have been followed: no lease for the rest of the term.
+        // The target may have acted on the TimeoutNow, so there is no lease for the rest of the term.
         Assert.False(cluster[1].Node.TryLeaseRead(out _));
     }
 

@@ -3,7 +3,7 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Two copies, n1 and n2, and a witness, n3 (ADR 0012).</summary>
+/// <summary>Two full replicas, n1 and n2, and a witness, n3 (ADR 0012).</summary>
 public class WitnessTests
 {
     [Fact]

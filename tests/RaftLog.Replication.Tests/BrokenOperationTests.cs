@@ -4,7 +4,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests;
 
-/// <summary>What throws on a group's pump stops that group, and leaves nobody waiting.</summary>
+/// <summary>An exception on a group's pump stops that group and completes all waiters.</summary>
 public sealed class BrokenOperationTests
 {
     [Fact]
@@ -16,7 +16,7 @@ public sealed class BrokenOperationTests
         Task? description = null;
         var broken = new Decision(() => throw new InvalidOperationException("broken"));
 
-        // What is posted from the pump is one round's work together.
+        // Operations posted from the pump run together in one round.
         partition.Replica.Commands.Submit(
             new Decision(() =>
             {

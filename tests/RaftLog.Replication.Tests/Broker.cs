@@ -12,8 +12,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Tests;
 
 /// <summary>
-/// The replication layer of one broker on a disk of the test's choice, with flushes that run when the test says so.
-/// Everything happens on the test's own thread.
+/// One broker's replication layer on a given disk. The test triggers flushes, and everything runs on the test's thread.
 /// </summary>
 internal sealed class Broker : IDisposable
 {
@@ -53,7 +52,7 @@ internal sealed class Broker : IDisposable
     }
 
     /// <summary>
-    /// For tests in which weeks pass: retention runs when the test says so, and nothing else twenty times a second.
+    /// Options for tests that simulate weeks: the test triggers retention, and no timer fires twenty times a second.
     /// </summary>
     internal static ReplicationOptions ForWeeks { get; } =
         new()
@@ -91,7 +90,7 @@ internal sealed class Broker : IDisposable
         Flushes.FlushAll();
     }
 
-    /// <summary>Opens the test's partition, and unless told otherwise lets it elect itself.</summary>
+    /// <summary>Opens the test's partition, and by default lets it elect itself.</summary>
     internal Partition Open(PartitionSettings? settings = null, bool elect = true)
     {
         var partition = Host.OpenPartition(
@@ -137,7 +136,7 @@ internal sealed class Broker : IDisposable
         };
     }
 
-    /// <summary>Everything a reader gets from the start, as offsets of batches.</summary>
+    /// <summary>Reads the partition from the start, and returns the batch offsets.</summary>
     internal static List<long> ReadAll(Partition partition)
     {
         var offsets = new List<long>();
@@ -156,9 +155,7 @@ internal sealed class Broker : IDisposable
         return offsets;
     }
 
-    /// <summary>
-    /// Marks the replica suspect on record, as a broker does at its first start after the power was cut.
-    /// </summary>
+    /// <summary>Durably marks the replica suspect, as a broker does on its first start after a power cut.</summary>
     internal void Distrust()
     {
         Assert.True(_journal.TryGet(Group, out var replica));
@@ -166,7 +163,7 @@ internal sealed class Broker : IDisposable
         Flushes.FlushAll();
     }
 
-    /// <summary>Closes everything in order, as a broker that is stopped.</summary>
+    /// <summary>Shuts down cleanly.</summary>
     internal void Stop()
     {
         Host.Stop();

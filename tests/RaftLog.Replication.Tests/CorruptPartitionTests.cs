@@ -6,7 +6,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Replication.Tests;
 
 /// <summary>
-/// A partition with one replica whose log is damaged: there is no other copy, so everything that is whole stays in use.
+/// A single-replica partition with a corrupt log. There is no other copy, so all intact data stays available.
 /// </summary>
 public sealed class CorruptPartitionTests
 {
@@ -135,7 +135,7 @@ public sealed class CorruptPartitionTests
         }
     }
 
-    /// <summary>The offsets that are refused; all others are read.</summary>
+    /// <summary>Returns the offsets whose reads fail. All others are readable.</summary>
     private static List<long> Unreadable(Partition partition)
     {
         var rejected = new List<long>();

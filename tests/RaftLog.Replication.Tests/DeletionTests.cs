@@ -146,7 +146,7 @@ public sealed class DeletionTests
     private static int Folders(IDisk disk) =>
         disk.ListDirectories("").Count(static name => name.StartsWith("orders-", StringComparison.Ordinal));
 
-    /// <summary>Jobs that run when the test says so.</summary>
+    /// <summary>Holds jobs until the test runs them.</summary>
     private sealed class HeldJobs : IIoScheduler
     {
         private readonly Queue<IIoJob> _jobs = new();
@@ -166,7 +166,7 @@ public sealed class DeletionTests
         }
     }
 
-    /// <summary>One run of a broker: what is not flushed by its end is lost as by a kill.</summary>
+    /// <summary>One broker process. It ends as if killed, without flushing.</summary>
     private sealed class Run : IDisposable
     {
         private readonly DataDirectory _directory;

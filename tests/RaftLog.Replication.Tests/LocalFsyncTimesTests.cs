@@ -29,7 +29,7 @@ public sealed class LocalFsyncTimesTests
         Sync(syncs, ackable: 9, awaited: 1);
         Assert.Null(syncs.TakeUpTo(new LogIndex(2)));
 
-        // The log is cut, and its indexes are used again.
+        // The log is truncated, and its indexes are reused.
         Sync(syncs, ackable: 12, awaited: 12);
         Sync(syncs, ackable: 10, awaited: null);
         Assert.Null(syncs.TakeUpTo(new LogIndex(11)));

@@ -231,8 +231,8 @@ public class ProduceTests
         partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
         Assert.Equal(ReplicaHealth.DiskFull, partition.Status.Health);
 
-        // The one that met the full disk is told at once as well; what it sent is still to be written, so its retry is
-        // recognised.
+        // The batch that hit the full disk also fails immediately. Its write is still pending, so its retry is
+        // deduplicated.
         Assert.Equal(
             (ProduceStatus.StorageError, ProduceStatus.StorageError),
             (responses[0].Status, responses[1].Status)

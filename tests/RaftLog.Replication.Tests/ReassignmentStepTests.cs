@@ -43,8 +43,7 @@ public sealed class ReassignmentStepTests
                         }
                     }
 
-                    // Only a group whose last voter is to come back under another uuid cannot be moved: nobody would be
-                    // left to lead it.
+                    // The only impossible reassignment gives the last voter a new UUID: no voter would be left to lead.
                     var last = Assert.Single(configuration.Voters);
                     Assert.Contains(target, t => t.Node == last.Node && t != last);
 
@@ -151,7 +150,7 @@ public sealed class ReassignmentStepTests
         Assert.Equal(ReassignmentStepKind.CatchUp, step.Kind);
     }
 
-    // Brokers 1 and 2 have the copies, and broker 3 has the witness.
+    // Brokers 1 and 2 have the full replicas, and broker 3 has the witness.
     [Theory]
     [InlineData(4, new[] { 2, 4 })] // the witness is replaced
     [InlineData(0, new[] { 2 })] // the witness is removed
@@ -190,7 +189,7 @@ public sealed class ReassignmentStepTests
     }
 
     /// <summary>
-    /// The configurations on the way to a target, which the first voter leads all the time; learners after a plus.
+    /// Lists the configurations on the way to a target, with the first voter as leader. Learners follow a plus sign.
     /// </summary>
     private static List<string> StepsTo(Member[] target, params Member[] voters)
     {
@@ -215,7 +214,7 @@ public sealed class ReassignmentStepTests
             string.Join(" ", members.OrderBy(m => m.IsWitness).Select(m => m.IsWitness ? $"{m.Node}w" : $"{m.Node}"));
     }
 
-    /// <summary>An even number of copies has a witness on another broker, or none because there is no other.</summary>
+    /// <summary>An even number of replicas gets a witness, if another broker is available.</summary>
     private static Gen<Member[]> Voters() =>
         Gen.Select(Members(1, 5), Gen.Int[1, 7])
             .Select(

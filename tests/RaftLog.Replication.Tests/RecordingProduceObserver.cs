@@ -2,7 +2,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests;
 
-/// <summary>Collects what became of produced batches, by slot.</summary>
+/// <summary>Collects produce results by slot.</summary>
 internal sealed class RecordingProduceObserver : IProduceObserver
 {
     private readonly Dictionary<int, ProduceOutcome> _outcomes = [];

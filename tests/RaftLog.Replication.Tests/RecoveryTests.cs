@@ -104,7 +104,7 @@ public class RecoveryTests
         Assert.DoesNotContain(disk.ListDirectories(""), d => d.StartsWith("orders-0.", StringComparison.Ordinal));
     }
 
-    /// <summary>A power cut takes what was never synced, and a log's first segment is.</summary>
+    /// <summary>A power cut cannot explain the missing folder: a log's first segment is always fsynced.</summary>
     [Fact]
     public void A_replica_that_acknowledges_from_memory_and_lost_its_folder_is_corrupt_also_after_a_power_cut()
     {
@@ -342,8 +342,8 @@ public class RecoveryTests
         broker.Flushes.FlushAll();
         Assert.Equal((50, 51), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
 
-        // The segment that holds nothing but the trim is older than segments get: what follows begins another, and is
-        // let go all the same.
+        // The segment with only the trim entry is past its maximum age. The next batch rolls a new segment, and
+        // retention still deletes that batch.
         broker.Time.Advance(TimeSpan.FromDays(30));
         partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new RecordingProduceObserver(), 51);
         broker.Flushes.FlushAll();
@@ -369,7 +369,7 @@ public class RecoveryTests
         first.Flushes.FlushAll();
         first.Stop();
 
-        // What is read is compared with its CRC.
+        // Reads still verify the CRC.
         var folder = disk.ListDirectories("")
             .Single(static name => name.StartsWith("orders-0.", StringComparison.Ordinal));
         using (var file = disk.Open($"{folder}/00000000000000000001.log", DiskOpenMode.ReadWrite))

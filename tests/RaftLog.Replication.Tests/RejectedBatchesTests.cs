@@ -5,9 +5,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Replication.Tests;
 
 /// <summary>
-/// Pipelined requests behind a refused one. Found by a chaos run: a broker that became the leader between two requests
-/// of a producer refused the first and called the second a gap, whereupon librdkafka renewed its epoch and wrote
-/// records of other partitions twice.
+/// Requests pipelined after a rejected request. Found by a chaos run: a broker became leader between two requests,
+/// rejected the first, and reported the second as out of order. librdkafka then bumped its epoch and duplicated records
+/// in other partitions.
 /// </summary>
 public class RejectedBatchesTests
 {
@@ -108,9 +108,9 @@ public class RejectedBatchesTests
     [Theory]
     [InlineData(10, 9, 0)] // the retry itself
     [InlineData(9, 8, 0)] // an older retry
-    [InlineData(12, 10, 0)] // another leader took the retry
+    [InlineData(12, 10, 0)] // another leader accepted the retry
     [InlineData(12, 30, 0)]
-    [InlineData(12, 9, 1)] // the client renewed its epoch
+    [InlineData(12, 9, 1)] // the client bumped its epoch
     public void A_batch_that_clears_a_rejection_clears_it_permanently(int sequence, int last, short epoch)
     {
         _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
@@ -153,7 +153,7 @@ public class RejectedBatchesTests
     private static ProducedBatch Batch(int sequence) =>
         new()
         {
-            Payload = null!, // only the numbers are looked at
+            Payload = null!, // the payload is never read
             RecordSpan = 1,
             ProducerId = 7,
             ProducerEpoch = 0,

@@ -8,7 +8,7 @@ public class RetentionTests
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    /// <summary>Retention runs when the test says so.</summary>
+    /// <summary>Retention runs only when the test triggers it.</summary>
     private static readonly ReplicationOptions NoPeriodicRetention = new()
     {
         RetentionInterval = TimeSpan.FromDays(10_000),
@@ -30,7 +30,7 @@ public class RetentionTests
 
         Enforce(broker);
 
-        // Those of 30, 25, 20, 15 and 10 days ago.
+        // The records from 30, 25, 20, 15 and 10 days ago are deleted.
         Assert.Equal((5, 7), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
     }
 
@@ -74,7 +74,7 @@ public class RetentionTests
             first.Time.Advance(Day + TimeSpan.FromSeconds(1));
         }
 
-        // The youngest is a day old, and the one of seven days ago is just beyond.
+        // The newest record is one day old. The record from seven days ago has just expired.
         Enforce(first);
         Assert.Equal((4, 10), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
         first.Stop();
@@ -128,7 +128,7 @@ public class RetentionTests
         for (var i = 0; i < 1000; i++)
             Produce(broker, partition, 1_000_000 + (i * 100));
 
-        // 99.9 s in pieces of 0 to 1 s; without jitter they were a little more than a second each.
+        // 99.9 s in segments of 0 to 1 s. Without jitter, each would span just over a second.
         Assert.InRange(partition.SegmentCount, 120, 300);
     }
 
@@ -178,7 +178,7 @@ public class RetentionTests
         Assert.InRange(partition.SegmentCount, 15, 25);
         Assert.InRange(snapshots.Count, 2, 6);
 
-        // What they are for goes on as before: trimming, and starting again with all that is remembered.
+        // The uses of snapshots still work: trimming, and restoring producer state after a restart.
         _ = partition.TrimAsync(new Offset(4018));
         first.Flushes.FlushAll();
         Assert.Equal(4018, partition.Status.LogStartOffset.Value);

@@ -42,7 +42,7 @@ public sealed class SimulatorTests
     }
 
     /// <summary>
-    /// The first is a lone leader in memory mode, whose pump has the most rounds to make for an order.
+    /// The first seed has a single replica in memory mode, whose pump needs the most rounds per compaction order.
     /// </summary>
     [Fact]
     [Slow(SlowBecause.Exhaustive)]

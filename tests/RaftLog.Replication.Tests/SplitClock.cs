@@ -3,13 +3,13 @@ using Microsoft.Extensions.Time.Testing;
 namespace RaftLog.Replication.Tests;
 
 /// <summary>
-/// A clock whose wall time can jump while its monotonic time goes on, as an operator or NTP may have it.
+/// A clock whose wall time can jump independently of its monotonic time, as when an operator or NTP sets it.
 /// </summary>
 internal sealed class SplitClock(FakeTimeProvider monotonic) : TimeProvider
 {
     internal TimeSpan WallOffset { get; set; }
 
-    /// <summary>Set to have the next question for the wall time throw.</summary>
+    /// <summary>When set, the next read of the wall time throws.</summary>
     internal bool FailsOnce { get; set; }
 
     public override long TimestampFrequency => monotonic.TimestampFrequency;

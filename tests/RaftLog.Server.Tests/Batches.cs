@@ -5,7 +5,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Server.Tests;
 
-/// <summary>Short ways to make and to read what producers and consumers exchange.</summary>
+/// <summary>Helpers to build and read batches, produce requests and fetches.</summary>
 internal static class Batches
 {
     internal static byte[] Of(params string[] values) => Of(new RecordBatchOptions(), values);

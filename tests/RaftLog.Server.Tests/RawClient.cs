@@ -11,8 +11,8 @@ using RaftLog.Server.Tests.Net;
 namespace RaftLog.Server.Tests;
 
 /// <summary>
-/// A Kafka client without opinions: sends what it is told, pipelined or not, well-formed or not, and reads answers one
-/// by one. Used by one test at a time.
+/// A low-level Kafka client that sends any request, including pipelined and malformed ones, and reads responses one at
+/// a time. Not shared between concurrent tests.
 /// </summary>
 internal sealed class RawClient : IDisposable
 {
@@ -31,10 +31,10 @@ internal sealed class RawClient : IDisposable
     /// <summary>The client id of its requests.</summary>
     public string ClientId { get; set; } = "raw";
 
-    /// <summary>The TLS of a client that has it.</summary>
+    /// <summary>The TLS stream. Valid only for TLS connections.</summary>
     public SslStream Tls => (SslStream)_stream;
 
-    /// <summary>Requests written and not yet answered, with what their answers are to be read as.</summary>
+    /// <summary>In-flight requests, with the information needed to decode their responses.</summary>
     private Queue<(ApiKey Api, short Version, int CorrelationId)> Sent { get; } = new();
 
     public static async Task<RawClient> ConnectAsync(IPEndPoint endPoint, int? receiveBufferBytes = null)
@@ -74,11 +74,11 @@ internal sealed class RawClient : IDisposable
         }
         catch (SocketException)
         {
-            // The reset may be there before the connection is reported to be.
+            // The reset may arrive before the connect call returns.
         }
     }
 
-    /// <summary>Sends a request and waits for its answer; nothing else may be outstanding.</summary>
+    /// <summary>Sends a request and waits for its response. No other request may be in flight.</summary>
     public async Task<TResponse> RoundTripAsync<TRequest, TResponse>(TRequest request, short version)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
@@ -87,7 +87,7 @@ internal sealed class RawClient : IDisposable
         return await ReadAsync<TResponse>();
     }
 
-    /// <summary>As the other one, for whom any API will do.</summary>
+    /// <summary>Sends a request of any API, and returns the untyped response.</summary>
     public async Task<IWireMessage> RoundTripAsync(ApiKey api, IWireMessage request, short version)
     {
         var output = new ArrayBufferWriter<byte>();
@@ -99,7 +99,7 @@ internal sealed class RawClient : IDisposable
         return response!; // decoded
     }
 
-    /// <summary>Logs in with the password itself.</summary>
+    /// <summary>Authenticates with SASL/PLAIN.</summary>
     public async Task LogInAsync(string user, string password)
     {
         await RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
@@ -119,7 +119,9 @@ internal sealed class RawClient : IDisposable
         where TRequest : class, IKafkaMessage<TRequest> =>
         await _stream.WriteAsync(Encode(request, version, expectsAnswer), Cancellation);
 
-    /// <summary>A request's frame, to be sent with others or in pieces; counted as sent.</summary>
+    /// <summary>
+    /// Encodes a request and records it as in flight. The caller sends the frame, batched or fragmented.
+    /// </summary>
     public ReadOnlyMemory<byte> Encode<TRequest>(TRequest request, short version, bool expectsAnswer = true)
         where TRequest : class, IKafkaMessage<TRequest>
     {
@@ -137,7 +139,7 @@ internal sealed class RawClient : IDisposable
     /// <summary>Sends a frame whose content is <paramref name="content"/>.</summary>
     public Task SendFrameAsync(byte[] content) => SendRawAsync(Pieces.Framed(content));
 
-    /// <summary>Reads the next answer, which has to be the one of the oldest request that was not answered.</summary>
+    /// <summary>Reads the next response, which must match the oldest in-flight request.</summary>
     public async Task<TResponse> ReadAsync<TResponse>()
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -173,15 +175,15 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    /// <summary>Fails unless the broker closes the connection without another answer.</summary>
+    /// <summary>Asserts that the broker closes the connection without another response.</summary>
     public async Task AssertClosedAsync() => Assert.Null(await ReadFrameAsync());
 
     /// <summary>
-    /// Fails unless the broker ends the stream in the orderly way, which clients do not report as an error.
+    /// Asserts that the broker closes the stream gracefully, which clients do not report as an error.
     /// </summary>
     public async Task AssertEndedAsync() => Assert.Equal(0, await _stream.ReadAsync(new byte[1], Cancellation));
 
-    /// <summary>Fails unless the broker ends the connection after so many bytes at most.</summary>
+    /// <summary>Asserts that the broker sends at most this many bytes and then closes the connection.</summary>
     public async Task AssertSaysNoMoreThanAsync(int bytesMax) =>
         Assert.InRange(
             await _stream.ReadAtLeastAsync(
@@ -194,7 +196,7 @@ internal sealed class RawClient : IDisposable
             bytesMax
         );
 
-    /// <summary>Closes this side's direction; answers can still be read.</summary>
+    /// <summary>Half-closes the connection. Responses can still be read.</summary>
     public void FinishSending() => _socket.Shutdown(SocketShutdown.Send);
 
     public void Dispose()

@@ -4,14 +4,14 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests;
 
-/// <summary>Remembers what it is asked; allows everything but what a test forbids.</summary>
+/// <summary>Records authorization checks, and allows everything that the test does not forbid.</summary>
 internal sealed class RecordingAuthorizer : IAuthorizer
 {
     private readonly ConcurrentDictionary<ApiKey, TaskCompletionSource> _asked = new();
 
     internal ConcurrentQueue<(ApiKey Api, AccessCheck Check)> Checks { get; } = [];
 
-    /// <summary>Who asked.</summary>
+    /// <summary>The principals of the recorded checks.</summary>
     internal ConcurrentQueue<string> Principals { get; } = [];
 
     internal Func<AccessCheck, string, bool> Forbids { get; set; } = static (_, _) => false;

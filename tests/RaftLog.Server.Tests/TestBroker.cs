@@ -33,7 +33,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Tests;
 
-/// <summary>How a <see cref="TestBroker"/> differs from the usual.</summary>
+/// <summary>Options for a <see cref="TestBroker"/>.</summary>
 internal sealed record TestBrokerOptions
 {
     public ConnectionOptions Connections { get; init; } = new();
@@ -47,7 +47,7 @@ internal sealed record TestBrokerOptions
 
     public Dictionary<string, string> Configs { get; init; } = [];
 
-    /// <summary>How clients log in; null when nobody has to.</summary>
+    /// <summary>The SASL settings; null disables authentication.</summary>
     public SaslListenerSettings? Logins { get; init; }
 
     /// <summary>Bytes of recent batches that are read from memory.</summary>
@@ -56,16 +56,16 @@ internal sealed record TestBrokerOptions
     /// <summary>The settings of every partition, whatever its topic's configs say.</summary>
     public PartitionSettings Partitions { get; init; } = new();
 
-    /// <summary>What clients are shown; null for no TLS.</summary>
+    /// <summary>The listener's TLS settings; null disables TLS.</summary>
     public IClientTls? Tls { get; init; }
 
-    /// <summary>Handlers beside the real ones, or instead of them.</summary>
+    /// <summary>Handlers that add to or replace the real handlers.</summary>
     public Func<HandlerServices, IEnumerable<ServedApi>>? Apis { get; init; }
 }
 
 /// <summary>
-/// The handlers and connections of a broker over real partitions on a disk in memory and real sockets; only the wiring
-/// and the commit of metadata are the test's own.
+/// Real handlers, connections, sockets and partitions, on an in-memory disk. Only the wiring and the metadata commit
+/// are test doubles.
 /// </summary>
 internal sealed class TestBroker
     : IAsyncDisposable,
@@ -74,7 +74,7 @@ internal sealed class TestBroker
         IMetadataQuorum,
         IBlockingThreads
 {
-    /// <summary>Who can log in before there are users.</summary>
+    /// <summary>The user that can authenticate before any users are created.</summary>
     internal const string Administrator = "admin";
     internal const string AdministratorPassword = "first-secret";
 
@@ -177,7 +177,7 @@ internal sealed class TestBroker
         _logins = options.Logins;
     }
 
-    /// <summary>Poisons what is returned, so that a use after release shows.</summary>
+    /// <summary>Poisons returned buffers to expose use after release.</summary>
     internal PayloadPool Payloads { get; } = new(poisonOnReturn: true);
 
     internal TestClusterMetadata Cluster { get; }
@@ -249,10 +249,10 @@ internal sealed class TestBroker
         return found;
     }
 
-    /// <summary>Has the broker behave as if it did not host a partition.</summary>
+    /// <summary>Makes the broker behave as if it did not host a partition.</summary>
     internal void Hide(string topic, int partition) => _hidden.Add(PartitionOf(topic, partition).Id);
 
-    /// <summary>Has it find the partition (again).</summary>
+    /// <summary>Makes a hidden partition visible again.</summary>
     internal void Show(string topic, int partition) => _hidden.Remove(PartitionOf(topic, partition).Id);
 
     public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>

@@ -9,7 +9,7 @@ using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Tests;
 
-/// <summary>The real metadata machine of a cluster of one, whose every decision commits at once.</summary>
+/// <summary>The real metadata state machine of a single-broker cluster. Every decision commits immediately.</summary>
 internal sealed class TestClusterMetadata : IClusterMetadata
 {
     internal const string Listener = "external";
@@ -21,9 +21,9 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     private long _nextProducerId;
     private long _reports;
 
-    /// <param name="nodeUuid">Of the broker's data directory.</param>
+    /// <param name="nodeUuid">The UUID of the broker's data directory.</param>
     /// <param name="configs">Its static configs.</param>
-    /// <param name="applied">Told of each change: the image before and after.</param>
+    /// <param name="applied">Called for each change, with the image before and after.</param>
     /// <param name="formatLevel">The cluster's format level.</param>
     internal TestClusterMetadata(
         Guid nodeUuid,
@@ -65,21 +65,21 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
     public bool IsStale { get; set; }
 
-    /// <summary>Answers what would go to another controller; refuses when null.</summary>
+    /// <summary>Handles calls to a remote controller. When null, the calls are rejected.</summary>
     internal PeerCall? RemoteController { get; set; }
 
     /// <summary>
-    /// When set, the other controller does what it is asked, and is asked again because its answer got lost.
+    /// When set, the remote controller executes each call, but the response is lost and the call is retried.
     /// </summary>
     internal bool LosesFirstAnswers { get; set; }
 
     /// <summary>When set, this broker acts as the controller and then discovers that it was deposed.</summary>
     internal bool IsDeposed { get; set; }
 
-    /// <summary>When set, no decision is taken and every request fails with it.</summary>
+    /// <summary>When set, every request fails with this error and changes nothing.</summary>
     internal ErrorCode Unavailable { get; set; }
 
-    /// <summary>Has decisions wait until <see cref="ReleaseDecisions"/>.</summary>
+    /// <summary>Holds decisions until <see cref="ReleaseDecisions"/>.</summary>
     internal void HoldDecisions() =>
         _held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -154,7 +154,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     public Guid NewTopicId() => Guid.NewGuid() is var id && TopicNames.IsUsableId(id) ? id : NewTopicId();
 
     /// <summary>
-    /// A leader reports a partition: its assignment votes, and all of it is in sync unless said otherwise.
+    /// Simulates a leader report. All assigned replicas are voters, and by default all are in the ISR.
     /// </summary>
     internal void Report(string topic, int partition, int leader, int epoch, int[]? inSync = null)
     {
@@ -175,9 +175,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
         Assert.True(Decide(machine => machine.DecideReportPartitions(new NodeId(leader), [row])).Succeeded);
     }
 
-    /// <summary>
-    /// Registers another broker of the cluster; with another number of its disk, one that has lost everything.
-    /// </summary>
+    /// <summary>Registers another broker. A different disk number simulates a wiped data directory.</summary>
     internal void Register(int id, string listener = Listener, string? rack = null, byte disk = 1) =>
         Assert.True(
             Decide(machine =>
@@ -229,7 +227,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
             _machine.Replay(decision.Records);
             var before = Image;
 
-            // As in the broker: what is committed shows first, then the partitions follow.
+            // As in the broker, the committed image is published before the partitions are updated.
             Image = _machine.Image;
             _applied(before, Image);
             return decision.Result;

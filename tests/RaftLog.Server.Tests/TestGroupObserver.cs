@@ -12,13 +12,13 @@ internal sealed class TestGroupObserver : IGroupObserver
 
     public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
     {
-        // Nobody asks.
+        // No test uses this event.
     }
 
     public void OffsetsCommitted(string groupId, int partitions) => Interlocked.Add(ref _commits, partitions);
 
     public void OffsetsRemoved(string groupId, int partitions)
     {
-        // Nobody asks.
+        // No test uses this event.
     }
 }

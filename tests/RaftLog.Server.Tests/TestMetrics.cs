@@ -4,7 +4,7 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests;
 
-/// <summary>Remembers what was reported.</summary>
+/// <summary>Records the reported metrics.</summary>
 internal sealed class TestMetrics : IRequestMetrics
 {
     private readonly Lock _lock = new();
@@ -28,7 +28,7 @@ internal sealed class TestMetrics : IRequestMetrics
 
     internal long SentBytes { get; private set; }
 
-    /// <summary>Completes when what has been reported fulfils the condition.</summary>
+    /// <summary>Completes when the recorded metrics satisfy the condition.</summary>
     internal Task WaitForAsync(Func<TestMetrics, bool> condition)
     {
         lock (_lock)

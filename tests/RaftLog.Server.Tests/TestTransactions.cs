@@ -7,7 +7,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests;
 
-/// <summary>The transactions of a broker that is alone, and whose metrics nobody reads.</summary>
+/// <summary>Transaction support for a standalone test broker, without metrics.</summary>
 internal static class TestTransactions
 {
     internal static TransactionService ServiceOf(CoordinatorServices services, GroupCoordinator groups)

@@ -8,9 +8,7 @@ using RaftLog.Storage.Tests.Log;
 
 namespace RaftLog.Storage.Tests;
 
-/// <summary>
-/// Logs and the journal on the files of the operating system, each of which has its own rules for files that are open.
-/// </summary>
+/// <summary>Logs and the journal on real files, because each OS treats open files differently.</summary>
 public sealed class RealFilesTests
 {
     [Fact]
@@ -56,7 +54,8 @@ public sealed class RealFilesTests
             .Select(name => disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.Read))
             .ToList();
 
-        // Retention takes the first segments, and a truncation the last ones, whose names the next entries need again.
+        // Retention deletes the first segments. Truncation deletes the last segments, whose names the next entries
+        // reuse.
         log.Log.TrimTo(boundaries[1].FirstIndex);
         log.Log.TruncateFrom(boundaries[^2].FirstIndex - 1);
         log.Flush();
@@ -69,13 +68,13 @@ public sealed class RealFilesTests
         Assert.Equal(boundaries[1].FirstIndex, log.Log.FirstIndex);
         Assert.Equal(log.Contents(), new LogHarness(new PosixDisk(folder.Path), tailBytes: 0).Contents());
 
-        // A snapshot from another replica takes the place of everything.
+        // A snapshot from another replica replaces the whole log.
         readers =
         [
             .. disk.ListFiles(LogHarness.Directory)
                 .Select(name => disk.Open($"{LogHarness.Directory}/{name}", DiskOpenMode.Read)),
         ];
-        // each segment but a log's first has one
+        // Every segment except the log's first has a snapshot.
         log.Log.ResetTo(log.Log.ReadSnapshot(log.Log.SegmentBoundaries[^1].FirstIndex)!, nowMs: 1);
         PartitionLogTests.FillSegments(log, 30);
         log.Flush();

@@ -10,8 +10,7 @@ public class FrameLoopTests
     [Fact]
     public async Task A_peer_that_never_pauses_does_not_keep_the_thread_that_reads_it()
     {
-        // A gigabyte that is always there before it is asked for, as from a socket that never runs empty: work for far
-        // more than a turn.
+        // A gigabyte that is always available, like a socket that never drains: far more work than one scheduling turn.
         const int FramesMax = 10_000;
         var frame = Frames.Write(static buffer =>
             FrameEncoder.WriteCallRequest(buffer, 1, 0, new PayloadPool().Rent(100_000))

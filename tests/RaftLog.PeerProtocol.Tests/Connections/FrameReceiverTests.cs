@@ -60,7 +60,7 @@ public class FrameReceiverTests
         Assert.Equal(pool.AllocatedBytes, pool.RetainedBytes);
     }
 
-    /// <summary>Offers a stream as a pipe does: what was not taken comes again, with what has arrived since.</summary>
+    /// <summary>Feeds a stream like a pipe: unconsumed bytes are offered again, followed by new bytes.</summary>
     private static int Receive(FrameReceiver receiver, byte[] stream, int[] arrivals)
     {
         var (taken, arrived) = (0, 0);

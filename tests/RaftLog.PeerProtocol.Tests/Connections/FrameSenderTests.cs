@@ -6,8 +6,7 @@ using RaftLog.PeerProtocol.Wire;
 namespace RaftLog.PeerProtocol.Tests.Connections;
 
 /// <summary>
-/// What gathers while a write is under way leaves in the next one, small messages first; nothing is kept beyond its
-/// budget.
+/// Messages queued during a write are sent in the next write, small messages first. The queue stays within its budget.
 /// </summary>
 public sealed class FrameSenderTests : IDisposable
 {

@@ -5,14 +5,14 @@ using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol.Tests.Handshake;
 
-/// <summary>Who gets along with whom, and what is said when not.</summary>
+/// <summary>Compatible and incompatible peers, and the reported rejection reasons.</summary>
 public class HandshakeMatrixTests
 {
     private static readonly byte[] Secret = Encoding.ASCII.GetBytes("0123456789abcdef");
     private static readonly byte[] OtherSecret = Encoding.ASCII.GetBytes("0123456789abcdeg");
 
     /// <summary>
-    /// What differs from a pair that fits; the code both ends end with; who finds out first; a word of the advice.
+    /// Columns: the mismatch, the error code on both ends, the side that detects it first, and part of the advice.
     /// </summary>
     public static TheoryData<string, int, bool, string> Misfits =>
         new()
@@ -111,7 +111,7 @@ public class HandshakeMatrixTests
         );
         var mirror = Stream(toAcceptor.Reader, toDialler.Writer);
 
-        // Knows no secret: it claims to be node 2 and returns the dialler's own proof as its own.
+        // This peer has no secret: it claims to be node 2 and reflects the dialler's proof.
         await mirror.ReadAsync(HandshakeCodec.HelloType, Token);
         await mirror.WriteAsync(HandshakeCodec.Encode(new Challenge(1, true, Identity(2, "c"), new byte[32])), Token);
         Assert.True(

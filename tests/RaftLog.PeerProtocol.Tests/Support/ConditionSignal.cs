@@ -1,6 +1,6 @@
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>Something happened: who waits for a condition looks again.</summary>
+/// <summary>Wakes waiters so that they recheck their conditions.</summary>
 internal sealed class ConditionSignal
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
@@ -9,7 +9,7 @@ internal sealed class ConditionSignal
 
     internal void Beat() => Interlocked.Exchange(ref _next, New()).TrySetResult();
 
-    /// <summary>Completes when the condition holds, which is looked at after every beat.</summary>
+    /// <summary>Completes when the condition holds. It is checked after every signal.</summary>
     internal async Task UntilAsync(Func<bool> condition, string what)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -1,6 +1,6 @@
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>A leader's log: entries from 1 on, of which those from <see cref="MemoryFrom"/> on are in memory.</summary>
+/// <summary>A leader's log, starting at index 1. Entries starting at <see cref="MemoryFrom"/> are in memory.</summary>
 internal sealed class FakeLog(PayloadPool pool, int entryBytes) : IEntrySource
 {
     internal long MemoryFrom { get; set; } = 1;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>A TCP proxy that can cut connections, swallow what goes through, or lead elsewhere.</summary>
+/// <summary>A TCP proxy that can close connections, drop traffic, or change its target.</summary>
 internal sealed class FaultProxy : IAsyncDisposable
 {
     private readonly Socket _listener = new(SocketType.Stream, ProtocolType.Tcp);
@@ -26,7 +26,7 @@ internal sealed class FaultProxy : IAsyncDisposable
 
     internal PeerAddress Target { get; set; }
 
-    /// <summary>From now on bytes vanish, in both directions, and connections stay open.</summary>
+    /// <summary>Starts dropping bytes in both directions. Connections stay open.</summary>
     internal void Swallow() => _isSwallowing = true;
 
     /// <summary>Closes all connections and, from now on, each new one.</summary>
@@ -36,10 +36,10 @@ internal sealed class FaultProxy : IAsyncDisposable
         Cut();
     }
 
-    /// <summary>Carries new connections again; the old ones are closed.</summary>
+    /// <summary>Closes existing connections, and forwards new ones again.</summary>
     internal void Heal()
     {
-        // In one step, or a connection that is made in between would work and then be cut.
+        // Must be atomic, or a connection made in between would work and then be closed.
         lock (_gate)
         {
             Cut();
@@ -108,7 +108,7 @@ internal sealed class FaultProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Cut.
+            // The connection was closed.
         }
 
         to.Dispose();

@@ -4,7 +4,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>Frames as bytes, and back.</summary>
+/// <summary>Encodes and decodes frames.</summary>
 internal static class Frames
 {
     internal static readonly NodeId From = new(1);
@@ -13,7 +13,7 @@ internal static class Frames
     internal static readonly Guid ReplicaA = new("aaaaaaaa-0000-0000-0000-000000000001");
     internal static readonly Guid ReplicaB = new("bbbbbbbb-0000-0000-0000-000000000002");
 
-    /// <summary>A message of the kind that says nothing yet.</summary>
+    /// <summary>A message of the given kind, with default content.</summary>
     internal static RaftMessage Message(RaftMessageKind kind, int term) =>
         new()
         {
@@ -25,7 +25,7 @@ internal static class Frames
             Term = new Term(term),
         };
 
-    /// <summary>What <paramref name="write"/> writes.</summary>
+    /// <summary>Returns the bytes that <paramref name="write"/> writes.</summary>
     internal static byte[] Write(Action<FrameBuffer> write)
     {
         using var pool = new SocketBlockPool();
@@ -55,7 +55,7 @@ internal static class Frames
             buffer.Count++;
         });
 
-    /// <summary>A frame around a body, with right checksums.</summary>
+    /// <summary>Wraps a body in a frame with valid checksums.</summary>
     internal static byte[] Wrap(FrameType type, ReadOnlySpan<byte> body, FrameFlags flags = FrameFlags.None)
     {
         var frame = new byte[FrameHeader.Bytes + body.Length];
@@ -85,7 +85,7 @@ internal static class Frames
     }
 }
 
-/// <summary>Bytes in pieces, as a pipe has them.</summary>
+/// <summary>A multi-segment byte sequence, as a pipe returns it.</summary>
 internal sealed class Segments : ReadOnlySequenceSegment<byte>
 {
     internal static ReadOnlySequence<byte> Of(byte[] bytes, int segmentBytes)

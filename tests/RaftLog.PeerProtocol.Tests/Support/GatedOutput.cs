@@ -2,7 +2,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>A connection that takes a write only when the test says so, and keeps what it was given.</summary>
+/// <summary>A connection that records writes, and blocks each write until the test releases it.</summary>
 internal sealed class GatedOutput : IPeerOutput, IDisposable
 {
     private readonly SemaphoreSlim _permits = new(0);
@@ -12,7 +12,7 @@ internal sealed class GatedOutput : IPeerOutput, IDisposable
     /// <summary>Each write's bytes.</summary>
     internal List<byte[]> Writes { get; } = [];
 
-    /// <summary>Writes begun, whether let through or not.</summary>
+    /// <summary>The number of writes started, including blocked ones.</summary>
     internal int Begun;
 
     internal void Let(int writes) => _permits.Release(writes);

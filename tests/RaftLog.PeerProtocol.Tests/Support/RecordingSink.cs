@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>Keeps what frames say.</summary>
+/// <summary>Records the content of decoded frames.</summary>
 internal sealed class RecordingSink : IFrameSink
 {
     internal List<Received> Messages { get; } = [];

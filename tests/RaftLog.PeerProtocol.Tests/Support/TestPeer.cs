@@ -10,9 +10,7 @@ using RaftLog.Net;
 
 namespace RaftLog.PeerProtocol.Tests.Support;
 
-/// <summary>
-/// A broker reduced to its transport: a listener on a port of its own, and a record of all that arrives.
-/// </summary>
+/// <summary>A broker's peer transport alone. It listens on its own port and records everything it receives.</summary>
 internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposable
 {
     private readonly WebApplication _server;
@@ -106,7 +104,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
             Payloads = new PayloadPool(poisonOnReturn: true),
             SharedSecret = "a secret of the test cluster"u8.ToArray(),
 
-            // A busy machine ends no connection. A test that is about one of these limits sets it.
+            // Long timeouts, so that a busy machine closes no connection. Timeout tests override them.
             ConnectTimeout = TimeSpan.FromMinutes(1),
             HandshakeTimeout = TimeSpan.FromMinutes(1),
             SilenceMax = TimeSpan.FromMinutes(1),
@@ -147,8 +145,8 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         Pulse.UntilAsync(() => Received.Length >= count, $"node {Node} receives {count} messages");
 
     /// <summary>
-    /// Completes when a line of a level has the words. A refusal is logged after it was sent, so who was refused may be
-    /// ahead of the log.
+    /// Waits for a log line with this level and text. A rejection is sent before it is logged, so the rejected peer may
+    /// see it first.
     /// </summary>
     internal Task LoggedAsync(LogLevel level, string words) =>
         Pulse.UntilAsync(

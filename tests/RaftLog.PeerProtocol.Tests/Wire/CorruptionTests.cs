@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Wire;
 
-/// <summary>What is not exactly a frame is never taken for one.</summary>
+/// <summary>Corrupt or truncated frames are never accepted.</summary>
 public class CorruptionTests
 {
     private static readonly string[] All =

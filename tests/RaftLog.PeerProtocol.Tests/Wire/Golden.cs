@@ -1,8 +1,8 @@
 namespace RaftLog.PeerProtocol.Tests.Wire;
 
 /// <summary>
-/// The bytes of docs/internals/replication-protocol.md, written by hand from its rulers: they were made by another
-/// program than the one they test.
+/// Golden bytes, derived by hand from the layouts in docs/internals/replication-protocol.md, independently of the code
+/// under test.
 /// </summary>
 internal static class Golden
 {

@@ -4,7 +4,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Wire;
 
-/// <summary>Whatever a message or an entry holds, it arrives as it was sent, also when it comes in pieces.</summary>
+/// <summary>Messages and entries round-trip unchanged, also when fragmented.</summary>
 public class RoundTripTests
 {
     private static readonly Gen<long> Number = Gen.OneOf(

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft.Tests.Harness;
 
 /// <summary>
-/// A log in memory that keeps apart what was appended and what is durable, so that a crash can lose the difference.
-/// Truncation is durable at once, as the storage's contract demands before anything in its place is acknowledged.
+/// An in-memory log that tracks appended and durable entries separately, so that a crash can lose the difference.
+/// Truncation is durable immediately: the storage contract requires that before replacement entries are acknowledged.
 /// </summary>
 internal sealed class MemoryLog : ILogView
 {
@@ -75,10 +75,10 @@ internal sealed class MemoryLog : ILogView
 
     public void FlushTo(LogIndex index) => Durable = LogIndex.Max(Durable, LogIndex.Min(index, LastIndex));
 
-    /// <summary>A power cut: what was not flushed is gone.</summary>
+    /// <summary>Simulates a power cut: drops unflushed entries.</summary>
     public void LoseUnflushed() => _entries.RemoveAll(entry => entry.LastIndex > Durable);
 
-    /// <summary>A disk that lied about its flushes.</summary>
+    /// <summary>Simulates a disk that loses fsynced entries.</summary>
     public void LoseFrom(LogIndex from) => TruncateFrom(from);
 
     public void TrimTo(LogIndex boundary)
@@ -109,7 +109,7 @@ internal sealed class MemoryLog : ILogView
         throw new ArgumentOutOfRangeException(nameof(index), index, $"log holds {FirstIndex}..{LastIndex}");
     }
 
-    /// <summary>What a message to a witness carries: a gap for each run of equal terms.</summary>
+    /// <summary>The entries sent to a witness: one gap for each run of equal terms.</summary>
     public LogEntry[] ReadTerms(LogIndex after, LogIndex last)
     {
         var gaps = new List<LogEntry>();
@@ -132,7 +132,7 @@ internal sealed class MemoryLog : ILogView
         return [.. gaps];
     }
 
-    /// <summary>The entries a message names, as a transport reads them.</summary>
+    /// <summary>Reads a message's range of entries, as a transport does.</summary>
     public LogEntry[] Read(LogIndex after, LogIndex last)
     {
         var read = new List<LogEntry>();

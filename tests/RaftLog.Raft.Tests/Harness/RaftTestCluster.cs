@@ -2,10 +2,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Raft.Tests.Harness;
 
-/// <summary>A message under way, with the entries a transport read for it.</summary>
+/// <summary>An in-flight message, with the entries that the transport read for it.</summary>
 internal sealed record Packet(RaftMessage Message, LogEntry[] Entries);
 
-/// <summary>Replicas and the network between them. Nothing moves unless the test says so.</summary>
+/// <summary>Replicas and their network. The test drives every step.</summary>
 internal sealed class RaftTestCluster
 {
     private readonly HashSet<(int From, int To)> _cut = [];
@@ -41,7 +41,7 @@ internal sealed class RaftTestCluster
 
     public List<Packet> Network { get; } = [];
 
-    /// <summary>Messages seen since the start, by kind: that something was not sent is an effect too.</summary>
+    /// <summary>Message counts by kind, so that tests can assert that a message was not sent.</summary>
     public Dictionary<RaftMessageKind, int> Sent { get; } = [];
 
     public TestReplica this[int id] => Replicas[id - 1];
@@ -56,7 +56,7 @@ internal sealed class RaftTestCluster
     public static IEnumerable<Member> Members(int first, int count) =>
         Enumerable.Range(first, count).Select(id => MemberOf(id));
 
-    /// <summary>Lets every replica act and puts what it sends on the network.</summary>
+    /// <summary>Pumps every replica, and queues its outgoing messages on the network.</summary>
     public void Pump()
     {
         foreach (var replica in Replicas)
@@ -90,7 +90,7 @@ internal sealed class RaftTestCluster
         Duplicate(packet);
     }
 
-    /// <summary>Delivers and keeps it under way.</summary>
+    /// <summary>Delivers a packet, and also leaves it in flight.</summary>
     public void Duplicate(Packet packet)
     {
         if (IsCut(packet.Message))
@@ -103,7 +103,7 @@ internal sealed class RaftTestCluster
         Collect(to);
     }
 
-    /// <summary>Delivers everything, in order, until nothing is under way.</summary>
+    /// <summary>Delivers messages in order until none is in flight.</summary>
     public void Settle(Predicate<RaftMessage>? only = null)
     {
         Pump();
@@ -134,7 +134,7 @@ internal sealed class RaftTestCluster
         }
     }
 
-    /// <summary>Makes a node campaign and delivers what follows.</summary>
+    /// <summary>Starts a node's campaign, and delivers the resulting messages.</summary>
     public RaftTestCluster Elect(int id)
     {
         this[id].Node.Campaign();
@@ -143,7 +143,7 @@ internal sealed class RaftTestCluster
         return this;
     }
 
-    /// <summary>As long as it takes those that heard of a leader to vote for another.</summary>
+    /// <summary>Ticks these nodes until leader stickiness expires and they can vote for another candidate.</summary>
     public void ForgetLeader(params int[] ids)
     {
         foreach (var id in ids)
@@ -214,7 +214,9 @@ internal sealed class RaftTestCluster
             Term = new Term(term),
         };
 
-    /// <summary>Lets a follower hear of a leader, so that the term is durable there before entries come.</summary>
+    /// <summary>
+    /// Introduces a leader to a follower, so that the follower persists the term before entries arrive.
+    /// </summary>
     public void Contact(int from, int to, int term) =>
         Give(Compose(RaftMessageKind.Heartbeat, from, to, term) with { Sequence = ++_sequence });
 
@@ -249,7 +251,7 @@ internal sealed class RaftTestCluster
         Give(message, [.. entries]);
     }
 
-    /// <summary>Hands a message to its receiver directly and collects the answers on the network.</summary>
+    /// <summary>Delivers a message directly, and queues the responses on the network.</summary>
     public void Give(in RaftMessage message, params LogEntry[] entries)
     {
         var to = this[message.To.Value];

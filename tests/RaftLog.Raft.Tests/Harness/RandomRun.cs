@@ -4,7 +4,8 @@ using RaftLog.Simulation.Consensus;
 namespace RaftLog.Raft.Tests.Harness;
 
 /// <summary>
-/// One seeded run: random deliveries, losses, duplicates, flushes, crashes and operations; then peace, and convergence.
+/// One seeded run: random deliveries, losses, duplicates, flushes, crashes and operations, then a fault-free phase that
+/// must converge.
 /// </summary>
 internal sealed class RandomRun
 {

@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft.Tests.Harness;
 
 /// <summary>
-/// Raft figure 3, held against what the replicas did so far. The ghost state is kept here and never by the replicas, so
-/// that a replica that forgets cannot make the checker forget with it.
+/// Checks the replicas' history against the safety properties of Raft figure 3. The checker keeps the ghost state
+/// itself, so a replica that loses state cannot hide a violation.
 /// </summary>
 internal sealed class SafetyChecker(RaftTestCluster cluster)
 {
@@ -31,7 +31,7 @@ internal sealed class SafetyChecker(RaftTestCluster cluster)
         }
     }
 
-    /// <summary>Log matching, pair by pair: too slow for every step.</summary>
+    /// <summary>Checks log matching pairwise. Too slow to run after every step.</summary>
     public void CheckLogs()
     {
         for (var a = 0; a < cluster.Replicas.Count; a++)

@@ -24,7 +24,7 @@ namespace RaftLog.Raft.Tests.Harness;
 /// <c>flush n</c>
 /// </item>
 /// <item><c>change n +v4 +l5 -2</c> · <c>transfer n m</c> · <c>read n</c> · <c>compact n index</c></item>
-/// <item>answers: <c>status n…</c> · <c>messages</c> · <c>applied n…</c> · <c>reads n</c></item>
+/// <item>output: <c>status n…</c> · <c>messages</c> · <c>applied n…</c> · <c>reads n</c></item>
 /// </list>
 /// </summary>
 internal sealed class ScriptRunner
@@ -32,7 +32,7 @@ internal sealed class ScriptRunner
     private readonly StringBuilder _answers = new();
     private RaftTestCluster _cluster = new(1);
 
-    /// <summary>The script with its transcripts as they come out now.</summary>
+    /// <summary>Returns the script with regenerated transcripts.</summary>
     public static string Rewrite(string script)
     {
         var runner = new ScriptRunner();

@@ -4,10 +4,7 @@ using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests.Harness;
 
-/// <summary>
-/// One replica with its disk: the driver's duties in their simplest correct form, with every completion under the
-/// test's control.
-/// </summary>
+/// <summary>One replica with its disk and a minimal correct driver. The test controls every completion.</summary>
 internal sealed class TestReplica
 {
     private static readonly PayloadPool Pool = new(retainedBytesMax: 0);
@@ -39,7 +36,7 @@ internal sealed class TestReplica
 
     public bool IsUp { get; private set; } = true;
 
-    /// <summary>Flush at the end of every pump; off, the test flushes.</summary>
+    /// <summary>True to flush after every pump; false if the test flushes.</summary>
     public bool AutoFlush { get; set; } = true;
 
     public bool AutoPersist { get; set; } = true;
@@ -163,7 +160,7 @@ internal sealed class TestReplica
         Node = Boot();
     }
 
-    /// <summary>A disk that is gone: the node comes back under another uuid and with nothing.</summary>
+    /// <summary>Simulates a replaced disk: the node restarts empty, with a new UUID.</summary>
     public void Wipe(Guid uuid)
     {
         Log.ResetTo(new SnapshotDescriptor(LogIndex.Zero, Term.Zero, Offset.Zero, _initial, 0));
@@ -173,7 +170,7 @@ internal sealed class TestReplica
     }
 
     /// <summary>
-    /// A replica that comes up with a durable log of these terms, one entry each, and this term on record.
+    /// Starts the replica with this persisted term, and one durable entry for each of the given terms.
     /// </summary>
     public void Preload(int term, params int[] terms)
     {
@@ -347,7 +344,7 @@ internal sealed class TestReplica
             Node.EntriesAckable(Log.Durable, Log.TermAt(Log.Durable), Generation);
     }
 
-    /// <summary>No message leaves while a hard state is not durable.</summary>
+    /// <summary>Releases outgoing messages only once the hard state is durable.</summary>
     private void ReleaseMessages()
     {
         if (_hardStatesToPersist.Count > 0)

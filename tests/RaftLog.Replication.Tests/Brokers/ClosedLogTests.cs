@@ -8,12 +8,12 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// Damaged logs that cannot be used stay closed until they are repaired or refilled (docs/operating/corruption.md).
+/// Unusable corrupt logs stay closed until they are repaired or refilled (docs/operating/corruption.md).
 /// </summary>
 public sealed class ClosedLogTests
 {
     /// <summary>
-    /// By the voters that its log still knows, the others are a majority. That does not make them hold what it holds.
+    /// The other replicas are a majority of the last readable configuration, but may still lack this log's entries.
     /// </summary>
     [Fact]
     public void A_log_that_may_hide_a_change_of_members_stays_closed_until_another_replica_repairs_it()
@@ -62,9 +62,7 @@ public sealed class ClosedLogTests
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
-    /// <summary>
-    /// Kills the node, and puts zeros in the place of the header of the entry that says who the members are.
-    /// </summary>
+    /// <summary>Kills the node, and zeroes the header of its configuration entry.</summary>
     private static void HideMembers(TestNode node)
     {
         const int headerBytes = 64;

@@ -7,9 +7,7 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>
-/// The disk does not give back the end of a log, and nothing says what it held (docs/operating/corruption.md).
-/// </summary>
+/// <summary>Logs whose tail is unreadable and has unknown content (docs/operating/corruption.md).</summary>
 public sealed class CorruptTailTests
 {
     [Fact]

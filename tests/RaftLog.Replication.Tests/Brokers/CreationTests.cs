@@ -3,7 +3,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>New partitions: who leads them first, and how soon.</summary>
+/// <summary>The first leader of a new partition, and the time until it is elected.</summary>
 public sealed class CreationTests
 {
     [Fact]
@@ -12,7 +12,7 @@ public sealed class CreationTests
         using var cluster = new ReplicationTestCluster();
 
         cluster.Open(nodes: [2, 3, 1]);
-        cluster.Settle(); // The first found nobody to ask: it was opened before the others.
+        cluster.Settle(); // The first replica campaigned before the others were open.
         cluster.RunUntil(() => cluster.Leader() is not null, 150, "a leader");
 
         Assert.Equal(2, cluster.Leader()!.Id.Value);

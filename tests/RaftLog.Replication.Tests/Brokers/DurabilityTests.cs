@@ -3,7 +3,7 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>What waits for a disk or for a commit does wait, across brokers (traps 1, 2 and 10).</summary>
+/// <summary>Operations wait for the required fsync or commit, across brokers (traps 1, 2 and 10).</summary>
 public sealed class DurabilityTests
 {
     [Fact]
@@ -49,7 +49,7 @@ public sealed class DurabilityTests
         cluster[1].Partition().TrimAsync(new Offset(1));
         cluster.Settle();
 
-        // What was appended before the trim is committed; the trim itself nobody else has.
+        // Entries before the trim commit. The trim entry is only on the leader.
         (cluster[2].Flushes, cluster[3].Flushes) = (true, true);
         cluster.Settle();
         Assert.Equal(
@@ -85,8 +85,8 @@ public sealed class DurabilityTests
     }
 
     /// <summary>
-    /// The entry up to which a restarted replica does not know what is committed may never be: it is truncated, and all
-    /// before it is.
+    /// A restarted replica delays reads until its last entry commits. Here that entry is truncated instead, and all
+    /// earlier entries are committed.
     /// </summary>
     [Fact]
     public async Task Trap_17_a_read_that_waits_for_a_truncated_entry_covers_all_earlier_entries()
@@ -104,7 +104,7 @@ public sealed class DurabilityTests
         cluster.Run(200);
         Assert.False(read.IsCompleted);
 
-        // It hears of the next leader's first entry before that is committed, and cannot lead itself.
+        // Node 3 receives the next leader's first entry before it commits, and cannot become leader itself.
         cluster.Cut(3, 1);
         cluster.Cut(3, 2);
         foreach (var node in new[] { cluster[1], cluster[2] })

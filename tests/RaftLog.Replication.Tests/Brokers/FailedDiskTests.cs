@@ -6,7 +6,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// A replica that a failed sync has stopped comes back while the broker runs, and as safely as by a restart (trap 22).
+/// A replica stopped by a failed fsync reopens while the broker runs, as safely as after a restart (trap 22).
 /// </summary>
 public sealed class FailedDiskTests
 {
@@ -52,7 +52,7 @@ public sealed class FailedDiskTests
         FailSync(cluster, cluster[3], isMarked: false);
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
-        // where nothing else is than the batch that was not synced
+        // This sector contains only the unsynced batch.
         cluster[3].Disk.LoseSector(CorruptTailTests.LogOf(cluster[3]), sector: 3);
         cluster.RunUntil(
             () => cluster[3].Partition().Status.Health == ReplicaHealth.Damaged,
@@ -108,7 +108,7 @@ public sealed class FailedDiskTests
         cluster.Run(200);
         cluster[3].Kill();
         cluster[3].Start();
-        Assert.True(cluster[3].Partition().IsRefilling); // a restart makes nothing good
+        Assert.True(cluster[3].Partition().IsRefilling); // a restart does not clear the state
         cluster.Heal();
         cluster.RunUntil(() => !cluster[3].Partition().IsRefilling, 5000, "trusted again");
     }
@@ -134,8 +134,8 @@ public sealed class FailedDiskTests
     }
 
     /// <summary>
-    /// The mark says why the replica is not to be trusted, and goes when its log is opened anew. The process may end
-    /// right after that.
+    /// The failed-fsync marker is the evidence that the replica is suspect. Reopening the log deletes the marker, and
+    /// the process may crash right after.
     /// </summary>
     [Fact]
     public void The_suspicion_is_on_record_before_the_mark_of_the_failed_sync_goes()
@@ -260,8 +260,8 @@ public sealed class FailedDiskTests
     }
 
     /// <summary>
-    /// Has the next sync of the partition's log fail, of a batch that ends in a sector of its own; without its mark
-    /// when the disk refuses that too.
+    /// Fails the log's next fsync, for a batch that ends in its own sector. Optionally, writing the failed-fsync marker
+    /// fails too.
     /// </summary>
     private static Partition FailSync(ReplicationTestCluster cluster, TestNode node, bool isMarked)
     {

@@ -2,7 +2,7 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>A replica whose broker's journal takes nothing for long.</summary>
+/// <summary>A replica whose broker's state journal is stalled for a long time.</summary>
 public sealed class HeldMessagesTests
 {
     [Fact]

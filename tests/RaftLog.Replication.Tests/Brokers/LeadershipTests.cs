@@ -2,7 +2,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Who should lead, and how leadership moves when it should be elsewhere.</summary>
+/// <summary>Preferred leaders and leadership transfers.</summary>
 public sealed class LeadershipTests
 {
     [Theory]
@@ -349,12 +349,12 @@ public sealed class LeadershipTests
     {
         using var cluster = Ready(partitions: 1);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 0).Status);
-        cluster.Run(RejectedBatches.Expiration + TimeSpan.FromSeconds(1)); // a new leader says nothing of gaps
+        cluster.Run(RejectedBatches.Expiration + TimeSpan.FromSeconds(1)); // a new leader reports no gaps
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
         var responses = new RecordingProduceObserver();
 
-        // Sequences 1 to 4 may have been acknowledged by another leader by now: for all it knows this is the next one.
+        // Another leader may have acknowledged sequences 1 to 4, so sequence 5 may be valid.
         cluster[1].Partition().Produce(cluster.Batch(1, 7, 5), AckLevel.Quorum, responses, 0);
         cluster.Run(100);
         Assert.False(responses.Has(0));

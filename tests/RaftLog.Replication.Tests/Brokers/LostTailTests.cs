@@ -7,10 +7,10 @@ using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Replicas whose logs end before what they had acknowledged (docs/operating/corruption.md).</summary>
+/// <summary>Replicas that have lost acknowledged entries from the log tail (docs/operating/corruption.md).</summary>
 public sealed class LostTailTests
 {
-    /// <summary>Of a segment: no entry is left.</summary>
+    /// <summary>The size of a segment header. Truncating to this size leaves no entry.</summary>
     private const int HeaderBytes = 128;
 
     [Theory]
@@ -142,8 +142,7 @@ public sealed class LostTailTests
     }
 
     /// <summary>
-    /// Kills the node, and cuts its log to so many bytes, which its checkpoint knows to be too few; with null it only
-    /// kills.
+    /// Kills the node, and truncates its log to this size, which is below its checkpoint. Null skips the truncation.
     /// </summary>
     private static void LoseEnd(TestNode node, int? bytes)
     {

@@ -3,7 +3,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>What a broker keeps beside its groups: the recovery checkpoint, and what it counts.</summary>
+/// <summary>Broker-wide state: the recovery checkpoint and counters.</summary>
 public sealed class MaintenanceTests
 {
     private static readonly ReplicationOptions Caring = new()

@@ -3,9 +3,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// What an idempotent producer sends to a leader that has just begun. Found by a chaos run: librdkafka sent a new batch
-/// to the new leader before the one that the old leader had refused, took the gap for the loss of its state, and wrote
-/// records of other partitions twice.
+/// Idempotent produces to a newly elected leader. Found by a chaos run: librdkafka sent a new batch before retrying one
+/// that the old leader had rejected. It treated the sequence gap as lost producer state, and duplicated records in
+/// other partitions.
 /// </summary>
 public sealed class NewLeaderTests
 {
@@ -119,7 +119,7 @@ public sealed class NewLeaderTests
         Assert.All(others, node => Assert.True(node.Partition().Status.NewestLeaderEpoch > epoch));
     }
 
-    /// <summary>A partition that has changed hands; producer 7 has written its batch 0.</summary>
+    /// <summary>A partition whose leader has changed. Producer 7 has written batch 0.</summary>
     private static async Task<ReplicationTestCluster> MovedAsync()
     {
         var cluster = new ReplicationTestCluster();

@@ -1,6 +1,6 @@
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Counts what a broker's metrics would.</summary>
+/// <summary>Counts replication events, in place of the broker's metrics.</summary>
 internal sealed class Observed : IReplicationObserver
 {
     internal List<NodeId> Leaders { get; } = [];

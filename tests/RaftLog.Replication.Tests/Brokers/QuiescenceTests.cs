@@ -2,7 +2,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Groups that fall asleep, and everything that has to wake them (ADR 0010).</summary>
+/// <summary>Quiescing groups, and the events that must wake them (ADR 0010).</summary>
 public sealed class QuiescenceTests
 {
     [Fact]
@@ -238,8 +238,8 @@ public sealed class QuiescenceTests
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader() is not null, 300, "a leader");
 
-        // Kept awake for longer than a leadership has to last before it may sleep; then it is idle before it notices
-        // that its quorum is gone.
+        // Keeps the group active past the minimum leadership age for quiescing. It then goes idle before the leader
+        // notices the lost quorum.
         for (var i = 0; i < 10; i++)
         {
             Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);

@@ -5,9 +5,7 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>
-/// Partitions that move to other brokers: learner first, then joint consensus, then removal (ADR 0008).
-/// </summary>
+/// <summary>Partition reassignment: learner first, then joint consensus, then removal (ADR 0008).</summary>
 public sealed class ReassignmentTests
 {
     private static readonly PartitionSettings SmallSegments = new() { SegmentBytes = 8192 };
@@ -401,7 +399,7 @@ public sealed class ReassignmentTests
         Assert.Equal(10, cluster[1].Partition().Status.HighWatermark.Value);
     }
 
-    /// <summary>Moves the partition, and has the brokers that it leaves throw their replicas away.</summary>
+    /// <summary>Reassigns the partition, and deletes the replicas on the old brokers.</summary>
     private static void Replace(ReplicationTestCluster cluster, int[] from, int[] to)
     {
         foreach (var id in to)

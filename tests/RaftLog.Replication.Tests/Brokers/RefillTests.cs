@@ -161,7 +161,7 @@ public sealed class RefillTests
         Fill(cluster, 80);
         foreach (var id in (int[])[1, 2])
         {
-            // A new process has nothing of the log in memory.
+            // A restart clears the log cache.
             cluster[id].Kill(isNoticed: true);
             cluster[id].Start();
         }

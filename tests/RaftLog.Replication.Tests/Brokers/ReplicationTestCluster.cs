@@ -35,10 +35,10 @@ internal sealed class ReplicationTestCluster : IDisposable
 
     internal IReadOnlyList<TestNode> Nodes { get; }
 
-    /// <summary>Messages by what they are, since the last <see cref="ForgetTraffic"/>.</summary>
+    /// <summary>Message counts by kind, since the last <see cref="ForgetTraffic"/>.</summary>
     internal Dictionary<string, int> Traffic { get; } = [];
 
-    /// <summary>Called on the thread that sends, before a message leaves: from whom, to whom, and what it is.</summary>
+    /// <summary>Called on the sending thread before each message, with its sender, receiver and kind.</summary>
     internal Action<NodeId, NodeId, string>? Sending { get; set; }
 
     internal PayloadPool Payloads { get; } = new(poisonOnReturn: true);
@@ -59,7 +59,7 @@ internal sealed class ReplicationTestCluster : IDisposable
             OpenOn(id, partition);
     }
 
-    /// <summary>Opens a partition with a copy on each node but the last, which has its witness.</summary>
+    /// <summary>Opens a partition with a witness on the last node, and a full replica on each other node.</summary>
     internal void OpenWithWitness(int partition = 0, PartitionSettings? settings = null)
     {
         Member[] voters = [.. Nodes.SkipLast(1).Select(n => n.Member), Nodes[^1].Witness];
@@ -122,7 +122,7 @@ internal sealed class ReplicationTestCluster : IDisposable
 
     internal void ForgetTraffic() => Traffic.Clear();
 
-    /// <summary>Lets time pass, in steps small against a tick, and everything happen that is due.</summary>
+    /// <summary>Advances time in steps much shorter than a tick, and runs all due work.</summary>
     internal void Run(TimeSpan time)
     {
         for (var passed = TimeSpan.Zero; passed < time; passed += Step)
@@ -134,7 +134,7 @@ internal sealed class ReplicationTestCluster : IDisposable
 
     internal void Run(int milliseconds) => Run(TimeSpan.FromMilliseconds(milliseconds));
 
-    /// <summary>Lets time pass until the claim holds; returns how long that took.</summary>
+    /// <summary>Advances time until the condition holds, and returns the elapsed time.</summary>
     internal TimeSpan RunUntil(Func<bool> claim, int millisecondsMax, string what)
     {
         var start = Time.GetTimestamp();
@@ -159,7 +159,7 @@ internal sealed class ReplicationTestCluster : IDisposable
         return task.Result;
     }
 
-    /// <summary>Delivers and flushes until nothing is under way; no time passes.</summary>
+    /// <summary>Delivers and flushes until nothing is pending, without advancing time.</summary>
     internal void Settle()
     {
         bool worked;
@@ -220,7 +220,7 @@ internal sealed class ReplicationTestCluster : IDisposable
         };
     }
 
-    /// <summary>Produces to the leader with acks=all and waits, at most two seconds, for the answer.</summary>
+    /// <summary>Produces to the leader with acks=all, and waits up to two seconds for the response.</summary>
     internal ProduceOutcome Produce(
         int partition = 0,
         long producerId = -1,

@@ -2,7 +2,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>What leaders tell the controller, and whom they take to be in sync.</summary>
+/// <summary>Leader reports to the controller, and ISR tracking.</summary>
 public sealed class ReportTests
 {
     [Fact]
@@ -111,7 +111,8 @@ public sealed class ReportTests
         var awake = 0;
         cluster.Sending = (from, to, what) =>
         {
-            // The thread has woken both partitions, and has yet to say why. Meanwhile the first one falls asleep again.
+            // The thread has woken both partitions, but not yet reported the restart. Meanwhile the first partition
+            // quiesces again.
             if (from != cluster[1].Id || to != cluster[3].Id || what != "Heartbeat" || ++awake < 2)
                 return;
             cluster.Sending = null;

@@ -87,7 +87,7 @@ public sealed class RollTests
         cluster.Heal();
         cluster.RunUntil(() => groups[2].Status.CommitIndex == groups[0].Status.CommitIndex, 4000, "the third follows");
 
-        // Two segments are kept: nothing has gone as long as there are no more.
+        // Two segments are retained, so nothing is trimmed until there is a third.
         Assert.All(groups, static group =>
             Assert.Equal((1, 2), (group.Replica.Store.FirstIndex.Value, group.Replica.Store.SegmentBoundaries.Length))
         );
@@ -126,12 +126,12 @@ public sealed class RollTests
     {
         public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
         {
-            // What the commands say is of no interest.
+            // The test ignores the commands' content.
         }
 
         public void Committed(LogIndex index)
         {
-            // Nobody is shown anything.
+            // There is no state to publish.
         }
 
         public void WriteSnapshot(IBufferWriter<byte> output) => output.Write("state"u8);

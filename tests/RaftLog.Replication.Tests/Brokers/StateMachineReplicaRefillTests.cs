@@ -11,7 +11,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// The replica of a state machine of our own is filled again like a partition's: while the broker runs.
+/// An internal state machine's replica is refilled while the broker runs, like a partition's replica.
 /// </summary>
 public sealed class StateMachineReplicaRefillTests
 {
@@ -133,7 +133,9 @@ public sealed class StateMachineReplicaRefillTests
         );
     }
 
-    /// <summary>Only the checkpoint says that there was more, and it is written anew while the log waits.</summary>
+    /// <summary>
+    /// The checkpoint is the only evidence of the lost tail, and is rewritten while the log awaits a refill.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -328,7 +330,7 @@ public sealed class StateMachineReplicaRefillTests
 
         public void Committed(LogIndex index)
         {
-            // What is said is shown at once.
+            // Applied commands are visible immediately.
         }
 
         public void WriteSnapshot(IBufferWriter<byte> output) =>

@@ -28,7 +28,7 @@ public sealed class StuckLeaderTests
         RefillTests.Fill(cluster, 80);
         cluster.Run(100);
 
-        // Node 1 has it all, and is about to lead. It has an old segment that it has not looked into since its start.
+        // Node 1 has all entries and is about to lead. It has not read its old segment since it started.
         cluster[1].Kill(isNoticed: true);
         cluster[1].Disk.FlipBit($"{RefillTests.FolderOf(cluster[1])}/00000000000000000001.log", 2000, 3);
         cluster[1].Start();

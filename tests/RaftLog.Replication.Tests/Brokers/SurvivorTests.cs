@@ -5,9 +5,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>
-/// ADR 0013: what replicas do when their partition goes on from one of them, because the majority is lost.
-/// </summary>
+/// <summary>Unclean election: a partition that lost its majority resumes from one replica (ADR 0013).</summary>
 public class SurvivorTests
 {
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -136,14 +134,14 @@ public class SurvivorTests
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the survivor leads");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
 
-        // Its broker opens what it has, and the leader takes it for a new replica.
+        // The broker opens its old log, and the leader treats it as a new replica.
         cluster[2].Start(opens: false);
         Open(cluster, 2);
         cluster[1].Partition().SetTarget([cluster[1].Member, cluster[2].Member]);
         cluster.Run(5000);
         Assert.Equal(8, cluster[2].Partition().Status.LogEndOffset.Value);
 
-        // The metadata arrive.
+        // The metadata update arrives.
         Assert.True(cluster[2].Host!.UncleanRecovery.IsOutdated(ReplicationTestCluster.Group(), Restart));
         cluster[2]
             .Host!.UncleanRecovery.Follow(

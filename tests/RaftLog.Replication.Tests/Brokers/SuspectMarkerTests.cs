@@ -4,7 +4,7 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Brokers whose data directory went back in time, and forgot what they had acknowledged.</summary>
+/// <summary>Brokers whose data directory was rolled back, losing acknowledged entries.</summary>
 public sealed class SuspectMarkerTests
 {
     [Fact]

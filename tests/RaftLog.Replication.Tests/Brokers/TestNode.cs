@@ -39,17 +39,17 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     internal bool IsUp => Host is not null;
 
     /// <summary>
-    /// The last message with entries that was sent from here, and where a transport that is slow would read them.
+    /// The last append sent by this node, and the source from which a slow transport would read its entries.
     /// </summary>
     internal (RaftMessage Message, IEntrySource Entries) LastAppend { get; private set; }
 
     /// <summary>While false nothing becomes durable here.</summary>
     internal bool Flushes { get; set; } = true;
 
-    /// <summary>The members of its partitions that a leader has reported, as the metadata say.</summary>
+    /// <summary>The partition membership in the metadata, as last reported by a leader.</summary>
     internal RaftConfiguration? Reported { get; set; }
 
-    /// <summary>The entry that made them members; null when that is not known.</summary>
+    /// <summary>The index of the reported configuration entry; null if unknown.</summary>
     internal LogIndex? ReportedIndex { get; set; }
 
     /// <summary>How far this machine's wall clock is ahead of the others'.</summary>
@@ -124,7 +124,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
         OpenNow(partition, voters, settings);
     }
 
-    /// <summary>Throws a replica away that the group has left behind, as <paramref name="report"/> says.</summary>
+    /// <summary>Deletes a replica that <paramref name="report"/> excludes from the group.</summary>
     internal bool DeleteExcluded(PartitionReport report)
     {
         if (!Host!.DeleteExcluded(report.Group, report.Term, report.ConfigurationIndex))
@@ -134,8 +134,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     }
 
     /// <summary>
-    /// kill -9: what was written stays. With <paramref name="isNoticed"/> the other brokers see their connections
-    /// break.
+    /// Simulates kill -9: written data survives. With <paramref name="isNoticed"/>, peers see their connections close.
     /// </summary>
     internal void Kill(bool isNoticed = false, CrashMode mode = CrashMode.KeepingAll)
     {
@@ -148,7 +147,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
             other.Host?.PeerUnreachable(id);
     }
 
-    /// <summary>Puts another disk into the machine, which is down: an earlier state of its own.</summary>
+    /// <summary>Replaces the stopped node's disk with an earlier copy.</summary>
     internal void Restore(SimulatedDisk disk)
     {
         Assert.False(IsUp);
@@ -166,7 +165,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
 
     internal bool FlushOne() => IsUp && Flushes && _flushes.FlushOne();
 
-    /// <summary>As the broker does, before anything is opened.</summary>
+    /// <summary>Marks the replicas of a restored directory suspect before any is opened, as the broker does.</summary>
     private void DistrustACopy(ReplicationHost host)
     {
         var age = DirectoryGeneration.Load(Disk);

@@ -11,8 +11,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// The same hosts with real threads and a real clock: pumps, ticks, flushers and deliveries meet in every order. Short
-/// intervals make groups fall asleep and wake all the time.
+/// Replication hosts with real threads and a real clock, so pumps, ticks, flushers and deliveries interleave freely.
+/// Short intervals make groups quiesce and wake constantly.
 /// </summary>
 public sealed class ThreadedClusterTests
 {
@@ -87,9 +87,7 @@ public sealed class ThreadedClusterTests
                 machine.Deliveries.Writer.TryWrite(delivery);
         }
 
-        /// <summary>
-        /// An idempotent producer: it tries again, wherever the leader is by then, until it is acknowledged.
-        /// </summary>
+        /// <summary>Produces idempotently, and retries on the current leader until acknowledged.</summary>
         internal async Task<long> ProduceAsync(int group, int sequence, CancellationToken token)
         {
             for (var attempt = 0; ; attempt++)

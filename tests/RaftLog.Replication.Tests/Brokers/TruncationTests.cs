@@ -7,7 +7,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>
-/// What a deposed leader appended and nobody else had is gone from everything that was made of it (trap 28).
+/// Truncating a deposed leader's unreplicated entries also reverts all state derived from them (trap 28).
 /// </summary>
 public sealed class TruncationTests
 {
@@ -75,7 +75,7 @@ public sealed class TruncationTests
         cluster[3].Start();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 4000, "a leader of the two");
 
-        // The first sync is the truncation's, the next that of the entry in its place.
+        // The first fsync is for the truncation, and the second for the replacement entry.
         cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log", Skip: 1));
         cluster[1].Start();
         cluster.RunUntil(() => cluster[1].Partition().Status.Health == ReplicaHealth.Failed, 4000, "failed");
@@ -97,8 +97,7 @@ public sealed class TruncationTests
     }
 
     /// <summary>
-    /// The first broker appends a batch that nobody else gets, and then has another leader's entries in its place.
-    /// Returns what the producer hears.
+    /// Broker 1 appends an unreplicated batch, which a new leader overwrites. Returns the producer's responses.
     /// </summary>
     private static RecordingProduceObserver DeposeFirst(ReplicationTestCluster cluster, bool decays = false)
     {

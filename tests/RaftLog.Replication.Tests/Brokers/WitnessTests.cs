@@ -6,7 +6,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>Two copies and a witness (ADR 0012): any one of the three may be lost.</summary>
+/// <summary>Two full replicas and a witness (ADR 0012): any one of the three may be lost.</summary>
 public sealed class WitnessTests
 {
     [Theory]
@@ -83,7 +83,9 @@ public sealed class WitnessTests
         Assert.DoesNotContain(cluster.Nodes, node => ReplicaOf(node).Node.IsRefilling);
     }
 
-    /// <summary>Without its vote the copy that is left cannot lead, and nobody would fill the witness again.</summary>
+    /// <summary>
+    /// Without the witness's vote, the remaining replica cannot lead, so no leader could refill the witness.
+    /// </summary>
     [Fact]
     public void A_witness_whose_log_cannot_be_read_for_a_while_votes_again_afterwards()
     {
@@ -296,7 +298,7 @@ public sealed class WitnessTests
         );
         Produce(cluster);
 
-        // What the two were before goes, and leaves what they are.
+        // Deleting each broker's old role (replica or witness) leaves its new role intact.
         var report = cluster.Leader()!.Partition().Report!;
         Assert.True(cluster[2].DeleteExcluded(report));
         Assert.True(cluster[3].Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term));
@@ -341,7 +343,7 @@ public sealed class WitnessTests
             cluster[3 - leader.Id.Value].Kill(isNoticed: true);
         cluster.Run(1000);
 
-        // The leader appends behind the configuration before its own disk lets that commit.
+        // The leader appends records after the configuration entry, before its own fsync commits that entry.
         leader.Partition().SetTarget([leader.Member]);
         for (var i = 0; i < 500 && leader.Partition().Report!.Voters.Length > 1; i++)
         {
@@ -391,7 +393,7 @@ public sealed class WitnessTests
     private static RaftReplica ReplicaOf(TestNode node) =>
         node.Has(0) ? node.Partition().Replica : node.Host!.FindWitness(ReplicationTestCluster.Group())!;
 
-    /// <summary>The copies that are up have all records, and the witness knows of them.</summary>
+    /// <summary>Asserts that the live replicas have all records, and that the witness has caught up.</summary>
     private static void AssertWhole(ReplicationTestCluster cluster, int records)
     {
         cluster.Run(1000);

@@ -375,7 +375,8 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     /// <summary>
-    /// The first replica has removed the old value. It would keep one from the others after the tombstone has gone.
+    /// The first replica has compacted the old value away. If a repair restored the value, it would outlive the
+    /// tombstone.
     /// </summary>
     [Fact]
     public void A_repair_takes_nothing_from_a_replica_that_is_less_compacted()
@@ -478,7 +479,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     /// <summary>
-    /// Lets time pass until the replicas that are up hold these records, in the same bytes; returns how long that took.
+    /// Advances time until the live replicas have these records, byte for byte. Returns the elapsed time.
     /// </summary>
     private TimeSpan AllComeToHold(string records)
     {

@@ -51,7 +51,7 @@ public sealed class CompactionFilterTests
         }
     }
 
-    /// <summary>A crash leaves the beginning of a pass done, and no note of it.</summary>
+    /// <summary>A crash leaves a pass partly done, with no progress recorded.</summary>
     private List<byte[]> CarryOut(RandomLog log, CompactionOrder[] orders, int keyMapBytes, Random? crashes)
     {
         byte[]?[] batches = [.. log.Batches];
@@ -98,7 +98,7 @@ public sealed class CompactionFilterTests
     {
         private const string Marker = "marker";
 
-        // By offset. A transaction is known by its first offset.
+        // Indexed by offset. A transaction is identified by its first offset.
         private readonly List<(string Text, int? Transaction)> _records = [];
         private readonly Dictionary<long, int> _open = [];
 

@@ -5,7 +5,7 @@ namespace RaftLog.Replication.Tests.Compaction;
 
 public sealed class KeyMapTests
 {
-    // As OpenSSL computes them: secret and input are the bytes 0, 1, 2 and so on.
+    // Test vectors from OpenSSL. The key and the input are the bytes 0, 1, 2 and so on.
     [Theory]
     [InlineData(0, "A3817F04BA25A8E66DF67214C7550293")]
     [InlineData(7, "A1F1EBBED8DBC153C0B84AA61FF08239")]

@@ -4,8 +4,7 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Tests.Compaction;
 
 /// <summary>
-/// Five segments of the same size, the last one open: each holds 100 offsets and was written in a second, from 1,000 ms
-/// on.
+/// Five equal segments, the last one active. Each has 100 offsets and spans one second, starting at 1,000 ms.
 /// </summary>
 public sealed class PlannerTests
 {

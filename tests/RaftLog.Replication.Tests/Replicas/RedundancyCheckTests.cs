@@ -5,7 +5,7 @@ namespace RaftLog.Replication.Tests.Replicas;
 
 public sealed class RedundancyCheckTests
 {
-    /// <summary>Members are named by their node's number, a witness with w.</summary>
+    /// <summary>Members are written as node ids; w marks a witness.</summary>
     [Theory]
     [InlineData("1", "", "", false, false)]
     [InlineData("1", "", "2 3", false, false)]

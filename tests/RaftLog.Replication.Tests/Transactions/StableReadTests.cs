@@ -4,7 +4,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests.Transactions;
 
-/// <summary>What a reader with read_committed gets.</summary>
+/// <summary>Reads with read_committed isolation.</summary>
 public sealed class StableReadTests : IDisposable
 {
     private readonly Broker _broker = new(new MemoryDisk());

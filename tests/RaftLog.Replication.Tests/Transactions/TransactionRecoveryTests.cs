@@ -4,7 +4,7 @@ using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Transactions;
 
-/// <summary>Transactions across crashes, elections and damage.</summary>
+/// <summary>Transactions across crashes, elections and corruption.</summary>
 public sealed class TransactionRecoveryTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests.Transactions;
 
-/// <summary>What is replayed from transactional batches and markers, and its snapshot.</summary>
+/// <summary>Transaction state replayed from batches and markers, and its snapshot.</summary>
 public sealed class TransactionStateTests
 {
     private const long ExpirationMs = 1000;

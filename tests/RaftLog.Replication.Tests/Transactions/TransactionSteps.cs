@@ -6,8 +6,8 @@ namespace RaftLog.Replication.Tests.Transactions;
 /// <summary>
 /// Writes transactions to a partition, one record in each batch, and stands in for their coordinator.
 /// </summary>
-/// <param name="partition">Where.</param>
-/// <param name="settle">Runs after each step, and lets everything happen that is due.</param>
+/// <param name="partition">The partition to write to.</param>
+/// <param name="settle">Runs after each step, and completes all due work.</param>
 internal sealed class TransactionSteps(Partition partition, Action settle) : ITransactionVerifier
 {
     private readonly PayloadPool _payloads = new(poisonOnReturn: true);
@@ -114,7 +114,7 @@ internal sealed class TransactionSteps(Partition partition, Action settle) : ITr
 
     internal sealed class Reply : IProduceObserver
     {
-        /// <summary>Null while it waits.</summary>
+        /// <summary>Null while pending.</summary>
         internal ProduceStatus? Status { get; private set; }
 
         internal long Offset { get; private set; }

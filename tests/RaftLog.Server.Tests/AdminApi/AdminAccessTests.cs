@@ -16,7 +16,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>The admin endpoint of a broker that asks who reads it.</summary>
+/// <summary>Authentication on the admin endpoint.</summary>
 public sealed class AdminAccessTests : IDisposable
 {
     private const string Token = "0123456789abcdef";
@@ -143,7 +143,7 @@ public sealed class AdminAccessTests : IDisposable
     {
         await using var broker = await StartAsync(connectionsPerIpMax: 1);
 
-        // It has its place once it was answered, and keeps the connection.
+        // After its first response, this client keeps its connection and so occupies a slot.
         using var idle = new HttpClient(NewHandler());
         await idle.GetStringAsync(
             new Uri($"https://{broker.AdminEndpoint}/healthz"),

@@ -19,7 +19,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>Who gets into the API, and what they may do there.</summary>
+/// <summary>Authentication and authorization in the admin API.</summary>
 public sealed class ApiAccessTests : IDisposable
 {
     private const string Password = "the-same-for-all";
@@ -158,7 +158,7 @@ public sealed class ApiAccessTests : IDisposable
         Assert.Equal(expected, (await api.SendAsync("topics")).Status);
     }
 
-    /// <summary>The gate is asked directly, so that no test listens beyond loopback.</summary>
+    /// <summary>Calls the access check directly, so that no test listens beyond loopback.</summary>
     [Theory]
     [InlineData("address: 0.0.0.0, insecure: true", "10.0.0.1", "admin.insecure exposes only metrics and health")]
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", null)]

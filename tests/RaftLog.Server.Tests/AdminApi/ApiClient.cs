@@ -9,7 +9,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>Asks one broker's API over HTTP.</summary>
+/// <summary>An HTTP client for one broker's admin API.</summary>
 internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler = null) : IDisposable
 {
     internal HttpClient Http { get; } =
@@ -29,7 +29,7 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
         return this;
     }
 
-    /// <summary>A GET, or with a body a POST.</summary>
+    /// <summary>Sends a GET, or a POST if there is a body.</summary>
     internal async Task<Reply> SendAsync(string path, string? json = null, Action<HttpRequestMessage>? alter = null)
     {
         using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
@@ -47,7 +47,7 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
         );
     }
 
-    /// <summary>The first answer that is not "try again".</summary>
+    /// <summary>Returns the first response that is not a retriable error.</summary>
     internal async Task<Reply> SettledAsync(string path, string? json = null)
     {
         Reply? reply = null;
@@ -55,14 +55,14 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
             async () => (reply = await SendAsync(path, json)).Status != HttpStatusCode.ServiceUnavailable,
             $"an answer to {path}"
         );
-        return reply!; // it was asked
+        return reply!; // at least one request was sent
     }
 
-    /// <summary>The first answer that lacks nothing.</summary>
+    /// <summary>Returns the first complete response.</summary>
     internal Task<T> GetAsync<T>(string path) => UntilAsync<T>(path, static _ => true);
 
     /// <summary>
-    /// The first answer of which something holds. What is gathered from several brokers is so only after a moment.
+    /// Polls until a response satisfies the condition. Data gathered from several brokers is eventually consistent.
     /// </summary>
     internal async Task<T> UntilAsync<T>(string path, Func<T, bool> holds, bool isWhole = true)
     {
@@ -82,12 +82,12 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
             Assert.Fail($"The last answer to {path}: {reply?.Text}");
         }
 
-        return reply!.As<T>(); // it was asked
+        return reply!.As<T>(); // at least one request was sent
     }
 
     internal async Task<T> PostAsync<T>(string path, string json) => (await SettledAsync(path, json)).As<T>();
 
-    /// <summary>Creates a topic, and waits until each partition answers here.</summary>
+    /// <summary>Creates a topic, and waits until each partition is available through this broker.</summary>
     internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)
     {
         var creation = $$"""{"name":"{{topic}}","partitions":{{partitions}},"replicationFactor":{{replicas}}}""";
@@ -106,14 +106,14 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
         internal T As<T>()
         {
             Assert.True(Status is HttpStatusCode.OK or HttpStatusCode.Created, Text);
-            return (T)JsonSerializer.Deserialize(Text, typeof(T), ApiJson.Default)!; // no answer is null
+            return (T)JsonSerializer.Deserialize(Text, typeof(T), ApiJson.Default)!; // never JSON null
         }
 
         internal void AssertProblem(int status, string said)
         {
             Assert.True(status == (int)Status, $"{Status}: {Text}");
             Assert.Equal("application/problem+json", Headers["Content-Type"]);
-            var problem = JsonSerializer.Deserialize(Text, ApiJson.Default.ProblemAnswer)!; // no answer is null
+            var problem = JsonSerializer.Deserialize(Text, ApiJson.Default.ProblemAnswer)!; // never JSON null
             Assert.Equal(status, problem.Status);
             Assert.Contains(said, problem.Detail, StringComparison.Ordinal);
         }

@@ -4,7 +4,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>Overview, brokers, topics, Raft and events of a sound cluster, and requests that are wrong.</summary>
+/// <summary>The overview, broker, topic, Raft and event routes of a healthy cluster, and invalid requests.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class ClusterRoutesTests(SharedCluster cluster)
 {

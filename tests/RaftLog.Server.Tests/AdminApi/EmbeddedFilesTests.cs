@@ -3,7 +3,7 @@ using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>How the console's files are served.</summary>
+/// <summary>Serving the console's static files.</summary>
 public sealed class EmbeddedFilesTests
 {
     private const int PassedOn = 418;

@@ -7,7 +7,7 @@ using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>Consumer groups, their lag, and moves of their offsets.</summary>
+/// <summary>Consumer groups, their lag, and offset resets.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class GroupRoutesTests(SharedCluster cluster)
 {
@@ -24,7 +24,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         string? token = null;
         foreach (var api in cluster.All)
         {
-            // A group whose lag is not known in time sorts elsewhere for that moment.
+            // A group whose lag lookup times out temporarily sorts elsewhere.
             var due = Enumerable.Range(4, 7).Skip(groups.Count).Take(3).Select(static lag => (long?)lag);
             var page = await api.UntilAsync<Page<GroupSummary>>(
                 $"groups?topic=listed&sort=lag&limit=3&pageToken={token}",

@@ -13,7 +13,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>Brokers that are gone, hang, or do not know the API.</summary>
+/// <summary>Brokers that are down, hang, or do not support the API.</summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class LostBrokerTests
 {
@@ -28,7 +28,7 @@ public sealed class LostBrokerTests
         await api.GetAsync<RecordPage>("topics/lost/records");
         await TestCluster.EventuallyAsync(async () =>
         {
-            // Its first election may have gone to another broker, and nothing brings that back by itself.
+            // Another broker may have won the first election, and leadership does not return automatically.
             await kafka.RoundTripAsync<ElectLeadersResponse>(AdminRequests.Elect(0, "safe", 0, 1, 2), 2, static _ =>
                 true
             );

@@ -6,7 +6,7 @@ using RaftLog.Server.AdminApi.Sampling;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>What a broker asks and reports that does not know the newer fields of a watch.</summary>
+/// <summary>Watch requests and reports from a broker that does not support the newer fields.</summary>
 public sealed class OlderWatchTests
 {
     private const string Question = """{ "duration": "00:00:02", "partitions": [], "topic": null }""";

@@ -168,10 +168,10 @@ internal sealed class OpenApiDocument
             return new() { ["type"] = "string", ["enum"] = JsonSerializer.SerializeToNode(Enum.GetValues(type)) };
         var shape = ApiJson.Default.GetTypeInfo(type)
             ?? throw new InvalidOperationException($"The serializer does not know {type}.");
-        // a list has one
+        // A list has an element type.
         if (shape.Kind == JsonTypeInfoKind.Enumerable)
             return new() { ["type"] = "array", ["items"] = SchemaOf(shape.ElementType!) };
-        // likewise
+        // A dictionary has an element type.
         if (shape.Kind == JsonTypeInfoKind.Dictionary)
             return new() { ["type"] = "object", ["additionalProperties"] = SchemaOf(shape.ElementType!) };
         var name = type.IsGenericType ? type.GenericTypeArguments[0].Name + type.Name.Split('`')[0] : type.Name;
@@ -186,7 +186,7 @@ internal sealed class OpenApiDocument
         foreach (var property in shape.Properties)
         {
             var schema = SchemaOf(Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType);
-            // a word
+            // The type is a string here.
             if (property.IsGetNullable && schema["type"] is { } type)
                 schema["type"] = ArrayOf([(string)type!, "null"]);
             else if (property.IsGetNullable)

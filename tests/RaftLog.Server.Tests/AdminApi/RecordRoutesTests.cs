@@ -48,8 +48,8 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
     }
 
     /// <summary>
-    /// Batches of any size and codec, records from a byte to more than a fetch: however the pages are cut, they hold
-    /// each record once.
+    /// Uses all codecs, varied batch sizes, and records from one byte to more than a fetch. Each record appears once,
+    /// for any page boundaries.
     /// </summary>
     [Fact]
     public async Task Pages_hold_every_record_once_and_in_order()
@@ -78,7 +78,7 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
         Assert.Equal(all[..41].AsEnumerable().Reverse(), await WalkAsync($"time={Epoch + 41}&order=newest"));
         Assert.Equal(needles.AsEnumerable().Reverse(), await WalkAsync("search=nEEDLE&limit=3"));
 
-        // With a bound on the scan, only each partition keeps its order.
+        // With a scan limit, order is preserved only within each partition.
         Assert.Equal(all, (await WalkAsync("scanBytes=1&limit=500")).Order(StringComparer.Ordinal));
         Assert.Equal(
             needles,
@@ -97,7 +97,7 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
                 var page = await cluster.Api.GetAsync<RecordPage>(
                     $"topics/walked/records?{query}&valueBytes=16&pageToken={token}"
                 );
-                // each has one
+                // Every record has a key.
                 keys.AddRange(page.Items.Select(static record => Encoding.UTF8.GetString(record.Key!.Base64)));
                 token = page.NextPageToken;
             } while (token is not null);

@@ -13,7 +13,7 @@ public sealed class RouteCostTests
 {
     private const int Values = 249_000;
 
-    /// <summary>A route with a body needs a row.</summary>
+    /// <summary>Every route with a request body needs a case here.</summary>
     private static string LargestBody(string operation) =>
         operation switch
         {

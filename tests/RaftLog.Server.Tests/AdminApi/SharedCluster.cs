@@ -6,7 +6,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>Three brokers that nothing happens to. Tests share them, each with topics and groups of its own.</summary>
+/// <summary>Three healthy brokers shared by tests. Each test uses its own topics and groups.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     internal const string Name = "a cluster for the admin API";
@@ -42,7 +42,7 @@ public sealed class SharedCluster : IAsyncLifetime
         await Kafka.DisposeAsync();
     }
 
-    /// <summary>Creates a topic that every broker knows.</summary>
+    /// <summary>Creates a topic, and waits until every broker sees it.</summary>
     internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)
     {
         await Api.CreateAsync(topic, partitions, replicas);
@@ -57,7 +57,7 @@ public sealed class SharedCluster : IAsyncLifetime
             await Kafka.ErrorAsync<ProduceResponse>(Batches.Produce(topic, partition, batch), 9)
         );
 
-    /// <summary>Has a group exist with these offsets, from partition 0 on.</summary>
+    /// <summary>Commits these offsets for a group, starting at partition 0.</summary>
     internal async Task CommitAsync(string group, string topic, params long[] offsets)
     {
         await Kafka.RoundTripAsync<FindCoordinatorResponse>(

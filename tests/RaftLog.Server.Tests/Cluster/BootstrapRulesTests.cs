@@ -175,8 +175,8 @@ public sealed class BootstrapRulesTests
     }
 
     /// <summary>
-    /// Seeds that look at each other in any order, crash between any two steps (what is kept survives) and are wiped,
-    /// one at most at a time of trouble: there is never a second complete cluster while a voter of the first is left.
+    /// Seeds poll each other in any order, crash between any two steps (persisted state survives), and are wiped one at
+    /// a time. No second cluster completes while a voter of the first remains.
     /// </summary>
     [Fact]
     public void However_forming_is_interrupted_there_is_one_cluster() =>
@@ -217,11 +217,11 @@ public sealed class BootstrapRulesTests
         private int _nextUuid = 100;
         private int _nextId;
 
-        /// <param name="seed">Who acts.</param>
+        /// <param name="seed">The seed that acts.</param>
         /// <param name="action">
         /// 9 wipes the seed, provided that another seed keeps a complete formation; any other value polls the seeds.
         /// </param>
-        /// <param name="reach">Which others it reaches, as bits.</param>
+        /// <param name="reach">Bit mask of the reachable seeds.</param>
         internal void Act(int seed, int action, int reach)
         {
             if (action == 9)
@@ -252,7 +252,7 @@ public sealed class BootstrapRulesTests
 
         private void Wipe(int seed)
         {
-            // With nobody left who remembers it, a cluster is gone: that is out of any promise.
+            // Wiping the last seed that stores the formation destroys the cluster, which is outside the guarantee.
             if (Enumerable.Range(0, 3).All(o => o == seed || _kept[o] is null))
                 return;
             _kept[seed] = null;

@@ -3,7 +3,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Cluster;
 
-/// <summary>Brokers remember how old each other's data directories are, also without a new connection.</summary>
+/// <summary>Brokers track each other's data directory generations, even without reconnecting.</summary>
 public sealed class DirectoryGenerationUpdaterTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Tests.Cluster;
 
-/// <summary>Answers what other brokers are asked, or lets who asks wait.</summary>
+/// <summary>Fakes the responses to peer calls, or leaves the caller waiting.</summary>
 internal sealed class FakePeerCalls(Func<NodeId, byte, ReadOnlyMemory<byte>, Task<ReadOnlyMemory<byte>>> response)
     : IPeerCalls
 {

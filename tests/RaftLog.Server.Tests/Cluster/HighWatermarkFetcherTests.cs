@@ -3,7 +3,7 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Tests.Cluster;
 
-/// <summary>Where partitions end that others lead.</summary>
+/// <summary>Fetching the high watermarks of partitions led by other brokers.</summary>
 public sealed class HighWatermarkFetcherTests
 {
     [Fact]

@@ -7,8 +7,8 @@ namespace RaftLog.Server.Tests.Cluster;
 public sealed class LeaderReportsTests
 {
     /// <summary>
-    /// Found by a chaos run: a set of replicas shrank and grew again before this broker had seen the shrinking in its
-    /// metadata; the growth was taken for known and never sent, and the replica was out of sync for every client.
+    /// Found by a chaos run: the ISR shrank and expanded before this broker's metadata showed the shrink. The expansion
+    /// looked already reported and was never sent, so clients saw the replica as out of sync.
     /// </summary>
     [Fact]
     public async Task A_report_is_known_by_its_number_and_not_by_what_it_says()

@@ -8,7 +8,7 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.Tests.Cluster;
 
 /// <summary>
-/// Leaders on this broker and on others; the outcome of a transfer among real voters is the cluster tests' matter.
+/// Transfer requests to local and remote leaders. The cluster tests cover transfers among real voters.
 /// </summary>
 public sealed class LeadershipTransfersTests
 {

@@ -7,8 +7,8 @@ namespace RaftLog.Server.Tests.Cluster;
 public sealed class PartitionApplierTests
 {
     /// <summary>
-    /// Found by a simulator run: two brokers restored from copies elected each other in a partition that had been moved
-    /// away from both.
+    /// Found by a simulator run: two brokers restored from backups elected a leader for a partition that had been
+    /// reassigned away from both.
     /// </summary>
     [Fact]
     public async Task Metadata_that_may_be_old_open_nothing_before_the_controller_has_said_what_is_new()

@@ -2,7 +2,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>Permissions in <c>broker.yaml</c>.</summary>
+/// <summary>Authorization settings in <c>broker.yaml</c>.</summary>
 public class AccessConfigurationTests
 {
     private const string Logins = "listeners:\n  - security: saslPlaintext\n";

@@ -2,7 +2,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>Logins in <c>broker.yaml</c>.</summary>
+/// <summary>Authentication settings in <c>broker.yaml</c>.</summary>
 public sealed class AuthenticationConfigurationTests : IDisposable
 {
     private const string Listener = "listeners:\n  - security: saslPlaintext\n";

@@ -3,7 +3,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>Files as editors on all kinds of machines save them.</summary>
+/// <summary>Text encodings of configuration files.</summary>
 public sealed class ConfigurationEncodingTests : IDisposable
 {
     private const string Yaml = "# für Zürich\nnode:\n  id: 7\ncluster:\n  name: Zürich\n";
@@ -91,8 +91,7 @@ public sealed class ConfigurationEncodingTests : IDisposable
     }
 
     /// <summary>
-    /// Only the umlaut is a byte of Latin-1; what Latin-1 does not have is UTF-8, as in files that several people have
-    /// edited.
+    /// Encodes the umlaut as Latin-1, and characters outside Latin-1 as UTF-8, as in a file saved by different editors.
     /// </summary>
     private static byte[] Latin(string text) =>
         [

@@ -4,7 +4,7 @@ using RaftLog.Server.Hosting;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>Each row: a file, and every line it makes on stderr, word by word: people and editors read these.</summary>
+/// <summary>Each row has a file and its exact stderr output. Operators and editors depend on these lines.</summary>
 public class ConfigurationErrorTests
 {
     public static TheoryData<string, string[]> Files =>
@@ -94,7 +94,7 @@ public class ConfigurationErrorTests
                 "cluster:\n  id: abc",
                 ["broker.yaml:2:3: cluster.id: 'abc' is not a cluster id of 22 URL-safe base64 characters"]
             },
-            // A tab is told where it is, not where the section began.
+            // A tab is reported at its own position, not at the start of the section.
             {
                 "node:\n\tid: 1\n\track: a\n",
                 ["broker.yaml:2:1: not valid YAML: a tab cannot indent a line; write spaces instead"]
@@ -126,7 +126,7 @@ public class ConfigurationErrorTests
                 "node:\n  <<: { id: 2 }\n  <<: { rack: a }\n",
                 ["broker.yaml:3:3: node.<<: duplicate key; <<: [*one, *other] merges several sections"]
             },
-            // What this version does not have is refused, never ignored.
+            // Unsupported keys are rejected, never ignored.
             {
                 "admin:\n  auth: true",
                 [
@@ -137,7 +137,7 @@ public class ConfigurationErrorTests
                 "quotas: {}",
                 ["broker.yaml:1:1: quotas: unknown key; quotas are stored in the cluster: use 'raftlog quota set'"]
             },
-            // Between keys.
+            // Conflicts between keys.
             {
                 "listeners:\n  - tls: { certificate: a }",
                 [
@@ -305,7 +305,7 @@ public class ConfigurationErrorTests
         Assert.Equal([line], Load.Set(setting).Lines());
 
     /// <summary>
-    /// Shells and containers pass on many variables that begin like ours: only one that names a key can be a mistake.
+    /// Shells and containers set many variables with the same prefix. Only a variable that matches a key can be a typo.
     /// </summary>
     [Theory]
     [InlineData("RAFTLOG_NODE_ID", "RAFTLOG__NODE__ID")]
@@ -336,16 +336,16 @@ public class ConfigurationErrorTests
     {
         var environment = new Dictionary<string, string>
         {
-            // A script's own, which passes it on.
+            // A script's own variables, which it passes on to the broker.
             ["RAFTLOG_NODE_ID"] = "7",
             ["RAFTLOG__NODE__ID"] = "7",
             ["RAFTLOG_NODE_RACK"] = "a",
 
-            // Another's, which wrote it into the file.
+            // A script's own variables, which it wrote into the file.
             ["RAFTLOG_CLUSTER_NAME"] = "blue",
             ["RAFTLOG_LISTENERS_0_PORT"] = "9000",
 
-            // What Kubernetes sets for services that are called raftlog and raftlog-admin.
+            // Kubernetes sets these for services named raftlog and raftlog-admin.
             ["RAFTLOG_SERVICE_HOST"] = "10.0.0.1",
             ["RAFTLOG_PORT"] = "tcp://10.0.0.1:9092",
             ["RAFTLOG_ADMIN_PORT"] = "tcp://10.0.0.1:9644",
@@ -375,7 +375,7 @@ public class ConfigurationErrorTests
     [Fact]
     public void No_text_makes_the_reader_throw()
     {
-        // Made of what YAML and our keys are made of, so that a good part of it gets past the scanner.
+        // Built from YAML syntax and real key names, so that many inputs get past the scanner.
         string[] pieces =
         [
             "node",

@@ -6,7 +6,7 @@ using YamlDotNet.RepresentationModel;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>What is in <c>docs/deploy</c> is copied by people who then rely on it.</summary>
+/// <summary>Validates the samples in <c>docs/deploy</c>, which operators copy.</summary>
 public class DeploymentSamplesTests
 {
     private const string ClusterFile = "three-brokers.yaml";
@@ -59,7 +59,7 @@ public class DeploymentSamplesTests
             .Single(static s => ((YamlMappingNode)s["spec"]).Children.ContainsKey("clusterIP"));
         var (setName, serviceName) = (Text(set, "metadata", "name"), Text(names, "metadata", "name"));
 
-        // None is ready before all are there, and none is found by a name that only ready ones have.
+        // No pod is ready until all have started, so DNS must also resolve pods that are not ready.
         Assert.Equal("Parallel", Text(set, "spec", "podManagementPolicy"));
         Assert.Equal("true", Text(names, "spec", "publishNotReadyAddresses"));
         Assert.Equal(serviceName, Text(set, "spec", "serviceName"));

@@ -7,7 +7,7 @@ using RaftLog.Server.Hosting;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>Variables as compose files for Apache's, Confluent's and Bitnami's images have them.</summary>
+/// <summary>Environment variables from Compose files for the Apache, Confluent and Bitnami images.</summary>
 public class KafkaVariablesTests
 {
     private const string On = "RAFTLOG_KAFKA_VARIABLES=true";
@@ -367,7 +367,7 @@ public class KafkaVariablesTests
         return read;
     }
 
-    /// <summary>Of a variable that is named twice, the first counts.</summary>
+    /// <summary>If a variable occurs twice, the first value wins.</summary>
     private static BrokerConfiguration Parse(string variables, string yaml = "", params string[] settings)
     {
         var pairs = variables

@@ -3,7 +3,7 @@ using RaftLog.Server.Configuration.DropIn;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>Volumes as compose files for Kafka's images mount them. A folder stands for the container.</summary>
+/// <summary>Volumes from Compose files for Kafka images. A folder simulates the container's file system.</summary>
 public sealed class KafkaVolumesTests : IDisposable
 {
     private const string ImageDataDir = "/var/lib/raftlog/data";

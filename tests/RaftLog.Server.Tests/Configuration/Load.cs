@@ -2,7 +2,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>Short ways to read configuration without files and without the test's own environment.</summary>
+/// <summary>Helpers that load configuration without files or the process environment.</summary>
 internal static class Load
 {
     public static BrokerConfiguration Yaml(string yaml) => All(yaml, []);

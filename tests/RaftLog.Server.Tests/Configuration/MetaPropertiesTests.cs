@@ -7,7 +7,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Configuration;
 
-/// <summary>What Kafka's tools read in the data directory.</summary>
+/// <summary>The files that Kafka's tools read in the data directory.</summary>
 public sealed class MetaPropertiesTests
 {
     [Fact]

@@ -87,7 +87,9 @@ public sealed class ProtectionTests
     public void Credentials_that_cross_between_brokers_in_clear_text_are_warned_of(string yaml, bool isWarned) =>
         Assert.Equal(isWarned, Warnings(yaml).Exists(static w => w.StartsWith(NotEncrypted, StringComparison.Ordinal)));
 
-    /// <summary>Logins are switched on listener by listener, and the administrator may come first.</summary>
+    /// <summary>
+    /// Authentication is enabled one listener at a time, and the administrator may be configured first.
+    /// </summary>
     [Theory]
     [InlineData("", true)]
     [InlineData("listeners: [{ name: a }, { name: b, port: 9095, security: saslPlaintext }]\n", false)]

@@ -45,7 +45,7 @@ public sealed class InFlightBatchesTests
 
     private AppendBatch Added()
     {
-        var batch = new AppendBatch(null!); // only a batch that is produced asks its shard
+        var batch = new AppendBatch(null!); // the shard is used only when the batch is produced
         batch.Add([1], [2], 3);
         _inFlight.Add(batch);
         return batch;

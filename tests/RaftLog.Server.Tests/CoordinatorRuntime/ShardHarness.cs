@@ -19,8 +19,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Tests.CoordinatorRuntime;
 
 /// <summary>
-/// A shard of groups over a real partition. Nothing becomes durable before the test says so, and all of it happens on
-/// the test's thread.
+/// A group shard on a real partition. The test triggers flushes, and everything runs on the test's thread.
 /// </summary>
 internal sealed class ShardHarness : IDisposable
 {
@@ -103,7 +102,7 @@ internal sealed class ShardHarness : IDisposable
         FlushAll();
     }
 
-    /// <summary>Another shard takes over, which has the log and nothing else.</summary>
+    /// <summary>Replaces the shard with a new shard loaded from the log.</summary>
     internal void Reload()
     {
         Shard.Detach();
@@ -118,7 +117,7 @@ internal sealed class ShardHarness : IDisposable
         _directory.Dispose();
     }
 
-    /// <summary>Flushes the vote and no more: there is a leader, and nothing in its term is committed.</summary>
+    /// <summary>Flushes only the vote, so the leader has committed nothing in its term.</summary>
     internal void BecomeLeader()
     {
         while (!Partition.Status.IsLeader)

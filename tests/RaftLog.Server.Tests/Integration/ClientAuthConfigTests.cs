@@ -4,8 +4,7 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Server.Tests.Integration;
 
 /// <summary>
-/// <c>ssl.client.auth</c> in DescribeConfigs: one value for all listeners, which promises no more than each of them
-/// keeps.
+/// <c>ssl.client.auth</c> in DescribeConfigs: one value for all listeners, no stricter than any of them enforces.
 /// </summary>
 public sealed class ClientAuthConfigTests
 {

@@ -3,7 +3,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>Several brokers in one process find each other, or refuse to.</summary>
+/// <summary>Cluster formation, and rejected joins, among brokers in one process.</summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class ClusterFormationTests
 {
@@ -120,7 +120,7 @@ public sealed class ClusterFormationTests
         );
         Assert.True(cluster.Log.HasMessage("metadata quorum: removing 3"));
         Assert.True(cluster.Log.HasMessage("metadata quorum: 3 joining as learner"));
-        // said once it is done, which others see first
+        // The promotion is logged after it completes, so other brokers may see it first.
         await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("metadata quorum: 3 promoted to voter"));
     }
 
@@ -166,7 +166,7 @@ public sealed class ClusterFormationTests
         cluster.Wipe(3, foreign);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
 
-        // It is complete in its own cluster, whose members it does not find here.
+        // Broker 3 belongs to another formed cluster, whose members are not reachable here.
         var start = cluster.StartAsync(3, giveUp);
         await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
 

@@ -7,7 +7,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>What a formed cluster does when brokers come, go, and ask for decisions.</summary>
+/// <summary>Brokers join and leave a formed cluster, and send requests to its controller.</summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class ClusterMembershipTests
 {
@@ -210,8 +210,7 @@ public sealed class ClusterMembershipTests
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
 
-        // Another process with an empty disk and the number of a live broker: it reaches the others under a name of its
-        // own.
+        // A second process has an empty disk and a live broker's id. It connects under a different name.
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
 
         Assert.Contains("Broker 3 is already running elsewhere", rejection.Message, StringComparison.Ordinal);

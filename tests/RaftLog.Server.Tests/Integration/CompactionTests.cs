@@ -69,7 +69,7 @@ public sealed class CompactionTests
         );
         await open.SendAsync("t", "1");
 
-        // Each start is a record with the id for its key: together more than a segment.
+        // Each InitProducerId writes a record keyed by the transactional id. Together they exceed a segment.
         var busy = await RawProducer.StartAsync(cluster, isV2: true, new string('b', 30_000));
         for (var i = 0; i < 150; i++)
             await busy.InitAsync();

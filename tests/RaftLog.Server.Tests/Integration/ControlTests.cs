@@ -10,7 +10,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>What the controller decides by itself, and the bytes of what brokers ask it.</summary>
+/// <summary>The controller's automatic decisions, and the encoding of broker-to-controller requests.</summary>
 public sealed class ControlTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(6);

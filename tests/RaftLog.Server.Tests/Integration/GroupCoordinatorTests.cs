@@ -6,8 +6,7 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Server.Tests.Integration;
 
 /// <summary>
-/// Coordinators of groups among several brokers: what a lost leadership takes along, and what a scrape shows of other
-/// brokers' partitions.
+/// Group coordinators in a cluster: state after a leadership change, and lag metrics for partitions on other brokers.
 /// </summary>
 public sealed class GroupCoordinatorTests
 {
@@ -48,7 +47,7 @@ public sealed class GroupCoordinatorTests
         var before = await CoordinatorAsync(cluster);
         using var client = await RawClient.ConnectAsync(cluster[before].KafkaEndpoints[0]);
 
-        // It gives up leading an election timeout after this, and is asked long before.
+        // The coordinator steps down after an election timeout. The request arrives well before that.
         cluster.Network.Isolate(before, [.. Others(before)]);
 
         Assert.Equal(ErrorCode.NotCoordinator, (await FetchAsync(client)).Error);
@@ -95,7 +94,7 @@ public sealed class GroupCoordinatorTests
         foreach (var other in Others(coordinator))
             Assert.Empty(await LagsAsync(cluster[other]));
 
-        // Each broker leads two. What can be asked is shown; a busy broker may miss one scrape.
+        // Each broker leads two partitions. Lag is shown for reachable leaders; a busy broker may miss one scrape.
         cluster.Network.Isolate(Others(coordinator)[0], coordinator);
         await TestCluster.EventuallyAsync(async () => (await LagsAsync(cluster[coordinator])).Count >= 4);
     }
@@ -104,7 +103,7 @@ public sealed class GroupCoordinatorTests
 
     private static int[] Others(int node) => [.. new[] { 1, 2, 3 }.Where(other => other != node)];
 
-    /// <summary>Who coordinates the group, once it says so itself and has loaded it.</summary>
+    /// <summary>Returns the group's coordinator, once that broker confirms the role and has loaded the group.</summary>
     private static async Task<int> CoordinatorAsync(TestCluster cluster, int except = 0)
     {
         var coordinator = 0;
@@ -145,7 +144,7 @@ public sealed class GroupCoordinatorTests
     ) => AskCoordinatorAsync(cluster, FetchAsync, static response => response.Error, except);
 
     /// <summary>
-    /// As clients do: on a busy machine, another broker may coordinate by the time that this one is asked.
+    /// Retries as clients do: on a busy machine, the coordinator may change before the request arrives.
     /// </summary>
     private static async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
         TestCluster cluster,

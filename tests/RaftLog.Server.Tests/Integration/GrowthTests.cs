@@ -6,7 +6,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>A broker that was alone becomes one of three.</summary>
+/// <summary>A standalone broker grows into a three-broker cluster.</summary>
 public sealed class GrowthTests
 {
     private const string Offsets = "__consumer_offsets";
@@ -62,7 +62,8 @@ public sealed class GrowthTests
         );
         Assert.Equal((ErrorCode.None, ErrorCode.None), (added.ErrorCode, removed.ErrorCode));
 
-        // Of the voters 2, 3 and 4 only the newcomer is left. It needs the vote of 3, whose metadata do not have it.
+        // Of voters 2, 3 and 4, only the new broker 4 is left. It needs the vote of broker 3, whose metadata does not
+        // list it.
         await cluster.KillAsync(2);
         await cluster.StartAllAsync(3);
 

@@ -15,10 +15,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>
-/// What brokers say of themselves while something is wrong: to operators, to Prometheus, and to scripts that restart
-/// them.
-/// </summary>
+/// <summary>Health reporting during faults, for operators, Prometheus and restart scripts.</summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class HealthTests
 {
@@ -105,7 +102,7 @@ public sealed class HealthTests
             StringComparison.Ordinal
         );
 
-        // The two copies lead and are in sync, but cannot do without each other.
+        // The other two replicas have a leader and are in sync, but both are needed for a majority.
         Assert.Contains(
             "cannot be opened here: orders-0\n",
             (await GetAsync(cluster[3], "/restartz")).Text,
@@ -249,7 +246,7 @@ public sealed class HealthTests
 
         await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("the clocks of brokers 3 and "));
 
-        // A controller knows only the clocks that it has heard of late.
+        // A controller knows only the clocks of brokers with recent heartbeats.
         await TestCluster.EventuallyAsync(async () =>
         {
             var controller = cluster[await cluster.ControllerAsync()];
@@ -383,15 +380,15 @@ public sealed class HealthTests
     [InlineData(5, 4, 5, 4, 5, 2, true)]
     [InlineData(5, 4, 5, 4, 5, 4, false)]
     [InlineData(5, 3, 5, 3, 5, 1, false)]
-    [InlineData(3, 3, 3, 2, 2, 1, true)] // two copies and a witness
-    [InlineData(3, 2, 3, 2, 2, 1, false)] // the witness is away
+    [InlineData(3, 3, 3, 2, 2, 1, true)] // two replicas and a witness
+    [InlineData(3, 2, 3, 2, 2, 1, false)] // the witness is down
     [InlineData(3, 2, 3, 1, 2, 1, false)]
-    [InlineData(2, 2, 2, 2, 2, 1, true)] // neither survives ever: it is as well as it can be
+    [InlineData(2, 2, 2, 2, 2, 1, true)] // two voters never tolerate a loss, so waiting does not help
     [InlineData(1, 1, 1, 1, 1, 2, true)]
     [InlineData(2, 1, 2, 1, 2, 1, false)]
-    [InlineData(2, 2, 3, 2, 3, 1, false)] // the third is filled again
-    [InlineData(1, 1, 3, 1, 3, 1, false)] // one copy becomes three
-    [InlineData(3, 3, 5, 3, 5, 2, true)] // three become five, and are enough already
+    [InlineData(2, 2, 3, 2, 3, 1, false)] // the third replica is refilling
+    [InlineData(1, 1, 3, 1, 3, 1, false)] // growing from one replica to three
+    [InlineData(3, 3, 5, 3, 5, 2, true)] // growing from three to five; three already suffice
     public void A_partition_survives_when_the_remaining_replicas_are_a_majority_and_enough_for_acks_all(
         int voters,
         int present,

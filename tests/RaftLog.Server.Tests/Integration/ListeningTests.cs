@@ -7,7 +7,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>Where a broker listens, and what it says when it cannot.</summary>
+/// <summary>Listener addresses and bind errors.</summary>
 public sealed class ListeningTests
 {
     [Fact]

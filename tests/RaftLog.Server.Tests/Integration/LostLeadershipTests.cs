@@ -8,7 +8,8 @@ namespace RaftLog.Server.Tests.Integration;
 public sealed class LostLeadershipTests
 {
     /// <summary>
-    /// Clients go at once to a leader that an answer names: one that names itself in vain has them ask without a pause.
+    /// Clients follow a leader hint immediately. A former leader that named itself would cause a retry loop without
+    /// backoff.
     /// </summary>
     [Fact]
     public async Task A_leader_that_lost_its_followers_sends_nobody_back_to_itself()

@@ -7,7 +7,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>Permissions in a cluster: given at one broker, felt at another, judged by the controller.</summary>
+/// <summary>ACLs in a cluster: created on one broker, effective on another, and enforced by the controller.</summary>
 public sealed class PermissionTests
 {
     private const string Password = "the-same-for-both";

@@ -5,9 +5,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>
-/// Partitions that leave a broker and come back to it, as when an operator takes a reassignment back.
-/// </summary>
+/// <summary>Partitions that leave a broker and return, as when an operator reverts a reassignment.</summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class RollbackTests
 {

@@ -9,13 +9,13 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>A broker that is alone, as a whole: what it says of itself.</summary>
+/// <summary>End-to-end tests of a standalone broker's configs, metrics and health.</summary>
 public sealed class StandaloneBrokerTests
 {
-    /// <summary>Kafka's number for "from the broker's own configuration file".</summary>
+    /// <summary>Kafka's config source STATIC_BROKER_CONFIG.</summary>
     private const sbyte StaticBroker = 4;
 
-    /// <summary>Kafka's number for "nobody has set it".</summary>
+    /// <summary>Kafka's config source DEFAULT_CONFIG.</summary>
     private const sbyte Default = 5;
 
     [Fact]
@@ -144,7 +144,8 @@ public sealed class StandaloneBrokerTests
             );
         }
 
-        // No mark and no summary of the log is left: it is read again, and in it the producer is silent for two days.
+        // The crash leaves no clean-shutdown marker or snapshot. The log is replayed, and shows the producer idle for
+        // two days.
         var second = await StartAsync(disk, time: new LaterTime(days: 2));
         using (var client = await RawClient.ConnectAsync(second.KafkaEndpoints[0]))
             await client.ProduceAsync("orders", Batches.Of("b"));
@@ -216,7 +217,7 @@ public sealed class StandaloneBrokerTests
         );
         Assert.Contains("\nraftlog_partitions_failed 1\n", metrics, StringComparison.Ordinal);
 
-        // The group of the cluster's metadata.
+        // The metadata group.
         Assert.Contains("\nraftlog_raft_groups{role=\"leader\"} 1\n", metrics, StringComparison.Ordinal);
     }
 

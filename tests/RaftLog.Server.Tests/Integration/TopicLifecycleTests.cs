@@ -7,7 +7,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>Topics are made, grown, altered and deleted without waiting for each other, and the log says so.</summary>
+/// <summary>Topic creation, expansion, config changes and deletion do not block each other, and are logged.</summary>
 public sealed class TopicLifecycleTests
 {
     [Fact]

@@ -11,8 +11,8 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Server.Tests.Integration;
 
 /// <summary>
-/// ADR 0013, through whole brokers: a partition on brokers 1, 7 and 8 loses the last two, while the metadata on 1, 2
-/// and 3 live on.
+/// ADR 0013, end to end: a partition on brokers 1, 7 and 8 loses the last two, while the metadata group on 1, 2 and 3
+/// stays available.
 /// </summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class UncleanElectionTests
@@ -160,7 +160,7 @@ public sealed class UncleanElectionTests
         await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
         Assert.Equal(0, await ProduceAsync(cluster, count));
 
-        // The other two are a majority without the one that is to survive.
+        // The other two replicas can commit without the future survivor, so wait until it has caught up.
         await TestCluster.EventuallyAsync(() =>
             cluster[1].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == count
         );

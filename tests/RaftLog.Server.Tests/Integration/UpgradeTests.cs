@@ -26,7 +26,7 @@ public sealed class UpgradeTests : IAsyncDisposable
         var client = await OffsetProducer.StartAsync(_cluster);
         await client.CommitAsync(7, "early");
 
-        // More than the segment of a compacted internal topic, and far less than this one's segment.bytes.
+        // More than a compacted internal topic's segment size, and far less than this topic's segment.bytes.
         for (var i = 0; i < 22; i++)
             await client.CommitAsync(1, records: 50);
         await TestCluster.EventuallyAsync(() => _cluster.Nodes.Log.HasMessage("__consumer_offsets is not compacted"));
@@ -48,7 +48,7 @@ public sealed class UpgradeTests : IAsyncDisposable
         await client.SendAsync(2);
         Assert.DoesNotContain(_cluster.Nodes.Brokers, HasProtocolV2);
 
-        // A transaction that began before the feature ends as it began.
+        // A transaction that began before the feature upgrade ends with its original protocol.
         Assert.Equal(ErrorCode.None, await UpgradeFeatureAsync());
         await TestCluster.EventuallyAsync(() => _cluster.Nodes.Brokers.All(HasProtocolV2));
         await client.EndAsync(commits: true);

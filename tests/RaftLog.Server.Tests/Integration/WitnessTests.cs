@@ -124,7 +124,7 @@ public sealed class WitnessTests
             !cluster[2].Node.Host.Partitions.Any() && cluster[3].Node.Host.Partitions.Any()
         );
 
-        // Each broker opens again what it had.
+        // After a restart, each broker reopens its replica or witness.
         await cluster.KillAsync(2);
         await cluster.StartAsync(2);
         Assert.Single(cluster[2].Node.Host.WitnessedPartitions);
@@ -167,7 +167,9 @@ public sealed class WitnessTests
         await cluster.EverywhereAsync(name, static partition => !partition.Leader.IsNone);
     }
 
-    /// <summary>All replicas vote and keep up, the witness votes, and nothing is under way.</summary>
+    /// <summary>
+    /// True if all replicas are in-sync voters, the witness votes, and no reassignment is in progress.
+    /// </summary>
     private static bool IsWhole(MetadataImage image, string name)
     {
         if (!image.TryGetTopic(name, out var topic))
@@ -181,7 +183,7 @@ public sealed class WitnessTests
             && partition.Assignment.All(image.IsReplicaLive);
     }
 
-    /// <summary>Writes until it is acknowledged by all, so perhaps more than once.</summary>
+    /// <summary>Retries an acks=all produce until it succeeds, so duplicates are possible.</summary>
     private static async Task ProduceAsync(TestCluster cluster, string topic, string value)
     {
         while (true)

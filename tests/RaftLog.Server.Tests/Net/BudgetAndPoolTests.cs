@@ -10,7 +10,7 @@ public sealed class BudgetAndPoolTests
         var budget = new ByteBudget(100);
         var (a, b, c, d) = (new object(), new object(), new object(), new object());
         Assert.True(budget.TryTake(a, 90));
-        Assert.True(budget.TryTake(b, 50)); // the one that may exceed
+        Assert.True(budget.TryTake(b, 50)); // one holder may exceed the budget
         var third = budget.TakeAsync(c, 80, TestContext.Current.CancellationToken);
         var fourth = budget.TakeAsync(d, 10, TestContext.Current.CancellationToken);
         Assert.False(third.IsCompleted || fourth.IsCompleted);
@@ -32,7 +32,8 @@ public sealed class BudgetAndPoolTests
         foreach (var holder in holders)
             Assert.True(budget.TryTake(holder, 25));
 
-        // All of them want more than there is: one at a time gets it, and never more than its own is exceeded by.
+        // All holders request more than remains. One at a time succeeds, so the budget is exceeded by at most one
+        // request.
         var waits = holders
             .Select(holder => budget.TakeAsync(holder, 50, TestContext.Current.CancellationToken))
             .ToArray();

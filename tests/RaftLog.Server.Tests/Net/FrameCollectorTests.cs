@@ -63,7 +63,7 @@ public sealed class FrameCollectorTests
         }
     }
 
-    /// <summary>Offers a stream as a pipe does: what was not taken comes again, with what has arrived since.</summary>
+    /// <summary>Feeds a stream like a pipe: unconsumed bytes are offered again, followed by new bytes.</summary>
     private static List<byte[]> Receive(FrameCollector frames, byte[] stream, int[] arrivals)
     {
         List<byte[]> found = [];

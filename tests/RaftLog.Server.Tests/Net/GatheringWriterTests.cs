@@ -69,7 +69,7 @@ public sealed class GatheringWriterTests
         Assert.False((await flush).IsCompleted);
         Assert.Equal(0, ends.Blocks.Rented);
 
-        // What was referred to belongs to its owner again, whether the other end has read it or not.
+        // The caller may now reuse the referenced buffers, even if the receiver has not read the data.
         foreach (var part in large)
             Array.Fill(part, (byte)0xDD);
         var received = await rest;

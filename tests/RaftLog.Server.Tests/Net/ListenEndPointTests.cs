@@ -9,7 +9,7 @@ namespace RaftLog.Server.Tests.Net;
 
 public sealed class ListenEndPointTests
 {
-    /// <summary>Of TEST-NET-3, which no machine has.</summary>
+    /// <summary>A TEST-NET-3 address, which is not assigned to any machine.</summary>
     private static readonly IPAddress Nowhere = IPAddress.Parse("203.0.113.9");
 
     [Fact]

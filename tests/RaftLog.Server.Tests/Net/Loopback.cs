@@ -3,13 +3,13 @@ using System.Net.Sockets;
 
 namespace RaftLog.Server.Tests.Net;
 
-/// <summary>What of loopback the machine of the tests has.</summary>
+/// <summary>Helpers for the test machine's loopback addresses.</summary>
 internal static class Loopback
 {
     /// <summary>
-    /// A port that is free at both addresses of localhost. On Linux the system gives it to nobody else until the socket
-    /// is disposed, and a listener may have it meanwhile. Elsewhere the two cannot have it together, and the socket is
-    /// closed already.
+    /// Reserves a port that is free on both localhost addresses. On Linux, the port stays reserved until the socket is
+    /// disposed, and a listener can still bind it. Other systems cannot share the port, so the socket is returned
+    /// closed.
     /// </summary>
     internal static Socket HoldPort(out int port)
     {

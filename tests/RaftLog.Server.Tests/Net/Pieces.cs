@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 
 namespace RaftLog.Server.Tests.Net;
 
-/// <summary>What a connection receives: frames, and a stream that lies in several pieces of memory.</summary>
+/// <summary>Builds connection input: frames and multi-segment byte sequences.</summary>
 internal static class Pieces
 {
     internal static byte[] Framed(byte[] content)
@@ -24,7 +24,7 @@ internal static class Pieces
             first ??= last;
         }
 
-        // a last if a first
+        // If first is set, last is set too.
         return first is null
             ? ReadOnlySequence<byte>.Empty
             : new ReadOnlySequence<byte>(first, 0, last!, last!.Memory.Length);

@@ -25,7 +25,7 @@ public sealed class SocketTransportTests
                     listening = listen;
                     listen.Run(connection =>
                     {
-                        // every connection of Kestrel has one
+                        // Every Kestrel connection has this feature.
                         blockBytes.SetResult(connection.Features.Get<IMemoryPoolFeature>()!.MemoryPool.MaxBufferSize);
                         return Task.CompletedTask;
                     });

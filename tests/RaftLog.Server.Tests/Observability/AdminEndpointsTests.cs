@@ -10,7 +10,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests.Observability;
 
-/// <summary>The paths on a real socket, as probes and Prometheus ask them.</summary>
+/// <summary>The health and metrics endpoints, over a real socket.</summary>
 public sealed class AdminEndpointsTests : IAsyncLifetime
 {
     private readonly Health _health = new();

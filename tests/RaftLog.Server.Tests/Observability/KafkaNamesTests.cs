@@ -258,8 +258,7 @@ public class KafkaNamesTests
             );
 
     /// <summary>
-    /// Broker 1 of three, of which the third is lost. It leads orders-0, follows in orders-1, and nobody leads
-    /// orders-2.
+    /// Broker 1 of three; broker 3 is down. Broker 1 leads orders-0 and follows orders-1. orders-2 has no leader.
     /// </summary>
     private sealed class Broker : IBrokerMetricsSource, IGroupMetricsSource, ILayoutSource
     {

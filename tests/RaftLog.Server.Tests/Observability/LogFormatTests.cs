@@ -131,7 +131,7 @@ public class LogFormatTests
         Assert.Equal(area, LogArea.Of(category));
 
     /// <summary>
-    /// Logs through a real logger, so that the state is what the logging library makes of a template.
+    /// Uses a real logger, so that the formatter gets the state that the logging library builds from a template.
     /// </summary>
     private static string Write(ConsoleFormatter formatter, LogLevel level, string template, params object?[] values) =>
         Write(formatter, level, template, null, values);

@@ -145,7 +145,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
         );
     }
 
-    /// <summary>A host's log that fails at some lines, as one does whose disk is full.</summary>
+    /// <summary>A host logger that throws on some lines, as if its disk were full.</summary>
     private sealed class FailingLog(ILoggerFactory inner, string word) : ILoggerFactory
     {
         public ILogger CreateLogger(string categoryName) => new Logger(inner.CreateLogger(categoryName), word);
@@ -154,7 +154,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
 
         public void Dispose()
         {
-            // Nothing is held.
+            // There is nothing to dispose.
         }
 
         private sealed class Logger(ILogger inner, string word) : ILogger

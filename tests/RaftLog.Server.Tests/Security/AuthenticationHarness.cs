@@ -12,7 +12,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>Logins without connections: users, a clock, and what is said to them.</summary>
+/// <summary>Runs SASL exchanges without connections, with test users and a fake clock.</summary>
 internal sealed class AuthenticationHarness : IDisposable
 {
     internal const string Sha256 = SaslMechanisms.ScramSha256;
@@ -21,7 +21,7 @@ internal sealed class AuthenticationHarness : IDisposable
 
     private readonly TestClusterMetadata _cluster;
 
-    /// <param name="nodeUuid">Of the cluster's first broker; null for one that no other bench has.</param>
+    /// <param name="nodeUuid">The UUID of the cluster's first broker; null for a unique UUID.</param>
     internal AuthenticationHarness(Guid? nodeUuid = null)
     {
         _cluster = new TestClusterMetadata(nodeUuid ?? Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
@@ -40,7 +40,7 @@ internal sealed class AuthenticationHarness : IDisposable
 
     internal ClientIdentity Client { get; } = new("external", new IPEndPoint(IPAddress.Loopback, 40_000));
 
-    /// <summary>Ends with the connections of the logins that are made next.</summary>
+    /// <summary>Signals a client disconnect to authenticators created after this is set.</summary>
     internal CancellationToken ClientGone { get; set; }
 
     public void Dispose() => Log.Dispose();
@@ -53,7 +53,7 @@ internal sealed class AuthenticationHarness : IDisposable
             ClientGone
         );
 
-    /// <summary>Gives a user a password for one mechanism; null takes it away.</summary>
+    /// <summary>Sets a user's password for one mechanism; null deletes it.</summary>
     internal async Task SetAsync(
         string user,
         string? password,
@@ -76,7 +76,7 @@ internal sealed class AuthenticationHarness : IDisposable
     internal static Task<SaslTokenResponse> SayAsync(SaslAuthenticator login, string token) =>
         login.AuthenticateAsync(Encoding.UTF8.GetBytes(token));
 
-    /// <summary>A whole login by SCRAM-SHA-256, from the handshake on.</summary>
+    /// <summary>Runs a complete SCRAM-SHA-256 exchange, including the handshake.</summary>
     internal static async Task<SaslTokenResponse> LogInAsync(SaslAuthenticator login, string user, string password)
     {
         Assert.Equal((ErrorCode.None, false), login.SelectMechanism(Sha256, 1));

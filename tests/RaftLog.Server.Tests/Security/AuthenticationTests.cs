@@ -7,7 +7,7 @@ using static RaftLog.Server.Tests.Security.AuthenticationHarness;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>The login of a connection, step by step, and every step at the wrong time.</summary>
+/// <summary>A connection's SASL state machine, with steps in and out of order.</summary>
 public sealed class AuthenticationTests : IDisposable
 {
     private readonly AuthenticationHarness _bench = new();
@@ -109,7 +109,7 @@ public sealed class AuthenticationTests : IDisposable
 
         _bench.Time.Advance(TimeSpan.FromMinutes(9));
         Assert.Equal((ErrorCode.None, false), login.SelectMechanism(Sha256, 1));
-        Assert.Null(login.CheckRequest(ApiKey.Produce)); // sent before the client heard of the new login
+        Assert.Null(login.CheckRequest(ApiKey.Produce)); // sent before the client saw the reauthentication
         _bench.Time.Advance(TimeSpan.FromMinutes(2));
         Assert.NotNull(login.CheckRequest(ApiKey.Produce));
     }
@@ -278,7 +278,7 @@ public sealed class AuthenticationTests : IDisposable
         string[] starts = ["", "n,,", "n,,n=admin,r=", "\0admin\0", "y,a=", "c=biws,r="];
         for (var i = 0; i < 300; i++)
         {
-            // Each from its own address: failures of one would slow it down.
+            // Each attempt uses its own address, to avoid the per-address failure backoff.
             var login = _bench.NewLogin(from: new IPAddress([10, 0, (byte)(i >> 8), (byte)i]));
             login.SelectMechanism(i % 3 == 0 ? Plain : Sha512, (short)(i % 2));
             for (var step = 0; step < 2; step++)

@@ -8,7 +8,7 @@ using static RaftLog.Server.Tests.Security.AuthenticationHarness;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>PLAIN and SCRAM themselves.</summary>
+/// <summary>The PLAIN and SCRAM mechanisms.</summary>
 public sealed class MechanismTests : IDisposable
 {
     private readonly AuthenticationHarness _bench = new();
@@ -271,7 +271,7 @@ public sealed class MechanismTests : IDisposable
     {
         Assert.Equal(ErrorCode.None, (await LogInAsync(_bench.NewLogin(), "admin", "first-secret")).Error);
 
-        // Only the other mechanism: the first password must not live on in this one.
+        // Sets a password only for SHA-512. The initial password must stop working for the other mechanism too.
         await _bench.SetAsync("admin", "changed", ScramMechanism.Sha512);
 
         Assert.Equal(

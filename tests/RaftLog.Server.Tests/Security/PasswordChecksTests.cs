@@ -4,7 +4,7 @@ using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>Whose password is checked next, with one check at a time.</summary>
+/// <summary>The scheduling order of password checks, with a concurrency of one.</summary>
 public sealed class PasswordChecksTests : IDisposable
 {
     private static readonly IPAddress Flooding = IPAddress.Parse("192.0.2.1");

@@ -3,10 +3,10 @@ using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>From a certificate's subject to the name that permissions are given to.</summary>
+/// <summary>Mapping a certificate's subject to a principal.</summary>
 public sealed class PrincipalTests
 {
-    /// <summary>Each row: a subject, and what Java's X500Principal.getName() makes of it, as Kafka does.</summary>
+    /// <summary>Each row has a subject and the result of Java's X500Principal.getName(), which Kafka uses.</summary>
     [Theory]
     [InlineData(
         "303a310b3009060355040613025553310d300b060355040a130441636d65310c300a060355040b1303656e67310e300c06035504031305616c696365",
@@ -27,7 +27,7 @@ public sealed class PrincipalTests
     public void A_subject_is_written_as_Kafka_writes_it(string encoded, string text) =>
         Assert.Equal(text, SubjectName.Of(new X500DistinguishedName(Convert.FromHexString(encoded))));
 
-    /// <summary>Each row: a common name, and what Java 17 makes of it.</summary>
+    /// <summary>Each row has a common name and Java 17's output for it.</summary>
     [Theory]
     [InlineData("team #1", @"team \#1")]
     [InlineData("#1#", @"\#1\#")]
@@ -48,8 +48,8 @@ public sealed class PrincipalTests
     }
 
     /// <summary>
-    /// Each row: a common name with its type, and what Java 17 makes of it, which takes the bytes of every type of text
-    /// for UTF-8.
+    /// Each row has a common name with its ASN.1 string type, and Java 17's output. Java decodes every string type as
+    /// UTF-8.
     /// </summary>
     [Theory]
     [InlineData("130741636d65202331", @"CN=Acme \#1")]

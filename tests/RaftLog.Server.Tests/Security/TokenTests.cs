@@ -12,12 +12,10 @@ using static RaftLog.Server.Tests.Security.AuthenticationHarness;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>
-/// OAUTHBEARER, with an issuer whose keys the test has made. Tokens are written here, from RFC 7519 alone.
-/// </summary>
+/// <summary>OAUTHBEARER with a test issuer. The test builds its tokens independently, from RFC 7519.</summary>
 public sealed class TokenTests : IDisposable
 {
-    // Making one takes up to a second.
+    // Shared, because generating an RSA key takes up to a second.
     private static readonly RSA Key = RSA.Create(2048);
     private static readonly RSA OtherKey = RSA.Create(2048);
 
@@ -396,7 +394,7 @@ public sealed class TokenTests : IDisposable
 
     private static string Encode(byte[] bytes) => Base64Url.EncodeToString(bytes);
 
-    /// <summary>An address whose answer the test decides; null for none.</summary>
+    /// <summary>A key source whose response the test sets; null means no response.</summary>
     private sealed class Source : IKeySource
     {
         public string Name => "the issuer";

@@ -3,7 +3,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Disks;
 
-/// <summary>What all disks have in common; each subclass runs it on one of them.</summary>
+/// <summary>The contract of all disk implementations. Each subclass tests one implementation.</summary>
 public abstract class DiskContractTests
 {
     protected abstract IDisk Disk { get; }
@@ -51,7 +51,7 @@ public abstract class DiskContractTests
     }
 
     [Theory]
-    [InlineData(3000, 5)] // small pieces, more than a system takes in one call
+    [InlineData(3000, 5)] // more buffers than one system call accepts
     [InlineData(5, 70_000)]
     [InlineData(1, 10)]
     [InlineData(0, 0)]
@@ -257,7 +257,7 @@ public sealed class PosixDiskContractTests : DiskContractTests, IDisposable
 
     protected override IDisk Disk { get; }
 
-    /// <summary>Windows has two ways to do that, and none of them is its usual one.</summary>
+    /// <summary>Windows has two ways to replace an open file, and neither is its default.</summary>
     [Fact]
     public void A_reader_keeps_the_old_file_when_the_file_is_replaced()
     {

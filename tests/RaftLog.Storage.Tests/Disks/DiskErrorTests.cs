@@ -34,7 +34,7 @@ public sealed class DiskErrorTests
             new PosixDiskFile(handle, "/dev/full").Write(new byte[10], 0)
         );
 
-        // .NET cannot pwrite to an unseekable device everywhere; what it reports must be the errno all the same.
+        // On some platforms .NET cannot pwrite to an unseekable device. The failure must still map to the errno.
         Assert.Equal(DiskFailure.Full, Assert.IsType<DiskException>(failure).Failure);
     }
 
@@ -79,7 +79,7 @@ public sealed class DiskErrorTests
     }
 
     /// <summary>
-    /// On macOS a folder is synced by .NET, which has the drive empty its cache; here this shows that it takes a
+    /// On macOS, folders are synced through .NET, which flushes the drive cache. This test shows that .NET accepts a
     /// folder.
     /// </summary>
     [Fact]

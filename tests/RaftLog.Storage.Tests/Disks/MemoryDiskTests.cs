@@ -2,7 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Disks;
 
-/// <summary>What a power cut leaves of a disk in memory.</summary>
+/// <summary>The state of an in-memory disk after a power cut.</summary>
 public sealed class MemoryDiskTests
 {
     private const int Block = 16 * 1024;

@@ -19,7 +19,7 @@ public sealed class PowerCutDiskContractTests : DiskContractTests, IDisposable
     }
 }
 
-/// <summary>What a power cut takes, and what it must leave.</summary>
+/// <summary>The data that a power cut loses, and the data that must survive.</summary>
 public sealed class PowerCutDiskTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -88,7 +88,7 @@ public sealed class PowerCutDiskTests : IDisposable
 
         _disk.Cut(keep: null);
 
-        // The folder "lost" was made in "kept" before that was synced.
+        // The folder "lost" was created before its parent "kept" was synced.
         Assert.Equal(["kept", "kept/a", "kept/lost"], Names());
     }
 
@@ -164,7 +164,7 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     /// <summary>
-    /// Names are made, replaced, deleted and synced in many folders at the same time, as flusher threads do.
+    /// Creates, replaces, deletes and syncs files in many folders concurrently, as flusher threads do.
     /// </summary>
     [Fact]
     public void Folders_are_synced_beside_each_other()
@@ -226,8 +226,8 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     /// <summary>
-    /// Each sector is either as it was synced or as it was written last, in the same file both happen, and synced ones
-    /// never change.
+    /// Each sector has either its synced or its last written content. Both occur in one file, and synced sectors never
+    /// change.
     /// </summary>
     [Fact]
     public void A_cut_that_chooses_keeps_whole_sectors()

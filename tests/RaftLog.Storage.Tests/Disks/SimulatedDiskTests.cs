@@ -5,7 +5,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Tests.Disks;
 
 /// <summary>
-/// The simulated disk must be as treacherous as it says, and no more: tests that stand on it prove nothing otherwise.
+/// The simulated disk must produce exactly its documented faults, or the tests that use it prove nothing.
 /// </summary>
 public sealed class SimulatedDiskTests
 {
@@ -274,7 +274,7 @@ public sealed class SimulatedDiskTests
         }
     }
 
-    /// <summary>Random histories: whatever is synced, file and name, reads the same after any random crash.</summary>
+    /// <summary>In random histories, synced file content and directory entries survive any crash.</summary>
     [Fact]
     public void Synced_state_is_never_lost() =>
         Gen.Select(Gen.ULong, Gen.Select(Gen.Int[0, 3], Gen.Int[0, 2000], Gen.Int[1, 1500]).Array[1, 30])

@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Tests.Disks;
 
-/// <summary>A folder of its own for one test, gone afterwards.</summary>
+/// <summary>A folder for one test, deleted afterwards.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("raftlog-storage-").FullName;

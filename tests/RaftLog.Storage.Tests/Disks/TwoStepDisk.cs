@@ -3,15 +3,10 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Disks;
 
-/// <summary>
-/// A disk that replaces files as Windows does where it knows nothing better: the old one goes out of the way first.
-/// </summary>
+/// <summary>A disk that replaces files like the Windows fallback: it first renames the old file away.</summary>
 internal sealed class TwoStepDisk(SimulatedDisk disk) : IDisk
 {
-    /// <summary>
-    /// What a process finds that starts after the last one was killed between the two steps; by the name of the file
-    /// that was replaced.
-    /// </summary>
+    /// <summary>The disk state after a kill between the two steps, keyed by the name of the replaced file.</summary>
     public Dictionary<string, SimulatedDisk> KilledBetween { get; } = [];
 
     public bool ReplacesInTwoSteps => true;

@@ -2,7 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Disks;
 
-/// <summary>The parts of it that need no Windows.</summary>
+/// <summary>The parts of Windows file handling that can be tested on any OS.</summary>
 public sealed class WindowsFilesTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -5,7 +5,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>Memory mode: syncs that run while appends go on.</summary>
+/// <summary>Memory mode: fsyncs that run concurrently with appends.</summary>
 public sealed class BackgroundSyncTests
 {
     private static readonly LogOptions InMemory = new()
@@ -103,7 +103,7 @@ public sealed class BackgroundSyncTests
         Assert.False(log.Log.IsClosedDurably);
     }
 
-    /// <summary>Has syncs last until they may end.</summary>
+    /// <summary>Blocks fsyncs until the test releases them.</summary>
     private sealed class SlowSyncs : IDiskObserver, IDisposable
     {
         public volatile bool IsSlow;

@@ -7,7 +7,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// A log that is used in spite of damage: every batch that is whole is served, and only the others are refused.
+/// A corrupt log that stays in use: intact batches are served, and only reads of corrupt batches fail.
 /// </summary>
 public class CorruptLogPolicyTests
 {
@@ -224,8 +224,8 @@ public class CorruptLogPolicyTests
     [Fact]
     public void Entries_that_a_client_put_into_a_record_are_not_taken_for_the_next_ones()
     {
-        // A whole log as the value of one record, and the header of just that batch decays, its length included. No
-        // index leads past it.
+        // One record's value is a whole log. That batch's header is corrupt, including its length, and no index row
+        // points past it.
         var (_, _, inner) = SmallLog();
         var disk = new MemoryDisk();
         var options = LogHarness.SmallSegments with { IndexIntervalBytes = 1 << 20 };
@@ -245,7 +245,7 @@ public class CorruptLogPolicyTests
         Assert.Equal(0, AssertServed(written, new LogHarness(disk, options).Log, lostMax: 0));
     }
 
-    /// <summary>Opens a damaged log as one that has nobody else does, twice, and writes to it in between.</summary>
+    /// <summary>Opens a corrupt log twice as the only replica, and writes to it in between.</summary>
     private static void AssertGoesOn(
         MemoryDisk disk,
         SortedDictionary<long, string> written,
@@ -285,7 +285,9 @@ public class CorruptLogPolicyTests
         throw new InvalidOperationException("The log is refused.");
     }
 
-    /// <summary>Every batch is served as it was written, or refused; returns how many are refused.</summary>
+    /// <summary>
+    /// Asserts that each batch is either served unchanged or unreadable. Returns the number of unreadable batches.
+    /// </summary>
     private static int AssertServed(SortedDictionary<long, string> written, PartitionLog log, int lostMax)
     {
         var lost = 0;
@@ -340,7 +342,7 @@ public class CorruptLogPolicyTests
         return written;
     }
 
-    /// <summary>Three segments with a batch of two records each entry, closed cleanly.</summary>
+    /// <summary>Three cleanly closed segments. Each entry is a batch of two records.</summary>
     private static (MemoryDisk Disk, SortedDictionary<long, string> Written, LogCheckpoint Promise) ClosedLog()
     {
         var disk = new MemoryDisk();

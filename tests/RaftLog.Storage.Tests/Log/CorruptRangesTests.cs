@@ -7,16 +7,16 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// Whatever is damaged, and wherever, a log goes on to do all that is asked of it: only what is damaged cannot be read
-/// (docs/operating/corruption.md). Each test goes through every kind of damage at the first, a middle and the last
-/// entry of each of three segments, with and without the index files.
+/// A corrupt log supports all operations, and only the corrupt range is unreadable (docs/operating/corruption.md). Each
+/// test applies every kind of corruption to the first, a middle and the last entry of three segments, with and without
+/// index files.
 /// </summary>
 public class CorruptRangesTests
 {
     private const int EntriesPerSegment = 12;
     private const int Entries = 3 * EntriesPerSegment;
 
-    // A block that cannot be read has a part of so many entries.
+    // The maximum number of entries that overlap one unreadable block.
     private const int LostMax = 6;
 
     private static readonly LogOptions Options = new() { IndexIntervalBytes = 3000 };
@@ -152,11 +152,11 @@ public class CorruptRangesTests
         }
     }
 
-    /// <param name="kind">What is damaged.</param>
-    /// <param name="index">Where.</param>
+    /// <param name="kind">The kind of corruption.</param>
+    /// <param name="index">The entry to corrupt.</param>
     /// <param name="isIndexed">False when the index files are gone.</param>
-    /// <param name="from">The first index to go.</param>
-    /// <param name="isOpen">True when the damage comes while the log is open.</param>
+    /// <param name="from">The first index to truncate.</param>
+    /// <param name="isOpen">True when the corruption occurs while the log is open.</param>
     private static void AssertTruncates(Kind kind, int index, bool isIndexed, int from, bool isOpen)
     {
         var (disk, written, promises) = Sound(isIndexed);
@@ -182,9 +182,7 @@ public class CorruptRangesTests
 
     private static long TimeOf(int index) => 1000 + (10 * index);
 
-    /// <summary>
-    /// Nobody knows what a segment's entries are chained to when its header, its first entry and its index are lost.
-    /// </summary>
+    /// <summary>A segment's CRC chain cannot be verified if its header, first entry and index are all lost.</summary>
     private static bool IsAllLost(Kind kind, int index, bool isIndexed) =>
         kind == Kind.Unreadable && !isIndexed && index % EntriesPerSegment == 1;
 
@@ -199,7 +197,7 @@ public class CorruptRangesTests
         return log;
     }
 
-    /// <summary>A log that was closed in order, and what was synced after each entry.</summary>
+    /// <summary>A cleanly closed log, and the checkpoint after each entry.</summary>
     private static (SimulatedDisk Disk, List<Written> Written, List<LogCheckpoint> Promises) Sound(bool isIndexed)
     {
         var disk = new SimulatedDisk(1);
@@ -272,7 +270,7 @@ public class CorruptRangesTests
     }
 
     /// <summary>
-    /// Opens it as one that has nobody else does; null when the disk does not give back the end, and may do so later.
+    /// Opens the log as the only replica. Returns null if the tail is unreadable, which may be temporary.
     /// </summary>
     private static LogHarness? TryOpen(SimulatedDisk disk, LogCheckpoint? checkpoint)
     {
@@ -312,7 +310,7 @@ public class CorruptRangesTests
         Assert.True(lost.Count <= lostMax, $"{string.Join(", ", lost)} cannot be read");
     }
 
-    /// <summary>What a follower would be sent; null when that does not read back.</summary>
+    /// <summary>Reads an entry as for a follower; null if it is corrupt.</summary>
     private static Written? Read(PartitionLog log, LogIndex index)
     {
         using var lease = new EntryLease();

@@ -67,7 +67,7 @@ public sealed class HangingDiskTests
         await log.ReachedAsync(2, WaitTimeout);
     }
 
-    /// <summary>Keeps the threads that write or sync until it ends.</summary>
+    /// <summary>Blocks threads that write or fsync until the hang ends.</summary>
     private sealed class Hang : IDiskObserver, IDisposable
     {
         private readonly ManualResetEventSlim _mayEnd = new();

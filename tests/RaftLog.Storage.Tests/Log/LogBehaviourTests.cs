@@ -192,7 +192,7 @@ public class LogBehaviourTests
     }
 
     /// <summary>
-    /// A replica that forgot a change of voters in a power cut would hold elections with those of before.
+    /// A replica that lost a membership change in a power cut would hold elections with the old voters.
     /// </summary>
     [Fact]
     public void Memory_mode_syncs_a_configuration_before_it_reports_it()
@@ -224,7 +224,7 @@ public class LogBehaviourTests
         Assert.Equal(2, log.Log.AckableIndex.Value);
         Assert.False(log.IsScheduled);
 
-        // Much at a time is the flusher's, and so is everything that has to be synced.
+        // Large writes, and writes that need an fsync, are left to the flusher thread.
         log.AppendData(1, valueBytes: 65 << 10);
         log.Log.WriteAppended();
         Assert.Equal((2, true), (log.Log.AckableIndex.Value, log.IsScheduled));

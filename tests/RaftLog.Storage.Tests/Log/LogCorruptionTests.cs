@@ -8,10 +8,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>
-/// What recovery makes of bytes that are not as they were written: a torn tail is cut, corruption is refused, nothing
-/// false is served.
-/// </summary>
+/// <summary>Log recovery truncates a torn tail, rejects corruption, and never serves wrong data.</summary>
 public class LogCorruptionTests
 {
     private const string FirstSegment = LogHarness.Directory + "/00000000000000000001.log";
@@ -34,7 +31,7 @@ public class LogCorruptionTests
                 continue;
             }
 
-            // Only what the last flush wrote has nobody who vouches for it.
+            // Only the last flush has no later entry to prove that it was synced.
             torn++;
             var kept = opened.Contents();
             Assert.Equal(contents.Take(kept.Count), kept);
@@ -87,8 +84,7 @@ public class LogCorruptionTests
             Assert.Equal(RecoveryOutcome.Corrupt, Open(image[..length], promise).Recovered.Outcome);
     }
 
-    // The file may say anything; only the entry at the place proves a row. A place at the very end has no entry to do
-    // that.
+    // An index row is verified only by the entry it points to. A position at the very end has no such entry.
     [Theory]
     [InlineData(-1L)]
     [InlineData(long.MinValue)]
@@ -125,7 +121,7 @@ public class LogCorruptionTests
         Assert.Equal(contents.Skip(9), served);
     }
 
-    // Checksums tell decay; they do not tell a bug, or a hand, that wrote nonsense and sealed it.
+    // Checksums detect bit rot, but not invalid content that a bug or a manual edit wrote with a valid checksum.
     [Theory]
     [InlineData(24, -1L)] // covered bytes
     [InlineData(32, -7L)] // last index
@@ -234,7 +230,7 @@ public class LogCorruptionTests
     [Fact]
     public void Record_that_looks_like_a_later_entry_of_this_log_proves_nothing()
     {
-        // Forging one requires only the topic id and the format.
+        // Forging an entry requires only the topic id and the format.
         var disk = new MemoryDisk();
         var log = new LogHarness(disk, new LogOptions());
         var later = log.AppendNoOp(1) with
@@ -394,7 +390,8 @@ public class LogCorruptionTests
     }
 
     /// <summary>
-    /// Checkpoints are rewritten every half minute; a trim in between may pass all that the last one vouched for.
+    /// Checkpoints are rewritten every 30 seconds. A trim in between may delete all entries that the last checkpoint
+    /// covers.
     /// </summary>
     [Fact]
     public void Checkpoint_of_entries_that_were_trimmed_since_accuses_nobody()
@@ -474,7 +471,7 @@ public class LogCorruptionTests
         Assert.Equal(image.Length - SegmentHeader.Length, rejected);
     }
 
-    // An index file spares the scan, and with it the chain that otherwise proves a header.
+    // An index file skips the scan, and therefore the CRC chain check that verifies a header.
     [Fact]
     public void Configuration_entry_with_any_bit_flipped_is_never_trusted()
     {
@@ -570,7 +567,7 @@ public class LogCorruptionTests
         file.Write(index, 0);
     }
 
-    /// <summary>The first segment without the room behind its last entry.</summary>
+    /// <summary>The first segment, without the preallocated space after its last entry.</summary>
     internal static byte[] ReadEntries(MemoryDisk disk, LogHarness log) =>
         ReadFile(disk, FirstSegment)[..(int)log.Log.Synced!.Value.Position];
 
@@ -603,7 +600,7 @@ public class LogCorruptionTests
     private static (byte[] Image, LogCheckpoint Promise) ClosedSegment()
     {
         var (image, _, _) = SmallSegment();
-        return (image, Open(image).Log.Close()!.Value); // sound, so it closes with a checkpoint
+        return (image, Open(image).Log.Close()!.Value); // an intact log closes with a checkpoint
     }
 
     private static void Overwrite(MemoryDisk disk, string path, long position, byte value)

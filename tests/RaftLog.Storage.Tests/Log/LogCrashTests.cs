@@ -5,8 +5,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// Power cuts at every point of what a log does to its disk. Whatever a legal file system leaves: the log opens, is not
-/// called corrupt, holds all that had been reported flushed, and nothing that had been replaced comes back.
+/// Cuts power at every disk operation of a log. In every legal crash state, the log opens without corruption, has all
+/// entries reported as flushed, and has no overwritten entry.
 /// </summary>
 public class LogCrashTests
 {
@@ -215,7 +215,7 @@ public class LogCrashTests
         TestContext.Current.SendDiagnosticMessage("{0} states at {1} points", explored.States, explored.Points);
     }
 
-    /// <summary>A log under exploration and every state of it a crash may still show.</summary>
+    /// <summary>A log under test, and all versions of it that a crash may still expose.</summary>
     private sealed class Run
     {
         private readonly LogHarness _log;

@@ -6,7 +6,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>Failing and full disks: nothing is acknowledged that is not there, and a full disk is survived.</summary>
+/// <summary>Failing and full disks: only stored entries are acknowledged, and the log survives a full disk.</summary>
 public class LogFaultTests
 {
     [Fact]
@@ -196,7 +196,9 @@ public class LogFaultTests
         }
     }
 
-    /// <summary>The entry before it is written again, with the same bytes, and so proves it.</summary>
+    /// <summary>
+    /// The previous entry is rewritten with identical bytes, so the truncated entry's CRC chain would still be valid.
+    /// </summary>
     [Fact]
     public void Truncated_entry_that_a_full_disk_took_does_not_come_back_at_the_next_start()
     {
@@ -206,7 +208,7 @@ public class LogFaultTests
         log.Flush();
         disk.CapacityBytes = disk.UsedBytes;
         for (var i = 0; i < 3; i++)
-            log.AppendData(1, valueBytes: 1500); // two fit behind the first entry
+            log.AppendData(1, valueBytes: 1500); // two fit after the first entry
         log.Flush();
         Assert.Equal((1, 4), (log.Log.AckableIndex.Value, log.Log.LastIndex.Value));
 
@@ -250,7 +252,7 @@ public class LogFaultTests
         PartitionLogTests.FillSegments(log, 40);
         log.Flush();
         disk.CapacityBytes = disk.UsedBytes + 100;
-        log.AppendData(9, valueBytes: 3000); // more than the room behind the last entry
+        log.AppendData(9, valueBytes: 3000); // exceeds the preallocated space
         log.Flush();
         Assert.Equal([true], log.DiskFullReports);
 
@@ -297,7 +299,7 @@ public class LogFaultTests
         log.AppendData(1, valueBytes: 100);
         log.Flush();
         disk.CapacityBytes = disk.UsedBytes + 300;
-        log.AppendData(1, valueBytes: 5000); // more than the room behind the last entry
+        log.AppendData(1, valueBytes: 5000); // exceeds the preallocated space
         log.Flush();
 
         log.Log.TruncateFrom(new LogIndex(2));
@@ -307,8 +309,8 @@ public class LogFaultTests
         Assert.Equal(2, log.Log.AckableIndex.Value);
         Assert.Equal([true, false], log.DiskFullReports);
 
-        // A sealed segment ends where its successor says: what the disk took of the large entry must not lie behind
-        // that.
+        // The next segment records the sealed segment's length. No part of the large entry may remain beyond that
+        // length.
         disk.CapacityBytes = null;
         log.Roll(1);
         log.Flush();
@@ -374,7 +376,7 @@ public class LogFaultTests
     }
 
     /// <summary>
-    /// A later segment of the same name would pass for one that may have lost something, after a stop in order too.
+    /// A stale marker would make a later segment of the same name look incomplete, even after a clean shutdown.
     /// </summary>
     [Fact]
     public void The_mark_of_a_failed_sync_goes_with_the_segment_that_never_came_into_use()
@@ -400,8 +402,8 @@ public class LogFaultTests
     }
 
     /// <summary>
-    /// Two that trim at once would each delete the oldest segment: the second of them one that is still needed, and
-    /// then all others.
+    /// Two concurrent trims would each delete the oldest segment. The second would delete a needed segment, and then
+    /// all others.
     /// </summary>
     [Fact]
     public void Close_waits_for_the_flush_under_way_and_deletes_nothing_that_it_deletes()
@@ -458,7 +460,7 @@ public class LogFaultTests
         log.AppendData(1);
         log.Flush();
         disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log", Times: int.MaxValue) { Lies = true });
-        log.AppendData(1, valueBytes: 5000); // more than the room behind the last entry
+        log.AppendData(1, valueBytes: 5000); // exceeds the preallocated space
         log.Flush();
         var checkpoint = log.Log.Close();
 

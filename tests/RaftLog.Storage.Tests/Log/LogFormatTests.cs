@@ -4,8 +4,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// The bytes on disk, as docs/internals/log-format.md draws them. They were checked with a reader written apart from
-/// this one (another language, a bitwise CRC), and may change only with the format version.
+/// The on-disk bytes of docs/internals/log-format.md. They were verified with an independent reader (another language,
+/// a bitwise CRC), and may change only with the format version.
 /// </summary>
 public class LogFormatTests
 {

@@ -6,9 +6,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>
-/// A log with a backlog beside one that writes little. The clock moves only by syncs, and where a test moves it.
-/// </summary>
+/// <summary>A log with a backlog beside a low-volume log. Only fsyncs and the test advance the clock.</summary>
 public sealed class LogFsyncPacerTests
 {
     private const int Large = 1 << 20;
@@ -130,7 +128,9 @@ public sealed class LogFsyncPacerTests
         Assert.True(written.SequenceEqual(new LogHarness(_disk, new LogOptions()).Contents()));
     }
 
-    /// <summary>Writes batches of these sizes in one go; says how often the greedy log synced meanwhile.</summary>
+    /// <summary>
+    /// Writes batches of these sizes together, and returns the number of fsyncs of the backlogged log.
+    /// </summary>
     private int SyncsOf(LogHarness log, params int[] sizes)
     {
         _syncs = 0;

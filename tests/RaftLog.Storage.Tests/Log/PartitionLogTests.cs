@@ -69,11 +69,11 @@ public class PartitionLogTests
         Assert.True(reopened.ShouldRollBefore(0, first + 1001));
     }
 
-    /// <param name="maxTimestampMs">Of its records, -1 when none has a time.</param>
-    /// <param name="lastUntimedMs">When the last of those came; -1 in what the release 0.1 stored.</param>
-    /// <param name="lastAppendMs">When its last entry came; a leader's first one has no time.</param>
-    /// <param name="nextCreatedMs">When the next segment was begun.</param>
-    /// <param name="expected">Since when its age counts.</param>
+    /// <param name="maxTimestampMs">The largest record timestamp; -1 if no record has one.</param>
+    /// <param name="lastUntimedMs">Append time of the last record without a timestamp; -1 in release 0.1.</param>
+    /// <param name="lastAppendMs">Append time of the last entry; a leader's first entry has none.</param>
+    /// <param name="nextCreatedMs">Creation time of the next segment.</param>
+    /// <param name="expected">The time from which the segment's age is measured.</param>
     [Theory]
     [InlineData(500, -1, 700, 800, 500)]
     [InlineData(500, 600, 700, 800, 600)]

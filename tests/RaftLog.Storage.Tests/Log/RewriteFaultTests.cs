@@ -8,8 +8,8 @@ using static RaftLog.Storage.Tests.Log.RewrittenLogs;
 namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
-/// Whatever happens at any point of a rewrite, each run of segments is the old one or the new one, and the new ones
-/// come first.
+/// After a fault at any point of a rewrite, each run of segments is entirely old or entirely new, and new runs precede
+/// old runs.
 /// </summary>
 public class RewriteFaultTests
 {
@@ -325,7 +325,9 @@ public class RewriteFaultTests
         }
     }
 
-    /// <summary>The log goes on, has what was to stay, and is on disk as it is in memory.</summary>
+    /// <summary>
+    /// Asserts that the log still works, has all retained entries, and is the same on disk and in memory.
+    /// </summary>
     private static void AssertSettles(SimulatedDisk disk, LogHarness log)
     {
         log.AppendData(4);

@@ -7,7 +7,7 @@ using static RaftLog.Storage.Tests.Log.RewrittenLogs;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>What a log holds, and answers, after closed segments were rewritten.</summary>
+/// <summary>A log's content and read results after closed segments are rewritten.</summary>
 public class RewriteTests
 {
     private readonly SimulatedDisk _disk = new(1);

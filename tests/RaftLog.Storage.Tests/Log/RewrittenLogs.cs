@@ -5,7 +5,7 @@ using RaftLog.Storage.Log;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>Logs to rewrite, and short ways to do it.</summary>
+/// <summary>Test logs and helpers for segment rewrites.</summary>
 internal static class RewrittenLogs
 {
     /// <summary>
@@ -75,7 +75,7 @@ internal static class RewrittenLogs
 
     public static string PathOf(long firstIndex, string suffix) => $"{LogHarness.Directory}/{firstIndex:D20}{suffix}";
 
-    /// <summary>Opens the log, which has to be sound and to leave nothing of a rewrite behind.</summary>
+    /// <summary>Opens the log, and asserts that it is intact and has no leftover rewrite files.</summary>
     public static LogHarness Reopened(IDisk disk)
     {
         var log = new LogHarness(disk);

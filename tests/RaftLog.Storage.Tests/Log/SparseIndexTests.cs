@@ -33,7 +33,7 @@ public sealed class SparseIndexTests
     }
 
     /// <summary>
-    /// A truncation to a row takes the segment's largest timestamp from here, so thinning must not lose a step of it.
+    /// Truncation takes the segment's largest timestamp from the index, so thinning must not lose any increase.
     /// </summary>
     [Fact]
     public void Each_row_knows_the_largest_timestamp_before_it_however_often_the_index_was_thinned()
@@ -51,7 +51,7 @@ public sealed class SparseIndexTests
                         largestBefore[i] = largest;
                         index.Observe(RowAt(i), largest, intervalBytes: 500);
 
-                        // It stands still for long stretches, so that most rows bring no step of their own.
+                        // The timestamp is constant for long stretches, so most rows do not increase it.
                         if (steps[i] == 0)
                             largest += 1 + (i % 7);
                     }

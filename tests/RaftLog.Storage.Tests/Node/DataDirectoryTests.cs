@@ -265,7 +265,7 @@ public sealed class DataDirectoryTests
     }
 
     /// <summary>
-    /// Power is cut at every step of a directory's life; it must open again, with the identity it had shown.
+    /// Cuts power at every step of a directory's lifecycle. It must reopen with the identity it reported before.
     /// </summary>
     [Fact]
     public void Every_crash_state_of_its_life_opens_with_the_same_identity()
@@ -321,7 +321,7 @@ public sealed class DataDirectoryTests
     }
 
     /// <summary>
-    /// A killed process leaves names in the page cache; the next one must not build on them before they are durable.
+    /// A killed process leaves unsynced directory entries. The next process must sync them before relying on them.
     /// </summary>
     [Fact]
     public void Kill_at_any_step_then_a_power_cut_after_the_restart_keeps_the_identity()

@@ -86,7 +86,7 @@ public sealed class FlusherTests
         Assert.True(first.Entered.WaitOne(WaitTimeout) && modest.Entered.WaitOne(WaitTimeout));
         Assert.Equal(3, flusher.Waiting);
 
-        // One that hangs loses its turn.
+        // A hung flush loses its turn.
         time.Advance(Flusher.BacklogTimeout);
         modest.Release.Set();
         Assert.True(second.Entered.WaitOne(WaitTimeout));
@@ -154,7 +154,7 @@ public sealed class FlusherTests
         foreach (var counter in counters)
             flusher.Schedule(counter);
         flusher.Schedule(gated);
-        Assert.True(gated.Entered.WaitOne(WaitTimeout)); // the queue has been as long as it will be, and is empty again
+        Assert.True(gated.Entered.WaitOne(WaitTimeout)); // the queue has grown to its peak size, and has drained
 
         var allocated = Allocations.Of(() =>
         {
@@ -248,8 +248,8 @@ public sealed class FlusherTests
         }
 
         /// <summary>
-        /// Lets the flush go on; the flusher, declared before this, is disposed after it. The events go with the
-        /// process.
+        /// Unblocks the flush before the flusher, which is declared earlier, is disposed. The events are freed at
+        /// process exit.
         /// </summary>
         public void Dispose() => Release.Set();
     }

@@ -83,7 +83,7 @@ public sealed class RecoveryCheckpointTests
                     oldest = i;
                 }
 
-                checkpoint.Forget(Group(0), new LogIndex(5)); // keeps all that is claimed
+                checkpoint.Forget(Group(0), new LogIndex(5)); // keeps all checkpointed entries
                 Assert.True(checkpoint.TryGet(Group(0), out _));
                 oldest = 0;
                 checkpoint.Forget(Group(0), new LogIndex(4));

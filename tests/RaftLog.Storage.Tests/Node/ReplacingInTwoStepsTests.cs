@@ -6,7 +6,7 @@ using RaftLog.Storage.Tests.Disks;
 
 namespace RaftLog.Storage.Tests.Node;
 
-/// <summary>A process is killed while neither the old file nor the new one has its name.</summary>
+/// <summary>A process is killed between two renames, while neither file has the final name.</summary>
 public sealed class ReplacingInTwoStepsTests
 {
     private const string NextJournal = StateJournal.Path + AtomicFile.TemporarySuffix;

@@ -124,7 +124,7 @@ public sealed class StateJournalTests
         Assert.Throws<InvariantBrokenException>(() => journal.Save(Group(1), State(4, vote: 2)));
         Assert.Throws<InvariantBrokenException>(() => journal.Save(Group(1), State(5, vote: 3)));
         Assert.Throws<InvariantBrokenException>(() => journal.Save(Group(1), State(5, vote: -1)));
-        journal.Save(Group(1), State(1, vote: 3) with { ReplicaUuid = Guid.Empty }); // another copy starts anew
+        journal.Save(Group(1), State(1, vote: 3) with { ReplicaUuid = Guid.Empty }); // a new replica starts afresh
         Assert.Equal(4, journal.Save(Group(2), State(1)) - 1);
     }
 
@@ -224,7 +224,7 @@ public sealed class StateJournalTests
                 file.Write(written.AsSpan(0, survived), 2 * JournalFormat.SlotBytes);
             }
 
-            // Also one that lacks its last byte alone, whatever the record says: that is not a decayed bit.
+            // A record that lacks only its last byte is also a torn write, not bit rot, whatever its content.
             using (var journal = Open(torn, scheduler))
             {
                 journal.TryGet(Group(0), out var state);
@@ -268,8 +268,8 @@ public sealed class StateJournalTests
     }
 
     /// <summary>
-    /// What lay behind a hole must not come back when the hole is filled with the very record that was lost: the chain
-    /// would fit.
+    /// Records after a hole must not reappear when the lost record is written again, although the CRC chain would
+    /// match.
     /// </summary>
     [Fact]
     public void Remains_behind_a_hole_stay_gone_when_the_same_record_is_saved_again()
@@ -389,7 +389,7 @@ public sealed class StateJournalTests
     }
 
     /// <summary>
-    /// Power is cut at every step of saves, deletes and rewrites: what a ticket promised is there, nothing goes back.
+    /// Cuts power at every step of saves, deletes and rewrites. Completed saves survive, and no state regresses.
     /// </summary>
     [Theory]
     [InlineData(1)]
@@ -457,7 +457,8 @@ public sealed class StateJournalTests
     }
 
     /// <summary>
-    /// A record read after kill -9 may be in the page cache only; what is decided on it must not vanish with the power.
+    /// A record read after kill -9 may be only in the page cache. Decisions depend on it, so it must survive a power
+    /// cut.
     /// </summary>
     [Fact]
     public void A_vote_seen_after_a_kill_survives_the_power_cut_that_follows()

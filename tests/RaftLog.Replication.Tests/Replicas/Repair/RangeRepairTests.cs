@@ -12,7 +12,7 @@ using static RaftLog.Replication.Tests.Replicas.Repair.Corruption;
 
 namespace RaftLog.Replication.Tests.Replicas.Repair;
 
-/// <summary>Corrupt ranges are fetched from other replicas, and no log is given up for them (ADR 0029).</summary>
+/// <summary>Corrupt ranges are fetched from other replicas, without replacing the whole log (ADR 0029).</summary>
 public sealed class RangeRepairTests : IDisposable
 {
     private const int Batches = 80;
@@ -146,7 +146,7 @@ public sealed class RangeRepairTests : IDisposable
             Scrub(node);
         var first = _cluster[1].Partition();
 
-        // The second lost entry shows once the copy gets there.
+        // The second lost entry is detected only when copying reaches it.
         for (var round = 0; first.Corruption is not null; round++)
         {
             Assert.InRange(round, 0, 1);
@@ -322,7 +322,7 @@ public sealed class RangeRepairTests : IDisposable
         _cluster[3].Kill(isNoticed: true);
         Corrupt(2, Batches + 1);
 
-        // The stale replica hears the request, and nothing that would truncate its log.
+        // The stale replica receives the request, but no message that would truncate its log.
         _cluster.Run(3000);
         _cluster.Heal();
         Scrub(_cluster[2]);
@@ -333,7 +333,7 @@ public sealed class RangeRepairTests : IDisposable
         AllHeal();
     }
 
-    /// <summary>The start replays across the corrupt batch, and so does not learn of its transaction.</summary>
+    /// <summary>Replay at startup skips the corrupt batch, and so misses its transaction.</summary>
     [Fact]
     public void A_repaired_batch_of_an_aborted_transaction_stays_aborted()
     {
@@ -451,7 +451,7 @@ public sealed class RangeRepairTests : IDisposable
     private void Corrupt(int node, long offset) => FlipBatch(_cluster[node].Disk, FolderOf(_cluster[node]), offset);
 
     /// <summary>
-    /// Waits until the replicas have no corruption, take a write and hold equal entries, without any log in quarantine.
+    /// Waits until the replicas have no corruption, accept a write and have equal entries, with no log in quarantine.
     /// </summary>
     private void AllHeal(params int[] ids)
     {

@@ -10,7 +10,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
 
-/// <summary>What the log says of groups, in words that users know.</summary>
+/// <summary>Log lines about consumer groups.</summary>
 public sealed class GroupEventLoggerTests : IDisposable
 {
     private readonly RecordedLog _log = new();

@@ -12,7 +12,9 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
 
-/// <summary>The life of a coordinator's shard over a real partition: loading, being asked meanwhile, ending.</summary>
+/// <summary>
+/// The lifecycle of a coordinator shard on a real partition: loading, requests during loading, and shutdown.
+/// </summary>
 public sealed class GroupShardTests
 {
     private const string Group = "g";
@@ -107,7 +109,7 @@ public sealed class GroupShardTests
         Assert.Equal(ErrorCode.NotCoordinator, (await AskAsync(broker.Groups)).ErrorCode);
     }
 
-    /// <summary>The first piece has a group whose tombstones lie in the last.</summary>
+    /// <summary>The first loaded chunk has a group whose tombstones are in the last chunk.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -149,7 +151,7 @@ public sealed class GroupShardTests
         Assert.Empty((await AskAsync(next, "deleted")).Topics);
     }
 
-    /// <summary>Another coordinator of the same partitions, as the next process would have.</summary>
+    /// <summary>A new coordinator for the same partitions, as after a restart.</summary>
     private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) =>
         new(
             new CoordinatorServices
@@ -237,7 +239,7 @@ public sealed class GroupShardTests
         return call.Task;
     }
 
-    /// <summary>Takes work that may block and begins it when it is told to.</summary>
+    /// <summary>Queues blocking work until the test runs it.</summary>
     private sealed class HeldWork : Server.Cluster.IBlockingThreads
     {
         private readonly List<IThreadPoolWorkItem> _held = [];
@@ -255,13 +257,13 @@ public sealed class GroupShardTests
             lock (_held)
             {
                 if (!_isHolding)
-                    return _threads!.TryRun(work); // On comes first
+                    return _threads!.TryRun(work); // set by On()
                 _held.Add(work);
                 return true;
             }
         }
 
-        /// <summary>Runs one piece, here.</summary>
+        /// <summary>Runs one work item on the calling thread.</summary>
         internal void RunOne()
         {
             var work = Assert.Single(_held);
@@ -269,7 +271,7 @@ public sealed class GroupShardTests
             work.Execute();
         }
 
-        /// <summary>Runs what was held to its end, here.</summary>
+        /// <summary>Runs all held work to completion on the calling thread.</summary>
         internal void Release()
         {
             lock (_held)

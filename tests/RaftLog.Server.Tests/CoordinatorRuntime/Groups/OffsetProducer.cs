@@ -5,7 +5,9 @@ using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
 
-/// <summary>A client that commits the offset of one partition, by itself or in transactions of any version.</summary>
+/// <summary>
+/// A client that commits one partition's offset, directly or in transactions of any protocol version.
+/// </summary>
 internal sealed class OffsetProducer(TransactionCluster cluster)
 {
     private const string Group = "g";
@@ -14,10 +16,10 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
 
     internal ProducerIdentity Identity { get; private set; }
 
-    /// <summary>Of its requests about a transaction; 5 is protocol v2.</summary>
+    /// <summary>The API version of transaction requests; 5 is protocol v2.</summary>
     internal short Version { get; set; } = 3;
 
-    /// <summary>Has the topic and <c>__consumer_offsets</c> created.</summary>
+    /// <summary>Creates the topic and <c>__consumer_offsets</c>.</summary>
     internal static async Task<OffsetProducer> StartAsync(TransactionCluster cluster)
     {
         await cluster.CreateAsync(Topic, 1);
@@ -43,7 +45,7 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
 
     internal async Task InitAsync() => Identity = (await RawProducer.StartAsync(cluster, isV2: false, Id)).Identity;
 
-    /// <summary>Sends an offset to the transaction as a client of its version does; succeeds.</summary>
+    /// <summary>Adds an offset to the transaction as a client of this version does, and asserts success.</summary>
     internal async Task SendAsync(long position)
     {
         if (Version < 5)
@@ -57,7 +59,7 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
         Assert.Equal([ErrorCode.None], await TrySendAsync(position));
     }
 
-    /// <summary>TxnOffsetCommit alone; the outcome of each partition.</summary>
+    /// <summary>Sends only TxnOffsetCommit, and returns each partition's error code.</summary>
     internal async Task<List<ErrorCode>> TrySendAsync(long position, Action<TxnOffsetCommitRequest>? alter = null)
     {
         var request = Request(Id, Identity, Group, Topic, position);
@@ -79,7 +81,7 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
             Identity = new(response.ProducerId, response.ProducerEpoch);
     }
 
-    /// <summary>Commits without a transaction, in as many records of 4 kB as asked; succeeds.</summary>
+    /// <summary>Commits outside a transaction, as the given number of 4 kB records, and asserts success.</summary>
     internal async Task CommitAsync(long position, string group = Group, int records = 1)
     {
         var row = new OffsetCommitRequest.Partition

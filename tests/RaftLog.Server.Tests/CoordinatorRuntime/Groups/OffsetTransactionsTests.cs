@@ -116,7 +116,9 @@ public sealed class OffsetTransactionsTests : IDisposable
         await AssertPositionAsync(1);
     }
 
-    /// <summary>The shard loads in between, and the coordinator's next attempt is a repeat to the partition.</summary>
+    /// <summary>
+    /// The shard reloads in between, and the partition treats the coordinator's retry as a duplicate.
+    /// </summary>
     [Fact]
     public async Task A_marker_that_fails_on_a_full_disk_and_is_committed_later_takes_effect()
     {
@@ -170,7 +172,7 @@ public sealed class OffsetTransactionsTests : IDisposable
         return call;
     }
 
-    /// <summary>Both the shard and one that has only its log say so.</summary>
+    /// <summary>Asserts the offset on the live shard, and on a shard reloaded from the log.</summary>
     private async Task AssertPositionAsync(long expected)
     {
         _bench.FlushAll();

@@ -7,8 +7,7 @@ namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
 public sealed class SharedTopicViewTests
 {
     /// <summary>
-    /// Groups resolve their patterns again only when they see another view, and what a pattern yields depends on who
-    /// may read it.
+    /// Groups re-resolve regex subscriptions only when the view changes, and the matches depend on ACLs.
     /// </summary>
     [Fact]
     public async Task A_change_of_permissions_alone_makes_another_view()

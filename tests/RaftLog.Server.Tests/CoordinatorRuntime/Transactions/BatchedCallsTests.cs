@@ -89,7 +89,7 @@ public sealed class BatchedCallsTests
 
     private static JoinRow Join(long producerId) => new("tx", new(producerId, 3), Adds: true, Partitions);
 
-    /// <summary>The row arrives as it left, and no part of its bytes is taken for a row.</summary>
+    /// <summary>Asserts that the row round-trips, and that truncated bytes are rejected.</summary>
     private async Task AssertBytesAsync<TRow>(TRow row, string hex, Func<TRow, TRow> comparable)
         where TRow : ICallRow<TRow>
     {

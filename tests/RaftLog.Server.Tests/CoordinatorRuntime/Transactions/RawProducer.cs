@@ -72,7 +72,7 @@ internal sealed class RawProducer(TransactionCluster cluster, string id, bool is
             Identity = new(response.ProducerId, response.ProducerEpoch);
     }
 
-    /// <summary>How the coordinator describes the transaction, once it has this status.</summary>
+    /// <summary>Waits until the transaction has this status, and returns its description.</summary>
     internal async Task<DescribeTransactionsResponse.TransactionStateRow> UntilAsync(TransactionStatus status)
     {
         var request = new DescribeTransactionsRequest { TransactionalIds = [id] };

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 /// <summary>The APIs of transactions on one broker, which has the topics "a" and "b".</summary>
 public sealed class TransactionApiTests : IAsyncLifetime
 {
-    private TransactionCluster _cluster = null!; // before each test
+    private TransactionCluster _cluster = null!; // set by InitializeAsync
 
     public async ValueTask InitializeAsync()
     {

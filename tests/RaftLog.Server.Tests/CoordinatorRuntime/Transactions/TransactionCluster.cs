@@ -9,8 +9,8 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
 /// <summary>
-/// Real brokers with one transaction coordinator, asked as a patient client would: one after the other, until an answer
-/// is final.
+/// Real brokers with one transaction coordinator. Requests are retried on each broker in turn until a response is not
+/// retriable.
 /// </summary>
 internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
 {
@@ -57,7 +57,7 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
         );
     }
 
-    /// <summary>The broker that coordinates, or did a moment ago.</summary>
+    /// <summary>The current coordinator's broker id, which may already be stale.</summary>
     internal async Task<int> CoordinatorAsync() =>
         (await RoundTripAsync<FindCoordinatorResponse>(TransactionRequests.Find("any"), 4)).Coordinators[0].NodeId;
 

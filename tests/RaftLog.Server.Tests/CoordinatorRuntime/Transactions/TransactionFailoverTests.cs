@@ -10,7 +10,7 @@ using static RaftLog.Server.Tests.CoordinatorRuntime.Transactions.TransactionReq
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
-/// <summary>Transactions among three brokers that die, are cut off, or are upgraded.</summary>
+/// <summary>Transactions on three brokers that crash, are isolated, or are upgraded.</summary>
 public sealed class TransactionFailoverTests
 {
     [Theory]

@@ -4,10 +4,10 @@ using RaftLog.Records;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
-/// <summary>Requests about transactions. Of a topic they name partition 0.</summary>
+/// <summary>Builds transaction requests. They always use partition 0.</summary>
 internal static class TransactionRequests
 {
-    /// <summary>A timeout that no test lives to see.</summary>
+    /// <summary>A timeout longer than any test.</summary>
     internal const int LongMs = 600_000;
 
     internal static FindCoordinatorRequest Find(string id) => new() { KeyType = 1, CoordinatorKeys = [id] };

@@ -15,7 +15,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Audit;
 /// <summary>Tests the audit log.</summary>
 public sealed class AuditTests
 {
-    /// <summary>As long as a salted password.</summary>
+    /// <summary>Has the length of a salted password.</summary>
     private const string Secret = "recognisable-secret-0123456789ab";
 
     [Fact]
@@ -251,8 +251,7 @@ public sealed class AuditTests
     }
 
     /// <summary>
-    /// Every request that changes a cluster, with secrets wherever a client may put one. They may be in no line, and in
-    /// no answer.
+    /// Sends every mutating request, with a secret in every possible field. No log line or response may contain it.
     /// </summary>
     [Fact]
     public async Task No_secret_is_in_the_log_a_response_or_a_metric()
@@ -433,7 +432,7 @@ public sealed class AuditTests
         await DeletionsAreInTheTopicAsync(cluster.Brokers, "of-1", "of-2", "of-3");
     }
 
-    /// <summary>Nobody reports leaders to the controller of a broker that is alone.</summary>
+    /// <summary>The controller of a standalone broker receives no leader reports.</summary>
     [Fact]
     public async Task Events_of_a_broker_that_is_alone_are_in_the_topic()
     {
@@ -535,8 +534,8 @@ public sealed class AuditTests
     private static List<string> Audited(RecordedLog log) =>
         [.. log.Lines.Where(static line => line.StartsWith(AuditTrail.Category, StringComparison.Ordinal))];
 
-    /// <param name="response">What a client was told.</param>
-    /// <param name="isItsOwn">True where Kafka repeats a value that is no number to the one who sent it.</param>
+    /// <param name="response">The response to check.</param>
+    /// <param name="isItsOwn">True if Kafka echoes a non-numeric value to its sender.</param>
     private static void AssertNoSecret<T>(T response, bool isItsOwn = false)
         where T : IWireMessage
     {

@@ -9,7 +9,7 @@ using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 
-/// <summary>Logins over sockets: what passes before them, and how connections end that fail.</summary>
+/// <summary>SASL over sockets: requests allowed before authentication, and how failed connections close.</summary>
 public sealed class AuthenticationTests
 {
     private static readonly SaslListenerSettings Rules = new([SaslMechanisms.Plain, SaslMechanisms.ScramSha256]);
@@ -290,7 +290,7 @@ public sealed class AuthenticationTests
             await leaving.SendAsync(Token("\0admin\0first-secret"), 2);
         }
 
-        // The clock stands still, so the wait itself has no end.
+        // The clock is frozen, so the backoff never expires.
         await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Count > AuthenticationBackoff.FreeFailures);
         Assert.Single(broker.Metrics.Ends, static end => end == ConnectionCloseReason.ByClient);
     }

@@ -6,7 +6,7 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 
-/// <summary>Bytes no well-behaved client sends: each closes its own connection, at once, and nothing else.</summary>
+/// <summary>Malformed input closes its own connection immediately, and affects no other connection.</summary>
 public sealed class BadInputTests
 {
     public static TheoryData<int> ImpossibleLengths => [0, -1, int.MinValue, int.MaxValue, (100 << 20) + 1];
@@ -103,7 +103,7 @@ public sealed class BadInputTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
 
-        // Whatever follows the header: the body of an unknown version must not be looked at.
+        // The body is garbage: the broker must not parse the body of an unknown version.
         await client.SendFrameAsync([.. Header((short)ApiKey.ApiVersions, version, 1), 0xff, 0xff, 0xff]);
 
         // kafka-protocol README §12: correlation 1, error 35, one entry (18, 0, 4).
@@ -131,7 +131,7 @@ public sealed class BadInputTests
             client.FinishSending();
             while (await client.ReadFrameAsync() is not null)
             {
-                // An answer is as good as a close.
+                // Either a response or a closed connection is acceptable.
             }
         }
 

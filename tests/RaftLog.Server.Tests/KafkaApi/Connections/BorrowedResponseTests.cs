@@ -7,9 +7,7 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 
-/// <summary>
-/// Answers whose records are sent from where they lie, more of them than all buffers in between hold.
-/// </summary>
+/// <summary>Responses that send records without copying, and are larger than all socket buffers together.</summary>
 public sealed class BorrowedResponseTests
 {
     private const int RecordsBytes = 64 << 20;
@@ -70,7 +68,9 @@ public sealed class BorrowedResponseTests
             }
         );
 
-    /// <summary>Answers every fetch with the same bytes, and overwrites them when an answer gives them back.</summary>
+    /// <summary>
+    /// Responds to every fetch with the same buffer, and overwrites the buffer when a response releases it.
+    /// </summary>
     private sealed class BorrowedRecordsHandler : IRequestHandler, IRecordsSource, IDisposable
     {
         private readonly byte[] _records = Enumerable.Repeat((byte)'r', RecordsBytes).ToArray();

@@ -227,7 +227,7 @@ public sealed class ClientCertificateTests : IDisposable
             await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9)
         );
 
-    /// <summary>With TLS 1.3 a client learns of it only when it reads.</summary>
+    /// <summary>With TLS 1.3, a client sees the rejection only when it reads.</summary>
     private static async Task AssertRefusedAsync(
         BrokerServer broker,
         SslClientAuthenticationOptions options,

@@ -52,7 +52,7 @@ public sealed class LimitTests
         var (broker, time) = await StartWithFakeTimeAsync();
         await using var _ = broker;
         using var client = await broker.ConnectAsync();
-        // from then on its time runs
+        // The idle timer starts once the connection is registered.
         await TestCluster.EventuallyAsync(() => broker.Connections.Connections.Count == 1);
 
         time.Advance(TimeSpan.FromMinutes(9));
@@ -155,7 +155,7 @@ public sealed class LimitTests
         for (var i = 0; i < 8; i++)
             clients.Add(await broker.ConnectAsync());
 
-        // Each frame alone exceeds the budget, and all of them are half there before any is whole.
+        // Each frame alone exceeds the budget. All frames are half sent before any is complete.
         var frames = clients
             .Select(client => client.Encode(Batches.Produce("t", 0, Batches.Of(new string('x', 300_000))), 9))
             .ToList();
@@ -218,7 +218,7 @@ public sealed class LimitTests
         );
 
     /// <summary>
-    /// When the broker has seen the last bytes is not known here: time goes on until it has drawn the conclusion.
+    /// Advances time until the broker reacts, because the test cannot tell when the broker read the last bytes.
     /// </summary>
     private static async Task AdvanceUntilAsync(
         FakeTimeProvider time,

@@ -6,7 +6,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 
-/// <summary>What the log says of clients that are turned away: who, what they tried, and what to do.</summary>
+/// <summary>Log lines about rejected clients name the client, the attempt and the fix.</summary>
 public sealed class RejectionLogTests : IDisposable
 {
     private readonly RecordedLog _log = new();

@@ -14,7 +14,7 @@ public sealed class ResponseOrderTests
         using var other = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
 
-        // The produce behind the fetch is what wakes it: processed one at a time, the two would wait for max_wait.
+        // The pipelined produce wakes the fetch. If processed sequentially, both would wait for max_wait.
         await client.SendAsync(Batches.Fetch("t", 0, 0, maxWaitMs: 60_000), 11);
         await client.SendAsync(Batches.Produce("t", 0, Batches.Of("wake")), 9);
         await client.SendAsync(new MetadataRequest { Topics = [] }, 9);
@@ -90,7 +90,7 @@ public sealed class ResponseOrderTests
         await client.SendAsync(create, 7);
         await client.SendAsync(Batches.Produce("new", 0, Batches.Of("x")), 9);
 
-        // By the time another connection has had an answer, the produce would have failed, had it been looked at.
+        // If the produce had been processed, it would fail before this round trip on another connection ends.
         await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
         broker.Cluster.ReleaseDecisions();
         Assert.Equal(ErrorCode.None, Assert.Single((await client.ReadAsync<CreateTopicsResponse>()).Topics).ErrorCode);
@@ -147,7 +147,7 @@ public sealed class ResponseOrderTests
         for (var i = 0; i < 8; i++)
             await producer.ProduceAsync("t", Batches.Of(new string('x', 900_000)));
 
-        // 400 fetches of some 1 MB each, of which nothing is read.
+        // 400 fetches of about 1 MB each. The client reads no response.
         using var lazy = await RawClient.ConnectAsync(broker.EndPoint, receiveBufferBytes: 4096);
         const int Fetches = 400;
         var frames = Enumerable
@@ -157,8 +157,7 @@ public sealed class ResponseOrderTests
         await lazy.SendRawAsync(frames);
         await broker.Metrics.WaitForAsync(static metrics => metrics.SentBytes > 1 << 20);
 
-        // Others are served meanwhile, and what was taken on stays within the bounds of the connection and the system's
-        // buffers.
+        // Other clients are still served. Pending responses stay within the connection's limits and the socket buffers.
         await producer.ProduceAsync("t", Batches.Of("still alive"));
         Assert.InRange(broker.Metrics.SentBytes, 1 << 20, 64 << 20);
 

@@ -10,9 +10,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 
-/// <summary>
-/// Certificates that an authority has issued, and that stop counting while their clients are connected.
-/// </summary>
+/// <summary>CA-issued certificates that are revoked while their clients are connected.</summary>
 public sealed class RevokedCertificateTests : IDisposable
 {
     private readonly TlsFolder _folder = new();
@@ -41,7 +39,7 @@ public sealed class RevokedCertificateTests : IDisposable
     }
 
     /// <summary>
-    /// The two certificates have one serial number. The one that stays has an intermediate authority.
+    /// Both certificates have the same serial number. The one that stays valid is from an intermediate CA.
     /// </summary>
     [Theory]
     [InlineData("itself")]
@@ -130,7 +128,7 @@ public sealed class RevokedCertificateTests : IDisposable
         File.WriteAllText(_withdrawn, stolen.Certificate);
 
         await client.AssertClosedAsync();
-        // Kestrel ends an idle one after two
+        // Kestrel closes an idle connection after two minutes, so wait less than that.
         await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
         Assert.True(
             _log.HasMessage(

@@ -41,7 +41,7 @@ public sealed class TlsListenerTests : IDisposable
         await AskAsync(client);
 
         Assert.Equal(version, client.Tls.SslProtocol);
-        Assert.True(client.Tls.NegotiatedApplicationProtocol.Protocol.IsEmpty); // clients of Kafka know of none
+        Assert.True(client.Tls.NegotiatedApplicationProtocol.Protocol.IsEmpty); // Kafka clients use no ALPN
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class TlsListenerTests : IDisposable
         Assert.Equal(["listeners.3.tls", "listeners.3.tls"], expiries);
     }
 
-    /// <summary>As editors, Windows and other tools leave them.</summary>
+    /// <summary>The file formats produced by editors, Windows and other tools.</summary>
     [Theory]
     [InlineData("one file")]
     [InlineData("Windows")]
@@ -149,7 +149,7 @@ public sealed class TlsListenerTests : IDisposable
                 break;
             case "encrypted key":
                 var way = new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 10_000);
-                // made with one
+                // The certificate was created with a private key.
                 File.WriteAllText(
                     files.Key!,
                     own.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(Password, way)
@@ -168,7 +168,7 @@ public sealed class TlsListenerTests : IDisposable
         await AskAsync(client);
     }
 
-    /// <summary>After a power cut that may be every broker, and clients are not all that it is there for.</summary>
+    /// <summary>After a power cut, this could affect every broker, and a broker does more than serve clients.</summary>
     [Theory]
     [InlineData(-20, -1, "The certificate CN=broker of listeners.0.tls has expired")]
     [InlineData(1, 1000, "The certificate CN=broker of listeners.0.tls is not valid before ")]

@@ -35,7 +35,7 @@ public sealed class WaitingConnectionTests
         using var first = await RawClient.ConnectAsync(endpoints.Kafka[0]);
         _ = await Record.ExceptionAsync(async () =>
         {
-            // The broker may reset it before the connect returns.
+            // The broker may reset the connection before the connect call returns.
             using var second = await RawClient.ConnectAsync(endpoints.Kafka[0]);
             await Task.WhenAny(first.ReadFrameAsync(), second.ReadFrameAsync());
         });

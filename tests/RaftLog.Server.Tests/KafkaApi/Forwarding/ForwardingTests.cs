@@ -10,7 +10,10 @@ using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
 namespace RaftLog.Server.Tests.KafkaApi.Forwarding;
 
-/// <summary>One bench is the broker that clients ask, another the controller; calls between them go as bytes.</summary>
+/// <summary>
+/// One harness is the broker that receives client requests, and another is the controller. Calls between them are
+/// serialized.
+/// </summary>
 public sealed class ForwardingTests
 {
     private static readonly PeerIdentity Peer = new(
@@ -148,7 +151,7 @@ public sealed class ForwardingTests
         );
         Assert.Equal(ErrorCode.RequestTimedOut, Assert.Single(deleted.Responses).ErrorCode);
 
-        // Whose answer arrives the first time is told the truth.
+        // Without a lost response, the client gets the actual error.
         broker.Cluster.LosesFirstAnswers = false;
         var known = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             AdminRequests.Create(AdminRequests.Topic("new")),

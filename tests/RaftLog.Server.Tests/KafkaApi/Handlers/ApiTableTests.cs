@@ -6,7 +6,7 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>What is advertised, declared, documented and served is one list.</summary>
+/// <summary>The advertised, declared, documented and served APIs are identical.</summary>
 public sealed class ApiTableTests
 {
     private const string TableStart = "<!-- api-table: kept by ApiTableTests, RAFTLOG_REWRITE=1 rewrites it -->";
@@ -53,7 +53,7 @@ public sealed class ApiTableTests
             using var client = await broker.ConnectAsync();
             for (var version = codec.Versions.Lowest; version <= codec.Versions.Highest; version++)
             {
-                // Acks 0 is the default of a Produce request, and has no answer.
+                // A default Produce request has acks=0, and gets no response.
                 if (api.Key == ApiKey.Produce)
                     continue;
                 var output = new System.Buffers.ArrayBufferWriter<byte>();
@@ -102,7 +102,7 @@ public sealed class ApiTableTests
             Assert.Contains(check, row.Checks);
         }
 
-        // What a client is allowed before it is known is the one thing nobody has to be allowed.
+        // Only the APIs that are served before authentication need no authorization.
         Assert.Equal(
             [ApiKey.SaslHandshake, ApiKey.ApiVersions, ApiKey.SaslAuthenticate],
             broker.Connections.Apis.All.Where(static api => api.Checks.Count == 0).Select(static api => api.Key)
@@ -134,7 +134,7 @@ public sealed class ApiTableTests
                 await client.SendRawAsync(output.WrittenMemory);
                 var frame = await client.ReadFrameAsync();
 
-                // acks=0 is the one request that can only be answered by closing.
+                // With acks=0, the only way to report an error is to close the connection.
                 Assert.Equal(api.Key == ApiKey.Produce, frame is null);
                 if (frame is null)
                     break;

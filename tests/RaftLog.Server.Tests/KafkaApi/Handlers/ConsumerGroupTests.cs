@@ -22,10 +22,10 @@ public sealed class ConsumerGroupTests
         var joined = await BeatAsync(client, Join(version), version);
 
         Assert.Equal((ErrorCode.None, 1, 5000), (joined.ErrorCode, joined.MemberEpoch, joined.HeartbeatIntervalMs));
-        var assigned = Assert.Single(joined.Assignment!.TopicPartitions); // a join's answer has one
+        var assigned = Assert.Single(joined.Assignment!.TopicPartitions); // set on a join
         Assert.Equal(topic, assigned.TopicId);
         Assert.Equal([0, 1], assigned.Partitions);
-        var memberId = joined.MemberId!; // said or made
+        var memberId = joined.MemberId!; // sent by the client or generated
         var beat = await BeatAsync(
             client,
             new ConsumerGroupHeartbeatRequest
@@ -65,7 +65,7 @@ public sealed class ConsumerGroupTests
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
         await CreateTopicAsync(broker, "other", 1);
-        Assert.Empty((await BeatAsync(client, Join(1), 1)).Assignment!.TopicPartitions); // a join's answer has one
+        Assert.Empty((await BeatAsync(client, Join(1), 1)).Assignment!.TopicPartitions); // set on a join
 
         var topic = await CreateTopicAsync(broker, "orders", 1);
 
@@ -79,7 +79,7 @@ public sealed class ConsumerGroupTests
             },
             1
         );
-        Assert.Equal(topic, Assert.Single(beat.Assignment!.TopicPartitions).TopicId); // it changed
+        Assert.Equal(topic, Assert.Single(beat.Assignment!.TopicPartitions).TopicId); // set when it changes
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class ConsumerGroupTests
         var join = Join(1);
         (join.SubscribedTopicNames, join.SubscribedTopicRegex) = (null, "orders-.*");
 
-        // a join's answer has one
+        // A join response always has an assignment.
         Assert.Equal(topic, Assert.Single((await BeatAsync(client, join, 1)).Assignment!.TopicPartitions).TopicId);
     }
 
@@ -162,7 +162,7 @@ public sealed class ConsumerGroupTests
         mayFinish.Set();
 
         Assert.Equal(ErrorCode.None, committed);
-        // a join's response has one
+        // A join response always has an assignment.
         Assert.Single((await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).Assignment!.TopicPartitions);
         // the leave did not overtake the join
         Assert.Equal(ErrorCode.None, (await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).ErrorCode);

@@ -5,7 +5,7 @@ using RaftLog.Server.KafkaApi.Fetch;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>KIP-227.</summary>
+/// <summary>Incremental fetch sessions (KIP-227).</summary>
 public sealed class FetchSessionTests
 {
     [Fact]

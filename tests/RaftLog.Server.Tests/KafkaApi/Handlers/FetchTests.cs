@@ -131,7 +131,7 @@ public sealed class FetchTests
         await other.CreateTopicAsync("t");
         using (var client = await broker.ConnectAsync())
         {
-            // The answer to the second says that the first has been taken in.
+            // Once the broker reacts to the second request, it has also read the first.
             await client.SendAsync(Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000), 11);
             await client.SendAsync(Batches.Produce("none", 0, Batches.Of("x"), acks: 0), 9, expectsAnswer: false);
         }
@@ -155,7 +155,7 @@ public sealed class FetchTests
 
         var fetched = await FetchAsync(client, request);
 
-        // One topic named twice in a row is one topic in the answer.
+        // Consecutive entries for the same topic are merged in the response.
         var partitions = Assert.Single(fetched.Responses).Partitions;
         Assert.Single(partitions[0].Values());
         Assert.Equal(0, partitions[1].Records.Length);
@@ -174,7 +174,7 @@ public sealed class FetchTests
         target.Begin(ErrorCode.None, status);
         target.MarkSent();
 
-        // As after a restart: what the replica knows to be committed is less than what was told.
+        // As after a restart: the replica's known commit point is below the high watermark that clients have seen.
         target.Begin(
             ErrorCode.None,
             status with
@@ -257,14 +257,14 @@ public sealed class FetchTests
             (await FetchAsync(client, Batches.Fetch("t", 0, 0))).Only().Values()
         );
 
-        // A disk that cannot keep up makes the client come again; it does not make it wait or fail.
+        // With an overloaded disk, the client gets an immediate empty response and fetches again.
         broker.RefusesBlockingWork = true;
         var rejected = (await FetchAsync(client, Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000))).Only();
         Assert.Equal((ErrorCode.None, 0, 30L), (rejected.ErrorCode, rejected.Records.Length, rejected.HighWatermark));
     }
 
     /// <summary>
-    /// A read from disk for the last sixteenth of an answer would mostly bring a batch that does not fit.
+    /// A disk read for the last sixteenth of a response would usually return a batch that does not fit.
     /// </summary>
     [Theory]
     [InlineData(false)]

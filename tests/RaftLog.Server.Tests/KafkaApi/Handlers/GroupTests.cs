@@ -210,7 +210,7 @@ public sealed class GroupTests
 
         Assert.Equal(ErrorCode.NotCoordinator, heartbeat.ErrorCode);
 
-        // Those clients take an answer without an error for "nothing committed" (KP-66).
+        // Those clients treat a response without an error as "nothing committed" (KP-66).
         Assert.Equal(ErrorCode.NotCoordinator, fetch.Topics[0].Partitions[0].ErrorCode);
         Assert.Equal((ErrorCode.None, 0), (list.ErrorCode, list.Groups.Count));
     }
@@ -227,7 +227,7 @@ public sealed class GroupTests
         await client.SendAsync(Join(), 3);
         await client.SendAsync(Commit(8, Guid.Empty, 7, "someone-else"), 8);
 
-        // The answer waits its turn behind the join; the commit does not.
+        // The commit takes effect immediately, although its response is queued behind the join.
         await TestCluster.EventuallyAsync(async () =>
             await FetchAsync(other, 8, Guid.Empty, "someone-else") is (7, _, _)
         );
@@ -564,7 +564,7 @@ public sealed class GroupTests
         return (row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata);
     }
 
-    /// <summary>Refuses everything about one kind of resource, or one resource.</summary>
+    /// <summary>Denies all operations on one resource type, or on one resource.</summary>
     private sealed class Denies(AclResource resource, string? name = null) : IAuthorizer
     {
         public bool HasAcls => true;

@@ -76,7 +76,7 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
     {
         Dictionary<Type, PropertyInfo[]> fields = [];
         var output = new ArrayBufferWriter<byte>();
-        // a row
+        // The value for a request type is never null.
         FrameEncoder.WriteRequest(output, api, version, 1, "c", (IWireMessage)Value(_codec.RequestType, "", 0)!);
         return output.WrittenMemory;
 

@@ -4,7 +4,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
 /// <summary>
-/// What clients are told about leaders that are elsewhere: broker 1 is asked, others are in its metadata only.
+/// Responses about remote leaders. Requests go to broker 1; the other brokers exist only in its metadata.
 /// </summary>
 public sealed class LeadershipTests
 {
@@ -110,8 +110,7 @@ public sealed class LeadershipTests
     public async Task A_leader_that_is_lost_is_named_until_another_is_known()
     {
         await using var broker = await StartAsync();
-        // Two voters, and nobody to ask for a vote: the local replica leads nothing, and has asked for votes in newer
-        // epochs.
+        // The second voter is unreachable, so the local replica is not leader, and has campaigned in newer epochs.
         broker.Cluster.CreateOn("t", [1, 2]);
         broker.Cluster.Report("t", 0, leader: 1, epoch: 4);
 
@@ -151,7 +150,7 @@ public sealed class LeadershipTests
         await client.SendAsync(Batches.Produce("t", 0, Batches.Of("a")), 10);
         await client.SendAsync(fetch, 16);
 
-        // By the time another connection has had an answer, those above have been worked on.
+        // After a round trip on another connection, the requests above have been processed.
         await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
         broker.Cluster.Report("t", 0, leader: 3, epoch: 2);
         broker.Cluster.ReleaseDecisions();

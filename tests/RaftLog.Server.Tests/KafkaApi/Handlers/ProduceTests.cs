@@ -63,7 +63,9 @@ public sealed class ProduceTests
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, response.Responses[1].PartitionResponses[0].ErrorCode);
     }
 
-    /// <summary>The first is most of its frame and keeps it; the others share theirs and are copied.</summary>
+    /// <summary>
+    /// The first batch fills most of its frame and retains the buffer. The others share a frame and are copied.
+    /// </summary>
     [Fact]
     public async Task Large_batches_are_stored_as_they_were_sent_whether_they_come_alone_or_together()
     {

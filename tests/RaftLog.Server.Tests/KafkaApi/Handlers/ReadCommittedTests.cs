@@ -4,9 +4,7 @@ using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>
-/// What clients are told of a partition's transactions, which are written here without a coordinator.
-/// </summary>
+/// <summary>The client's view of a partition's transactions, which are written here without a coordinator.</summary>
 public sealed class ReadCommittedTests
 {
     [Fact]

@@ -4,11 +4,11 @@ using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-/// <summary>Offsets in transactions, with both coordinators at work.</summary>
+/// <summary>Transactional offset commits, with real group and transaction coordinators.</summary>
 public sealed class TxnOffsetCommitTests : IAsyncLifetime
 {
-    private TransactionCluster _cluster = null!; // InitializeAsync
-    private OffsetProducer _producer = null!; // likewise
+    private TransactionCluster _cluster = null!; // set by InitializeAsync
+    private OffsetProducer _producer = null!; // set by InitializeAsync
 
     public async ValueTask InitializeAsync()
     {

@@ -9,7 +9,7 @@ public sealed class ClientRatesTests
     private static readonly QuotaName App = new("app");
 
     /// <summary>
-    /// The eight kinds of entities, the one that counts most first, and who shares the quota of each.
+    /// The eight kinds of quota entity in order of precedence, and the clients that share each quota.
     /// </summary>
     private static readonly (QuotaEntity Entity, string? User, string? ClientId)[] Kinds =
     [

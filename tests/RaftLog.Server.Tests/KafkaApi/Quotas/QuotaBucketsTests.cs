@@ -17,7 +17,7 @@ public sealed class QuotaBucketsTests
         Assert.Same(Find(buckets, -1, at: 0), Find(buckets, -2, at: 0));
         Assert.NotSame(Find(buckets, 1, at: 0), Find(buckets, 2, at: 0));
 
-        // Those who have not been seen for a while make room. What the others owe together stays.
+        // Idle clients are evicted. The overflow bucket keeps its debt.
         Assert.NotSame(Find(buckets, -1, at: 60), Find(buckets, -2, at: 60));
         Assert.Equal(3, buckets.Count);
     }

@@ -7,7 +7,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Tests.KafkaApi.Quotas;
 
 /// <summary>
-/// What a broker does with clients that are over a quota (KIP-219). The clock stands still unless a test moves it.
+/// Throttling of clients that exceed a quota (KIP-219). The clock advances only when a test advances it.
 /// </summary>
 public sealed class QuotaEnforcementTests : IAsyncLifetime
 {
@@ -70,7 +70,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         Assert.InRange(burst.Only().Records.Length, 9_000, 10_000);
         Assert.Equal(0, burst.ThrottleTimeMs);
 
-        // One batch always fits, and the debt is for what is more than what was left.
+        // One batch is always returned. Only the bytes beyond the remaining quota cause throttling.
         var next = await FetchAsync(client);
         Assert.InRange(next.Only().Records.Length, 1_000, 1_200);
         Assert.InRange(next.ThrottleTimeMs, 100, 1_200);
@@ -91,7 +91,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         using var client = await ConnectAsync("t");
         await SetAsync(Everybody, QuotaKeys.RequestPercentage, 10);
 
-        // A tenth of ten seconds is free. The 50 ms beyond it are a tenth of 500.
+        // The burst allowance is 10% of ten seconds. The extra 50 ms at 10% cause a 500 ms throttle.
         var left = TimeSpan.FromMilliseconds(1050);
         _authorizer.Forbids = (_, _) =>
         {
@@ -104,7 +104,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
             9
         );
 
-        // The clock is not moved again: that would count as the time of sending this answer.
+        // The clock must not advance again: that would be charged as time spent sending this response.
         Assert.InRange(slow.ThrottleTimeMs, 500, 501);
         Assert.Contains(
             (QuotaKeys.RequestPercentage, TimeSpan.FromMilliseconds(slow.ThrottleTimeMs)),
@@ -144,8 +144,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         using var client = await ConnectAsync();
         await SetAsync(Everybody, QuotaKeys.ControllerMutationRate, 1);
 
-        // The second may be larger than what is left, the third comes too late, and what fails or is only looked at
-        // takes nothing.
+        // "b" may exceed the remaining quota, and "c" is throttled. Failed and validate-only creations use no quota.
         var request = new CreateTopicsRequest
         {
             TimeoutMs = 10_000,
@@ -191,7 +190,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         for (var i = 0; i < 20; i++)
             await AskForAsync($"t{i}");
 
-        // Ten seconds' worth, and the one that makes the debt.
+        // Ten seconds of burst allowance, plus the topic that exceeds it.
         Assert.Equal(11, _broker.Cluster.Image.TopicsByName.Count);
     }
 
@@ -235,7 +234,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     private static Task<FetchResponse> FetchAsync(RawClient client) =>
         client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12);
 
-    /// <summary>A connection that the broker has begun to serve, and a topic when one is named.</summary>
+    /// <summary>Connects, waits until the broker serves the connection, and optionally creates a topic.</summary>
     private async Task<RawClient> ConnectAsync(string? topic = null)
     {
         var client = await _broker.ConnectAsync();
@@ -255,7 +254,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// What a muted client asks is answered when its time is over, however often others are answered meanwhile.
+    /// Asserts that a muted client gets its response only after the throttle time, while other clients are served.
     /// </summary>
     private async Task AssertMutedForAsync(RawClient client, TimeSpan pause)
     {

@@ -7,8 +7,7 @@ using static RaftLog.Protocol.AclOperation;
 namespace RaftLog.Server.Tests.Security.Authorization;
 
 /// <summary>
-/// Every API that is served with every permission it asks for. The topics and the group that requests name are there
-/// beforehand.
+/// Every served API with the permissions it requires. The topics and the group in the requests are created beforehand.
 /// </summary>
 internal static class AccessTable
 {
@@ -638,7 +637,7 @@ internal static class AccessTable
             ),
         ];
 
-    /// <summary>Commits an offset as nobody's member.</summary>
+    /// <summary>Commits an offset without group membership.</summary>
     internal static OffsetCommitRequest Commit(string group, Guid id = default) =>
         new()
         {

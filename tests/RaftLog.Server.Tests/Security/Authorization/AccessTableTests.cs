@@ -8,8 +8,8 @@ using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 namespace RaftLog.Server.Tests.Security.Authorization;
 
 /// <summary>
-/// Each request of the <see cref="AccessTable"/> from a user of its own: refused for each permission that is missing,
-/// and carried out with exactly those that are stated. The same table holds for Apache Kafka.
+/// Sends each request of the <see cref="AccessTable"/> as a separate user. It must be denied if any permission is
+/// missing, and succeed with exactly the listed permissions. The same table holds for Apache Kafka.
 /// </summary>
 public sealed class AccessTableTests
 {
@@ -123,7 +123,9 @@ public sealed class AccessTableTests
         return name => created.Topics.Single(topic => topic.Name == name).TopicId;
     }
 
-    /// <summary>What a user sees who has these permissions. In Kafka they take a moment to be in force.</summary>
+    /// <summary>
+    /// Returns the result for a user with these permissions. In Kafka, ACLs take a moment to propagate.
+    /// </summary>
     private static async Task<string> TryAsync(
         SecuredBroker broker,
         RawClient admin,

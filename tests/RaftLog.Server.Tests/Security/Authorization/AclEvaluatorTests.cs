@@ -117,8 +117,7 @@ public class AclEvaluatorTests
     }
 
     /// <summary>
-    /// Rules from few names and values, so that most of them have to do with each other, against a look at each rule in
-    /// turn.
+    /// Compares the evaluator with a linear scan. The ACLs use few names and values, so that most overlap.
     /// </summary>
     [Fact]
     public void The_search_finds_what_a_look_at_every_rule_finds()

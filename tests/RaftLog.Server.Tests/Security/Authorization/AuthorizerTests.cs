@@ -12,7 +12,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 
-/// <summary>When a change of the rules is felt, and by whom.</summary>
+/// <summary>The effect of ACL changes on connected clients.</summary>
 public sealed class AuthorizerTests : IAsyncDisposable
 {
     private static readonly StandardAcl MayRead = new(
@@ -30,7 +30,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
     public AuthorizerTests()
     {
-        // listens at once
+        // Blocking is safe here: the broker starts listening immediately.
         _broker = TestBroker.StartAsync(new TestBrokerOptions { Authorizer = _authorizer }).GetAwaiter().GetResult();
         _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, ["User:admin"]);
     }
@@ -105,7 +105,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     {
         await GiveAsync(MayRead);
         var context = ContextOf(NewClient(ClientIdentity.Anonymous));
-        var authorizer = _authorizer.Inner!; // set
+        var authorizer = _authorizer.Inner!; // set by the constructor
         Assert.True(authorizer.Allows(context, AclOperation.Read, AclResource.Topic, "orders"));
 
         Assert.Equal(
@@ -178,7 +178,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     public void Observed_permissions_refuse_nothing_and_tell_what_is_missing()
     {
         var missing = new List<(AclOperation, AclResource)>();
-        // set
+        // Inner is set by the constructor.
         var observing = new ObservingAuthorizer(
             _authorizer.Inner!,
             (operation, resource) => missing.Add((operation, resource)),
@@ -191,7 +191,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
         Assert.True(observing.AllowsAny(context, AclOperation.Write, AclResource.Topic));
         Assert.Equal([(AclOperation.Read, AclResource.Topic), (AclOperation.Write, AclResource.Topic)], missing);
 
-        // Nobody misses what was not asked for, and of two ways the second one tells.
+        // Checks that only filter a listing are not reported. Of two alternative checks, only the second is reported.
         Assert.True(observing.Allows(context, AclOperation.Describe, AclResource.Topic, "orders", OnDenial.Omit));
         Assert.False(
             observing.Allows(
@@ -209,7 +209,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     public void A_client_that_repeats_requests_is_logged_once_a_minute_and_not_for_every_name()
     {
         var (time, log) = (new FakeTimeProvider(), new RecordedLog());
-        // set
+        // Inner is set by the constructor.
         var observing = new ObservingAuthorizer(
             _authorizer.Inner!,
             static (_, _) => { },
@@ -270,7 +270,9 @@ public sealed class AuthorizerTests : IAsyncDisposable
         Assert.Equal(ErrorCode.None, results.Single().Error);
     }
 
-    /// <summary>The broker is made with it, and it with the broker's metadata.</summary>
+    /// <summary>
+    /// Breaks a cycle: the broker needs an authorizer, and the real authorizer needs the broker's metadata.
+    /// </summary>
     private sealed class LateAuthorizer : IAuthorizer
     {
         private readonly ConcurrentDictionary<AclOperation, TaskCompletionSource> _asked = new();
@@ -292,7 +294,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
             return isAllowed;
         }
 
-        // as above
+        // Inner is set before the first request.
         public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
             Inner!.AllowsAny(context, operation, resource);
 
@@ -309,12 +311,12 @@ public sealed class AuthorizerTests : IAsyncDisposable
     {
         public void Completed(RequestContext request)
         {
-            // Nobody answers here.
+            // These tests send no responses.
         }
 
         public void Retain(long bytes)
         {
-            // And so nothing is kept.
+            // Without responses, there is no memory to retain.
         }
     }
 }

@@ -3,7 +3,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 
-/// <summary>Kafka's way to decide, as its documentation has it: one look at every rule.</summary>
+/// <summary>Kafka's documented authorization algorithm, as a linear scan of all ACLs.</summary>
 internal sealed class ReferenceAclEvaluator(
     IReadOnlyCollection<StandardAcl> rules,
     string principal,

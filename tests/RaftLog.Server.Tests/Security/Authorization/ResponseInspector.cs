@@ -4,14 +4,14 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 
-/// <summary>What there is to see in any answer.</summary>
+/// <summary>Extracts error codes from any response.</summary>
 internal static class ResponseInspector
 {
-    /// <summary>All different errors, wherever they are in it; empty when there are none.</summary>
+    /// <summary>The distinct errors anywhere in the response; empty if there are none.</summary>
     internal static string ErrorsIn(object response) =>
         string.Join(' ', CodesIn(response).Where(static code => code != ErrorCode.None).Distinct().Order());
 
-    /// <summary>All error codes in it, in their order.</summary>
+    /// <summary>All error codes in the value, in order.</summary>
     internal static IEnumerable<ErrorCode> CodesIn(object? value) =>
         value switch
         {

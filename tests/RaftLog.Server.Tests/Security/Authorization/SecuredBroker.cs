@@ -7,13 +7,13 @@ using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 
-/// <summary>A broker that asks for logins and permissions, with one super user and many others.</summary>
+/// <summary>A broker with authentication and authorization, one super user and many ordinary users.</summary>
 internal abstract class SecuredBroker : IAsyncDisposable
 {
     private const string SuperUser = "admin";
     private const string Password = "the-same-for-all";
 
-    /// <summary>Where clients log in.</summary>
+    /// <summary>The address of the SASL listener.</summary>
     internal IPEndPoint Address { get; private protected set; } = new(IPAddress.None, 0);
 
     /// <summary>The users' names.</summary>
@@ -22,7 +22,7 @@ internal abstract class SecuredBroker : IAsyncDisposable
 
     internal static async Task<SecuredBroker> StartAsync() => await InProcess.CreateAsync();
 
-    /// <summary>Starts the Apache Kafka of a folder, which has <c>libs/</c>.</summary>
+    /// <summary>Starts Apache Kafka from an installation folder that contains <c>libs/</c>.</summary>
     internal static async Task<SecuredBroker> StartKafkaAsync(string folder) => await ApacheKafka.CreateAsync(folder);
 
     public abstract ValueTask DisposeAsync();
@@ -36,7 +36,7 @@ internal abstract class SecuredBroker : IAsyncDisposable
         return client;
     }
 
-    /// <summary>The broker itself, in this process.</summary>
+    /// <summary>RaftLog, in this process.</summary>
     private sealed class InProcess(BrokerServer broker) : SecuredBroker
     {
         internal static async Task<SecuredBroker> CreateAsync()
@@ -79,7 +79,7 @@ internal abstract class SecuredBroker : IAsyncDisposable
         public override ValueTask DisposeAsync() => broker.DisposeAsync();
     }
 
-    /// <summary>Kafka's own, in a process of its own.</summary>
+    /// <summary>Apache Kafka, in a child process.</summary>
     private sealed class ApacheKafka(KafkaProcess process) : SecuredBroker
     {
         internal static async Task<SecuredBroker> CreateAsync(string kafka)

@@ -10,8 +10,8 @@ using static RaftLog.Server.Tests.Security.Authorization.AccessTable;
 namespace RaftLog.Server.Tests.Security.Authorization;
 
 /// <summary>
-/// The rows of the <see cref="AccessTable"/> about transactions. Their producer does not own the id: the coordinator
-/// says so once a request is allowed.
+/// The transaction rows of the <see cref="AccessTable"/>. Their producer does not own the transactional id, so
+/// authorized requests get a coordinator error.
 /// </summary>
 internal static class TransactionAccess
 {

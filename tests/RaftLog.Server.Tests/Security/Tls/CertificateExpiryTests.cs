@@ -9,9 +9,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security.Tls;
 
-/// <summary>
-/// An operator hears of a certificate's end before it comes, also when no broker connects for months.
-/// </summary>
+/// <summary>The operator is warned before a certificate expires, even if no peer connects for months.</summary>
 public sealed class CertificateExpiryTests : IDisposable
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
@@ -111,7 +109,7 @@ public sealed class CertificateExpiryTests : IDisposable
 
     private PeerTls Open(PeerTlsOptions files)
     {
-        // the files are named
+        // Open returns non-null, because the files are configured.
         var broker = PeerTls.Open(
             files,
             (section, at) => _shown.Add((section, (int)(at - _time.GetUtcNow()).TotalDays)),

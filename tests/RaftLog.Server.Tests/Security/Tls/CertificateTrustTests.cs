@@ -18,7 +18,7 @@ public sealed class CertificateTrustTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     /// <summary>
-    /// The issuer is missing, so .NET would ask for it where the certificate says, and wait for an answer.
+    /// The issuer is missing, so by default .NET would download it from the certificate's AIA URL and block.
     /// </summary>
     [Fact]
     public async Task Nothing_is_fetched_from_an_address_in_a_certificate()
@@ -122,7 +122,7 @@ public sealed class CertificateTrustTests : IDisposable
         );
     }
 
-    /// <summary>One certificate for all brokers, without any authority.</summary>
+    /// <summary>One certificate for all brokers, without a CA.</summary>
     [Fact]
     public async Task A_self_signed_certificate_is_trusted_when_configured()
     {
@@ -172,7 +172,7 @@ public sealed class CertificateTrustTests : IDisposable
         }
     }
 
-    /// <summary>Hangs up on everybody until the listener is stopped.</summary>
+    /// <summary>Counts and closes incoming connections until the listener stops.</summary>
     private static async Task<int> CountCallsAsync(TcpListener listener)
     {
         for (var calls = 0; ; calls++)
@@ -188,7 +188,7 @@ public sealed class CertificateTrustTests : IDisposable
         }
     }
 
-    // the files are named
+    // Open returns non-null, because the files are configured.
     private PeerTls Open(PeerTlsOptions files) =>
         PeerTls.Open(files, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"))!;
 }

@@ -8,7 +8,7 @@ using static RaftLog.Server.Tests.Security.Tls.TlsHandshake;
 
 namespace RaftLog.Server.Tests.Security.Tls;
 
-/// <summary>TLS between brokers as <c>cluster.listener.tls</c> makes it, over loopback.</summary>
+/// <summary>TLS between brokers, configured by <c>cluster.listener.tls</c>, over loopback.</summary>
 public sealed class PeerTlsTests : IDisposable
 {
     private readonly TlsFolder _folder = new();
@@ -154,7 +154,8 @@ public sealed class PeerTlsTests : IDisposable
 
         Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
 
-        // As Kubernetes mounts secrets: the file's link stays, and what it goes through is another.
+        // Like a Kubernetes secret mount: the file's symlink is unchanged, and the directory it points through is
+        // swapped.
         string Link(string path)
         {
             var name = Path.GetFileName(path);
@@ -256,7 +257,7 @@ public sealed class PeerTlsTests : IDisposable
         );
     }
 
-    // the files are named
+    // Open returns non-null, because the files are configured.
     private PeerTls Open(PeerTlsOptions files) =>
         PeerTls.Open(files, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"))!;
 }

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.Server.Tests.Security.Tls;
 
-/// <summary>Issues certificates: a root, or an intermediate authority that another one has issued.</summary>
+/// <summary>A root or intermediate CA that issues test certificates.</summary>
 internal sealed class TestAuthority : IDisposable
 {
     private readonly X509Certificate2 _certificate;
@@ -16,7 +16,7 @@ internal sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         var (from, until) = (DateTimeOffset.UtcNow.AddDays(-30), DateTimeOffset.UtcNow.AddDays(daysLeft));
 
-        // Always the same serial number: who forges an authority copies it.
+        // The serial number is constant, because a forged CA would copy it.
         using var bare = request.Create(
             issuer?._certificate.SubjectName ?? request.SubjectName,
             X509SignatureGenerator.CreateForECDsa(issuer?._certificate.GetECDsaPrivateKey() ?? key),
@@ -30,18 +30,18 @@ internal sealed class TestAuthority : IDisposable
     internal string Pem => _certificate.ExportCertificatePem();
 
     /// <summary>The authority's own certificate and key.</summary>
-    // made with one
+    // The certificate was created with a private key.
     internal (string Certificate, string Key) Self =>
         (Pem, _certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
 
     public void Dispose() => _certificate.Dispose();
 
     /// <summary>A certificate and its key, as PEM.</summary>
-    /// <param name="name">Whose it is.</param>
+    /// <param name="name">The subject name.</param>
     /// <param name="from">Its first day, counted from today.</param>
     /// <param name="until">Its last day, counted from today.</param>
     /// <param name="usages">Its extended key usage; null for none, which allows all.</param>
-    /// <param name="issuerAddress">Where it says that its issuer's certificate can be fetched.</param>
+    /// <param name="issuerAddress">The AIA URL of the issuer's certificate.</param>
     /// <param name="extension">One more extension.</param>
     internal (string Certificate, string Key) Issue(
         string name,
@@ -104,7 +104,7 @@ internal sealed class TestAuthority : IDisposable
 
     private static string Sign(X509Certificate2 issuer, CertificateRequest request, int from, int until, byte[] serial)
     {
-        var signer = X509SignatureGenerator.CreateForECDsa(issuer.GetECDsaPrivateKey()!); // an issuer has one
+        var signer = X509SignatureGenerator.CreateForECDsa(issuer.GetECDsaPrivateKey()!); // an issuer has a key
         using var certificate = request.Create(
             issuer.SubjectName,
             signer,

@@ -2,7 +2,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Security.Tls;
 
-/// <summary>Files for <c>cluster.listener.tls</c> and for listeners' <c>tls</c>, which go with it.</summary>
+/// <summary>A temporary folder with files for <c>cluster.listener.tls</c> and for listeners' <c>tls</c>.</summary>
 internal sealed class TlsFolder : IDisposable
 {
     internal string Path { get; } = Directory.CreateTempSubdirectory("raftlog-tls-").FullName;

@@ -38,8 +38,8 @@ internal static class TlsHandshake
     ) => new() { ServerCertificateContext = Context(shown, chain) };
 
     /// <summary>
-    /// What each side ends with. A byte each way proves that both have taken the other's certificate: a client learns
-    /// of a refusal only when it reads.
+    /// Returns each side's exception, if any. One byte in each direction proves that both accepted the certificates: a
+    /// client sees a rejection only when it reads.
     /// </summary>
     internal static async Task<(Exception? Dialling, Exception? Accepting)> ShakeHandsAsync(
         SslClientAuthenticationOptions dialler,

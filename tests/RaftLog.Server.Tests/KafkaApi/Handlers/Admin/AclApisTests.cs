@@ -3,7 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
-/// <summary>Rules, as <c>kafka-acls</c> creates, lists and removes them.</summary>
+/// <summary>Creating, listing and deleting ACLs, as <c>kafka-acls</c> does.</summary>
 public sealed class AclApisTests : IDisposable
 {
     private const sbyte Any = 1;

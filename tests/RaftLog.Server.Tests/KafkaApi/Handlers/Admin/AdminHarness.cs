@@ -29,8 +29,8 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
 /// <summary>
-/// The admin handlers over real metadata and no partitions, called without sockets. Every question and every answer
-/// goes through the codec in the version asked, and no handler may ask for a permission that its row does not declare.
+/// Calls the admin handlers with real metadata, but no partitions or sockets. Every request and response passes through
+/// the codec in the requested version. A handler may check only the permissions declared for its API.
 /// </summary>
 internal sealed class AdminHarness
     : IDisposable,
@@ -109,13 +109,13 @@ internal sealed class AdminHarness
 
     internal FakeTimeProvider Time { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000));
 
-    /// <summary>What is allowed; everything by default.</summary>
+    /// <summary>The authorization decision. Allows everything by default.</summary>
     internal Func<AclOperation, AclResource, string, bool> Allowed { get; set; } = static (_, _, _) => true;
 
-    /// <summary>Whose permission was last asked for.</summary>
+    /// <summary>The client of the last authorization check.</summary>
     internal ClientIdentity? Asking { get; private set; }
 
-    /// <summary>The first error the last answered request noted, which metrics count.</summary>
+    /// <summary>The first error that the last completed request recorded for metrics.</summary>
     internal ErrorCode Noted { get; private set; }
 
     public StateMachineReplicaStatus Status { get; set; } =
@@ -129,7 +129,7 @@ internal sealed class AdminHarness
             new RaftConfiguration { Voters = [new Member(new NodeId(1), NodeUuid)] }
         );
 
-    /// <summary>The members of the metadata group as this broker knows them, which leads it.</summary>
+    /// <summary>The metadata group's members, as seen by this broker, its leader.</summary>
     public List<PeerProgress> Members { get; } =
     [
         new(
@@ -148,10 +148,10 @@ internal sealed class AdminHarness
     public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() =>
         Task.FromResult<IReadOnlyList<PeerProgress>>(Members);
 
-    /// <summary>Has the metadata group's configuration follow what is decided about its voters.</summary>
+    /// <summary>Applies the controller's voter decisions to the metadata group's configuration.</summary>
     internal void VotersFollow() => _votersFollow = true;
 
-    /// <summary>What leaders are asked to hand over, and what becomes of it.</summary>
+    /// <summary>The requested leadership transfers and their results.</summary>
     internal FakeTransfers Transfers { get; } = new();
 
     public bool HasAcls { get; set; }
@@ -208,7 +208,7 @@ internal sealed class AdminHarness
         OnDenial onDenial = OnDenial.Fail
     )
     {
-        // The bits of authorized-operations fields are no permission anything depends on.
+        // Checks for authorized-operations fields only report permissions, and need no declaration.
         Asking = context.Client;
         var asked = Rows.Single(row => row.Key == context.Api);
         var isDeclared = asked.Checks.Contains(new AccessCheck(operation, resource));
@@ -238,7 +238,7 @@ internal sealed class AdminHarness
         _change?.TrySetResult(image);
     }
 
-    /// <summary>The metadata as of the next decision.</summary>
+    /// <summary>Returns the metadata image after the next change.</summary>
     internal Task<MetadataImage> NextChange()
     {
         _change = new TaskCompletionSource<MetadataImage>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -337,7 +337,7 @@ internal sealed class AdminHarness
 
         public void Retain(long bytes)
         {
-            // Nothing is kept back for want of memory here.
+            // The harness has no memory budget.
         }
     }
 }

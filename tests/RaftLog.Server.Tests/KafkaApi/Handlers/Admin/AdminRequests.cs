@@ -4,7 +4,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
-/// <summary>Short ways to write admin requests.</summary>
+/// <summary>Builders for admin requests.</summary>
 internal static class AdminRequests
 {
     internal const sbyte TopicType = 2;
@@ -245,7 +245,7 @@ internal static class AdminRequests
             ),
         };
 
-    /// <summary>A request of each admin API about one topic, such as any client may send.</summary>
+    /// <summary>Builds a typical request for an admin API, about one topic.</summary>
     internal static IWireMessage Ordinary(ApiKey api, short version, string topic) =>
         api switch
         {

@@ -23,7 +23,7 @@ public sealed class CorruptPrefixTests
     [InlineData($"a={Corrupt} b=1|c=1", 0, 9, false)]
     [InlineData($"a=1|b={Corrupt}|c=1", 1, 2, false)] // a live record before the range
     [InlineData($"a=1|b={Corrupt}|c=1|a=2 c=2", 1, 3, true)] // superseded records on both sides
-    [InlineData($"a=1|b={Corrupt}|a=2|c=1", 1, 3, false)] // the superseding record would go too
+    [InlineData($"a=1|b={Corrupt}|a=2|c=1", 1, 3, false)] // the superseding record is deleted too
     [InlineData($"a=1|b={Corrupt}|a=2 a=3", 1, 3, true)] // the offset splits a batch
     [InlineData($"a=1|a={Corrupt}|c=1", 1, 2, false)] // a corrupt record supersedes nothing
     [InlineData($"a=1|a=2|b={Corrupt}|c=1", 2, 1, false)] // superseded, but no corruption before the offset

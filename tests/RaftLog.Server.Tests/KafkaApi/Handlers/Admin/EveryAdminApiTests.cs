@@ -4,7 +4,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
 /// <summary>
-/// What holds for each API and each of its versions; <see cref="AdminHarness"/> takes each answer through the codec.
+/// Properties of every admin API in every version. <see cref="AdminHarness"/> passes each response through the codec.
 /// </summary>
 public sealed class EveryAdminApiTests
 {
@@ -74,7 +74,7 @@ public sealed class EveryAdminApiTests
         var expected = api switch
         {
             ApiKey.DescribeAcls or ApiKey.CreateAcls or ApiKey.DeleteAcls => ErrorCode.SecurityDisabled,
-            // The bench has no replicas.
+            // The harness has no replicas.
             ApiKey.DeleteRecords => ErrorCode.NotLeaderOrFollower,
             ApiKey.AlterReplicaLogDirs => ErrorCode.ReplicaNotAvailable,
             ApiKey.ElectLeaders when version == 0 => ErrorCode.PreferredLeaderNotAvailable,

@@ -201,7 +201,9 @@ public sealed class OperationsApisTests
         Assert.Equal(ErrorCode.None, (await pending).ErrorCode);
     }
 
-    /// <summary>As when the answer to the first went down with the controller that had decided it.</summary>
+    /// <summary>
+    /// A client retries like this when the controller commits the removal and crashes before responding.
+    /// </summary>
     [Fact]
     public async Task A_removal_that_is_asked_for_again_ends_like_the_first()
     {

@@ -147,7 +147,7 @@ public sealed class QuotaApisTests
             1
         );
 
-    /// <summary>The values of the quotas found: each test gives every entity another.</summary>
+    /// <summary>Returns the values of the matching quotas. Tests give each entity a distinct value.</summary>
     private static async Task<IEnumerable<double>> FindAsync(
         AdminHarness bench,
         bool strict,

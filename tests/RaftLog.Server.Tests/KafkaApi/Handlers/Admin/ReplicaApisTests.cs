@@ -4,7 +4,7 @@ using static RaftLog.Server.Tests.KafkaApi.Handlers.Admin.AdminRequests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
-/// <summary>What the admin APIs say and do about replicas: real ones, over sockets.</summary>
+/// <summary>Admin APIs on real replicas, over sockets.</summary>
 public sealed class ReplicaApisTests
 {
     [Fact]
@@ -20,7 +20,7 @@ public sealed class ReplicaApisTests
         var all = await DeleteAsync(client, DeleteRecords("orders", (0, -1)));
 
         Assert.Equal((ErrorCode.None, 2L), first);
-        // Below the start nothing is left to delete, and the start stays.
+        // Deleting below the log start offset changes nothing.
         Assert.Equal((ErrorCode.None, 2L), again);
         Assert.Equal((ErrorCode.None, 3L), all);
         Assert.Equal(3, broker.PartitionOf("orders").Status.LogStartOffset.Value);
