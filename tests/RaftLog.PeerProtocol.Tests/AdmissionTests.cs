@@ -19,7 +19,7 @@ public class AdmissionTests
     [InlineData("secret", "secrets of the two brokers differ")]
     [InlineData("cluster", "belongs to cluster")]
     [InlineData("version", "versions")]
-    public async Task A_wrong_peer_is_refused_and_both_sides_say_why(string misfit, string said)
+    public async Task A_mismatched_peer_is_rejected_and_both_sides_report_why(string misfit, string said)
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2, misfit == "cluster" ? "another" : "test", options =>
@@ -87,7 +87,7 @@ public class AdmissionTests
     [Theory]
     [InlineData("GET /metrics HTTP/1.1\r\n", "HTTP")]
     [InlineData("????????????????", "peer protocol")]
-    public async Task Garbage_is_refused_with_a_line_that_says_what_it_is(string garbage, string named)
+    public async Task Garbage_is_rejected_and_identified_in_the_log(string garbage, string named)
     {
         await using var b = await TestPeer.StartAsync(2);
         using var client = new TcpClient();
@@ -154,7 +154,7 @@ public class AdmissionTests
     }
 
     [Fact]
-    public async Task Those_that_say_nothing_do_not_keep_others_out_for_ever()
+    public async Task Silent_connections_do_not_block_other_peers_permanently()
     {
         await using var b = await TestPeer.StartAsync(2, configure: static options =>
             options with
@@ -223,7 +223,7 @@ public class AdmissionTests
     }
 
     [Fact]
-    public async Task A_node_without_a_cluster_cannot_speak_for_a_group()
+    public async Task A_node_without_a_cluster_cannot_send_Raft_messages()
     {
         await using var b = await TestPeer.StartAsync(2);
         using var client = await ShakeHandsAsync(b, cluster: null);

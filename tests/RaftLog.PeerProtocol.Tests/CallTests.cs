@@ -65,7 +65,7 @@ public class CallTests
     }
 
     [Fact]
-    public async Task More_requests_than_the_peer_takes_are_refused()
+    public async Task Requests_beyond_the_peer_limit_are_rejected()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2, configure: static options =>
@@ -139,7 +139,7 @@ public class CallTests
     }
 
     [Fact]
-    public async Task Giving_up_leaves_the_connection_as_it_is()
+    public async Task Cancelling_a_call_keeps_the_connection_open()
     {
         var time = new FakeTimeProvider();
         await using var a = await TestPeer.StartAsync(1, configure: options =>

@@ -9,7 +9,7 @@ public class DirectoryGenerationExchangeTests
     private static readonly RaftGroupId Group = new(new Guid("11111111-2222-3333-4444-555555555555"), 7);
 
     [Fact]
-    public async Task The_age_of_a_peer_is_remembered_before_its_first_message_is_taken()
+    public async Task A_peer_generation_is_recorded_before_its_first_message_is_accepted()
     {
         var (ages, others) = (new FakeDirectoryGenerations(own: 5), new FakeDirectoryGenerations(own: 9));
         await using var a = await StartAsync(1, ages);
@@ -55,7 +55,7 @@ public class DirectoryGenerationExchangeTests
     }
 
     [Fact]
-    public async Task A_peer_of_an_earlier_release_says_no_age_and_is_asked_nothing()
+    public async Task A_peer_of_an_earlier_release_sends_no_generation_and_is_not_checked()
     {
         var ages = new FakeDirectoryGenerations(own: 3);
         await using var a = await StartAsync(1, ages);
@@ -68,7 +68,7 @@ public class DirectoryGenerationExchangeTests
     }
 
     [Fact]
-    public async Task Nobody_is_waited_for_who_cannot_be_reached()
+    public async Task An_unreachable_peer_is_not_waited_for()
     {
         await using var a = await StartAsync(1, new FakeDirectoryGenerations(own: 3));
         await using var b = await TestPeer.StartAsync(2);

@@ -58,7 +58,7 @@ public class ExchangeTests
     }
 
     [Fact]
-    public async Task Heartbeats_and_steps_towards_sleep_carry_the_senders_incarnation()
+    public async Task Heartbeats_and_quiesce_messages_carry_the_sender_incarnation()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);

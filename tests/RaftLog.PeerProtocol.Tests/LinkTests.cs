@@ -167,7 +167,7 @@ public class LinkTests
     }
 
     [Fact]
-    public async Task A_restarted_peer_that_dials_in_ends_what_led_to_its_former_self()
+    public async Task An_incoming_connection_from_a_restarted_peer_closes_its_stale_connections()
     {
         await using var a = await TestPeer.StartAsync(1, configure: Quick);
         await using var b = await TestPeer.StartAsync(2);
@@ -252,7 +252,7 @@ public class LinkTests
     }
 
     [Fact]
-    public async Task Entries_of_a_term_that_is_led_no_more_are_not_sent()
+    public async Task Entries_are_not_sent_after_leadership_of_their_term_is_lost()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
@@ -268,7 +268,7 @@ public class LinkTests
     }
 
     [Fact]
-    public async Task Peers_come_move_and_go_at_run_time()
+    public async Task Peers_can_be_added_readdressed_and_removed_at_run_time()
     {
         await using var a = await TestPeer.StartAsync(1, configure: Quick);
         await using var b = await TestPeer.StartAsync(2);

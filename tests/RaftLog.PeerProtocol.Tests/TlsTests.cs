@@ -49,7 +49,7 @@ public sealed class TlsTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_status_tells_a_refused_certificate_from_other_failures(bool isTlsRequired)
+    public async Task The_status_distinguishes_a_rejected_certificate_from_other_failures(bool isTlsRequired)
     {
         await using var a = await TestPeer.StartAsync(1, configure: options =>
             Throwing(options, new PeerCertificateException("it has expired"))
@@ -140,7 +140,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Once_tls_is_required_nobody_gets_in_without_it()
+    public async Task Plaintext_peers_are_rejected_once_tls_is_required()
     {
         await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _broker));
         await using var b = await TestPeer.StartAsync(2, configure: options =>

@@ -15,7 +15,7 @@ public class DormancyTests
     private static readonly Guid Second = new(2, 0, 0, new byte[8]);
 
     [Fact]
-    public void An_idle_group_falls_asleep_sends_nothing_and_wakes_by_a_proposal()
+    public void An_idle_group_quiesces_sends_nothing_and_wakes_on_a_proposal()
     {
         var cluster = Asleep();
         cluster.Sent.Clear();
@@ -31,7 +31,7 @@ public class DormancyTests
     }
 
     [Fact]
-    public void Nobody_sleeps_while_something_is_under_way_or_the_terms_differ()
+    public void No_replica_quiesces_while_work_is_pending_or_terms_differ()
     {
         var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Tick(20);
@@ -83,7 +83,7 @@ public class DormancyTests
     }
 
     [Fact]
-    public void A_lapse_of_the_leaders_broker_wakes_its_groups_once_spread_over_the_jitter()
+    public void A_leader_broker_timeout_wakes_its_groups_once_with_jitter()
     {
         var dormancy = Following(1000);
         for (var tick = 0; tick < 11; tick++)
@@ -130,7 +130,7 @@ public class DormancyTests
     }
 
     [Fact]
-    public void A_digest_that_stays_different_wakes_and_one_that_recovers_does_not()
+    public void A_persistent_digest_mismatch_wakes_groups_and_a_transient_one_does_not()
     {
         var dormancy = Following(5);
         dormancy.Heard(Leader, First, Digest(4));
@@ -248,7 +248,7 @@ public class DormancyTests
     }
 
     [Fact]
-    public void A_broker_known_to_be_lost_wakes_its_groups_before_the_lapse_and_once()
+    public void A_broker_known_to_be_down_wakes_its_groups_once_before_the_timeout()
     {
         var dormancy = Following(5);
 

@@ -32,7 +32,7 @@ public class LogReplicationTests
     }
 
     [Fact]
-    public void A_follower_refuses_entries_whose_predecessor_differs_and_says_where_to_try()
+    public void A_follower_rejects_a_mismatched_previous_entry_and_returns_a_hint()
     {
         var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 4, 1, 1, 2, 2, 2);
@@ -98,7 +98,7 @@ public class LogReplicationTests
     }
 
     [Fact]
-    public void At_most_a_window_of_messages_is_under_way_and_acknowledgements_open_it()
+    public void In_flight_messages_are_limited_to_a_window_that_acknowledgements_reopen()
     {
         var cluster = new RaftTestCluster(3, configure: options =>
             options with
@@ -128,7 +128,7 @@ public class LogReplicationTests
     }
 
     [Fact]
-    public void Uncommitted_bytes_are_bounded_and_one_proposal_is_always_taken()
+    public void Uncommitted_bytes_are_bounded_and_one_proposal_is_always_accepted()
     {
         var cluster = new RaftTestCluster(3, configure: options => options with { MaxUncommittedBytes = 10 }).Elect(1);
 
@@ -158,7 +158,7 @@ public class LogReplicationTests
     }
 
     [Fact]
-    public void Only_a_leader_takes_proposals()
+    public void Only_a_leader_accepts_proposals()
     {
         var cluster = new RaftTestCluster(3).Elect(1);
 
@@ -183,7 +183,7 @@ public class LogReplicationTests
     }
 
     [Fact]
-    public void A_gap_within_one_term_is_taken_whole_cut_to_fit_or_skipped()
+    public void A_gap_within_one_term_is_appended_whole_shortened_or_skipped()
     {
         var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1, 1, 1, 1);

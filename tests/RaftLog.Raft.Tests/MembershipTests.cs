@@ -9,7 +9,7 @@ namespace RaftLog.Raft.Tests;
 public class MembershipTests
 {
     [Fact]
-    public void A_learner_receives_the_log_and_counts_for_nothing()
+    public void A_learner_receives_the_log_and_does_not_count_towards_a_quorum()
     {
         var cluster = new RaftTestCluster(voters: 1, learners: 2).Elect(1);
         cluster[1].AutoFlush = false;
@@ -303,7 +303,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_demoted_voter_goes_on_learning()
+    public void A_demoted_voter_continues_as_a_learner()
     {
         var cluster = new RaftTestCluster(voters: 3).Elect(1);
 

@@ -37,7 +37,7 @@ public class RaftConfigurationTests
     }
 
     [Fact]
-    public void Every_configuration_survives_its_bytes() =>
+    public void Every_configuration_round_trips() =>
         Gen.Select(Gen.Int[1, 7], Gen.Int[0, 7], Gen.Int[0, 5])
             .ForAll(
                 (voters, outgoing, learners) =>
@@ -54,7 +54,7 @@ public class RaftConfigurationTests
             );
 
     [Fact]
-    public void Every_truncation_and_any_surplus_is_refused()
+    public void Truncated_input_and_trailing_bytes_are_rejected()
     {
         var bytes = Joint.ToBytes();
         for (var length = 0; length < bytes.Length; length++)

@@ -7,7 +7,7 @@ namespace RaftLog.Raft.Tests;
 public class ReadyContractTests
 {
     [Fact]
-    public void Nothing_owed_means_no_ready()
+    public void There_is_no_ready_without_pending_work()
     {
         var cluster = new RaftTestCluster(3);
 
@@ -38,7 +38,7 @@ public class ReadyContractTests
     }
 
     [Fact]
-    public void Options_that_contradict_themselves_are_refused_by_name()
+    public void Contradictory_options_are_rejected_by_name()
     {
         var good = new RaftOptions { SelfId = new NodeId(1) };
         RaftOptions[] bad =

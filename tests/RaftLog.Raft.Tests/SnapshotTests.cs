@@ -30,7 +30,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_transfer_goes_on_where_it_broke_off()
+    public void An_interrupted_snapshot_transfer_resumes()
     {
         var cluster = Lagging(chunkBytes: 4);
         cluster.Tick(3, settle: false);

@@ -36,7 +36,7 @@ public class SuspectTests
     }
 
     [Fact]
-    public void Late_word_of_a_lost_tail_does_not_bring_back_a_suspicion_that_was_lifted()
+    public void A_late_report_of_a_lost_tail_does_not_make_a_replica_suspect_again()
     {
         var cluster = WithLostTail();
         cluster.Tick(2, settle: false);
@@ -71,7 +71,7 @@ public class SuspectTests
     }
 
     [Fact]
-    public void A_suspect_vote_makes_no_majority()
+    public void A_suspect_vote_does_not_count_towards_a_majority()
     {
         var cluster = Restarted(suspects: [2], down: [3]);
 
@@ -170,7 +170,7 @@ public class SuspectTests
     }
 
     [Fact]
-    public void A_leader_on_its_way_out_is_no_sign_that_the_group_has_gone_on()
+    public void A_departing_leader_is_not_evidence_of_a_missed_membership_change()
     {
         var cluster = new RaftTestCluster(4).Elect(1);
         cluster.Crash(4);

@@ -45,7 +45,7 @@ public class WillingnessTests
     }
 
     [Fact]
-    public void The_unwilling_never_campaign_and_vote_like_any_other()
+    public void Unwilling_replicas_never_campaign_but_still_vote()
     {
         var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].Node.Willingness = Willingness.Unwilling;
@@ -61,7 +61,7 @@ public class WillingnessTests
     }
 
     [Fact]
-    public void The_reluctant_lead_when_nobody_else_will()
+    public void A_reluctant_replica_leads_when_no_other_replica_will()
     {
         var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].Node.Willingness = Willingness.Reluctant;
@@ -74,7 +74,7 @@ public class WillingnessTests
     }
 
     [Fact]
-    public void A_learner_that_is_behind_gets_so_much_per_tick_and_voters_get_everything()
+    public void A_lagging_learner_is_throttled_per_tick_and_voters_are_not()
     {
         var cluster = new RaftTestCluster(3, nonMembers: 1, configure: options =>
             options with
@@ -103,7 +103,7 @@ public class WillingnessTests
     }
 
     [Fact]
-    public void In_sync_is_who_durably_holds_what_was_the_end_a_while_ago()
+    public void A_follower_is_in_sync_if_it_has_persisted_a_recent_log_end()
     {
         var cluster = new RaftTestCluster(3, configure: options => options with { InSyncTicks = 20 }).Elect(1);
         cluster.Tick(2);

@@ -50,7 +50,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void An_idle_group_tells_its_witness_what_is_committed_and_may_sleep()
+    public void An_idle_group_sends_the_commit_index_to_its_witness_and_may_quiesce()
     {
         var cluster = Ready();
         cluster.Propose(1, "a", "b");
@@ -63,7 +63,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_group_that_is_never_idle_tells_its_witness_now_and_then()
+    public void A_busy_group_updates_its_witness_periodically()
     {
         var cluster = Ready(options => options with { InSyncTicks = 30 });
         for (var i = 0; i < 35; i++)
@@ -76,7 +76,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_copy_that_lacks_what_the_witness_vouched_for_is_not_in_sync_until_it_has_it()
+    public void A_replica_is_out_of_sync_until_it_has_the_entries_that_the_witness_acknowledged()
     {
         var cluster = Ready();
         cluster[2].AutoFlush = false;
@@ -113,7 +113,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void Where_a_copy_is_known_to_be_gone_its_place_is_taken_without_a_pause()
+    public void A_witness_immediately_stands_in_for_a_replica_known_to_be_down()
     {
         var cluster = Ready();
         cluster.Crash(2);
@@ -146,7 +146,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_witness_counts_until_the_copies_keep_up_and_then_no_more()
+    public void A_witness_counts_towards_commits_only_until_the_replicas_catch_up()
     {
         var cluster = Ready();
         cluster.Isolate(2);
@@ -267,7 +267,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_witness_is_no_copy_in_any_count()
+    public void A_witness_is_never_counted_as_a_full_replica()
     {
         var cluster = Ready();
         cluster.Tick(20);
@@ -306,7 +306,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_group_cannot_be_left_to_witnesses()
+    public void A_group_cannot_consist_of_witnesses_only()
     {
         var cluster = Ready();
 

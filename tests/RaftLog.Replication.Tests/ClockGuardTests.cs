@@ -21,10 +21,7 @@ public class ClockGuardTests
     [InlineData(1.1, 24 * 60)]
     [InlineData(0.9, 10)]
     [InlineData(-3650, 10)]
-    public void A_clock_that_was_put_right_is_trusted_once_it_has_gone_on_evenly_for_a_day_after_a_leap_ahead(
-        double days,
-        int minutes
-    )
+    public void A_clock_that_jumped_forward_is_trusted_after_one_stable_day(double days, int minutes)
     {
         Jump(TimeSpan.FromDays(days));
         Assert.False(_guard.Observe());
@@ -40,7 +37,7 @@ public class ClockGuardTests
     }
 
     [Fact]
-    public void A_clock_that_is_back_where_it_should_be_is_trusted_at_once()
+    public void A_clock_that_returns_to_the_expected_time_is_trusted_immediately()
     {
         Jump(TimeSpan.FromDays(9));
         Assert.False(_guard.Observe());

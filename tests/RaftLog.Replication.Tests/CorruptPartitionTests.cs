@@ -13,7 +13,7 @@ public sealed class CorruptPartitionTests
     private static readonly PartitionSettings TinySegments = new() { SegmentBytes = 2048 };
 
     [Fact]
-    public void Around_an_old_batch_that_decayed_a_partition_is_read_and_written_also_after_the_next_start()
+    public void A_partition_with_an_old_corrupt_batch_stays_readable_and_writable_across_restarts()
     {
         var disk = new MemoryDisk();
         Fill(disk, 60);
@@ -56,7 +56,7 @@ public sealed class CorruptPartitionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Producers_are_known_by_the_batches_that_are_whole(bool isClean)
+    public void Producer_state_is_rebuilt_from_the_intact_batches(bool isClean)
     {
         var disk = new MemoryDisk();
         Fill(disk, 60, isClean);

@@ -26,7 +26,7 @@ public sealed class DeletionTests
             .Select(static p => (new RaftGroupId(Topic, p), new TopicPartition("orders", p)));
 
     [Fact]
-    public void Deleted_partitions_are_found_no_more_at_once_and_their_files_go_a_few_at_a_time()
+    public void Deleted_partitions_disappear_immediately_and_their_files_are_removed_gradually()
     {
         var disk = new MemoryDisk();
         using var run = new Run(disk);
@@ -46,7 +46,7 @@ public sealed class DeletionTests
     }
 
     [Fact]
-    public void A_topic_of_the_same_name_is_made_while_the_old_one_is_on_its_way_out()
+    public void A_topic_can_be_recreated_while_its_deletion_is_in_progress()
     {
         var disk = new MemoryDisk();
         using var run = new Run(disk);
@@ -83,7 +83,7 @@ public sealed class DeletionTests
     }
 
     [Fact]
-    public void The_state_of_a_partition_is_made_ready_to_be_saved_when_it_closes_and_not_when_it_is_deleted()
+    public void Partition_state_is_prepared_for_saving_on_close_but_not_on_deletion()
     {
         using var deleted = new Broker(new MemoryDisk());
         using var closed = new Broker(new MemoryDisk());
@@ -112,7 +112,7 @@ public sealed class DeletionTests
     [Theory]
     [InlineData(DiskOperation.Rename, "orders-5.", int.MaxValue, 1)]
     [InlineData(DiskOperation.SyncDirectory, "trash", 1, 0)]
-    public void One_that_cannot_be_thrown_away_holds_up_no_other_and_goes_when_the_disk_lets_it(
+    public void A_failed_deletion_blocks_no_other_and_completes_when_the_disk_recovers(
         DiskOperation operation,
         string path,
         int times,

@@ -8,7 +8,7 @@ public sealed class LocalFsyncTimesTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void An_entry_counts_from_the_first_sync_that_has_it()
+    public void An_entry_is_timed_by_the_first_fsync_that_covers_it()
     {
         var syncs = new LocalFsyncTimes(_time);
         var first = Sync(syncs, ackable: 2, awaited: 5);

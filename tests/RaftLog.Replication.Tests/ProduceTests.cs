@@ -163,7 +163,7 @@ public class ProduceTests
     }
 
     [Fact]
-    public void After_a_clock_that_ran_far_ahead_was_put_right_append_times_are_right_again()
+    public void Append_times_recover_after_a_clock_far_in_the_future_is_corrected()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();

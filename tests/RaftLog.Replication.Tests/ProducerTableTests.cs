@@ -101,7 +101,7 @@ public class ProducerTableTests
     }
 
     [Fact]
-    public void Of_many_producers_those_that_wrote_last_are_remembered()
+    public void The_most_recently_active_producers_are_retained()
     {
         var table = new ProducerTable(new ProducerLimits(ExpirationMs));
         for (var id = 0; id < ProducerLimits.PartitionMax; id++)
@@ -125,7 +125,7 @@ public class ProducerTableTests
     }
 
     [Fact]
-    public void While_the_broker_remembers_too_many_each_partition_keeps_its_share()
+    public void Above_the_broker_producer_limit_each_partition_keeps_its_share()
     {
         var limits = new ProducerLimits(ExpirationMs);
         var table = new ProducerTable(limits);
@@ -139,7 +139,7 @@ public class ProducerTableTests
     }
 
     [Fact]
-    public void While_the_broker_remembers_too_many_only_new_producers_push_others_out()
+    public void Above_the_broker_producer_limit_only_new_producers_cause_evictions()
     {
         var limits = new ProducerLimits(ExpirationMs);
         var table = new ProducerTable(limits);
@@ -171,7 +171,7 @@ public class ProducerTableTests
     }
 
     [Fact]
-    public void After_a_clock_that_ran_ahead_was_put_right_producers_are_remembered_as_before()
+    public void Producer_expiration_recovers_after_a_fast_clock_is_corrected()
     {
         var table = new ProducerTable(new ProducerLimits(ExpirationMs));
         Append(table, 1, 0, 0, 1, 0, timeMs: 1_000_000);

@@ -52,7 +52,7 @@ public sealed class ReassignmentStepTests
             );
 
     [Fact]
-    public void Nobody_votes_before_it_has_caught_up_and_nobody_leaves_before_that()
+    public void No_replica_is_promoted_or_removed_before_the_new_replica_catches_up()
     {
         var configuration = RaftConfiguration.Create([Member(1), Member(2)], learners: [Member(3), Member(4)]);
 
@@ -76,7 +76,7 @@ public sealed class ReassignmentStepTests
     }
 
     [Fact]
-    public void A_new_witness_votes_before_the_copies_that_take_hours_and_takes_the_old_ones_place_at_once()
+    public void A_new_witness_replaces_the_old_witness_without_waiting_for_new_replicas()
     {
         Member[] target = [Member(1), Member(3), Witness(4)];
 
@@ -96,7 +96,7 @@ public sealed class ReassignmentStepTests
     }
 
     [Fact]
-    public void An_odd_number_of_copies_has_no_witness_and_an_even_one_gets_it_with_the_last_change()
+    public void Only_an_even_replica_count_gets_a_witness_and_it_is_added_in_the_last_step()
     {
         Assert.Equal(
             ["1 2", "1 2 + 3", "1 2 3"],
@@ -109,7 +109,7 @@ public sealed class ReassignmentStepTests
     }
 
     [Fact]
-    public void A_witness_stays_as_long_as_the_copies_cannot_decide_without_it()
+    public void A_witness_stays_while_the_replicas_need_it_for_a_quorum()
     {
         var configuration = RaftConfiguration.Create([Member(1), Member(2), Witness(3)]);
 

@@ -180,7 +180,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public void Nothing_is_acknowledged_from_memory_before_that_is_on_record()
+    public void Nothing_is_acknowledged_from_memory_before_memory_mode_is_persisted()
     {
         var disk = new SimulatedDisk(1);
         var first = new Broker(disk);
@@ -213,7 +213,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public void The_longest_topic_name_there_is_makes_a_folder_that_file_systems_take()
+    public void The_longest_topic_name_gives_a_valid_folder_name()
     {
         using var broker = new Broker(new MemoryDisk());
         var name = new TopicPartition(new string('t', 249), 12345);
@@ -431,7 +431,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public void The_latest_timestamp_is_that_of_the_first_of_several_among_what_can_be_read()
+    public void The_latest_timestamp_lookup_returns_the_first_readable_record_on_a_tie()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();

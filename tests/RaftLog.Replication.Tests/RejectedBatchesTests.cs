@@ -36,7 +36,7 @@ public class RejectedBatchesTests
     }
 
     [Fact]
-    public void A_gap_behind_no_refusal_is_a_gap()
+    public void A_sequence_gap_without_an_earlier_rejection_is_out_of_order()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open(elect: false);
@@ -66,7 +66,7 @@ public class RejectedBatchesTests
     }
 
     [Fact]
-    public void A_refusal_after_one_whose_retry_another_leader_took_stands_by_itself()
+    public void A_rejection_is_independent_of_an_earlier_one_retried_on_another_leader()
     {
         _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
         _refused.Add(7, 0, 30, ProduceStatus.StorageError);
@@ -120,7 +120,7 @@ public class RejectedBatchesTests
     }
 
     [Fact]
-    public void A_client_that_never_retries_learns_of_its_gap_in_the_end()
+    public void A_client_that_never_retries_eventually_gets_the_sequence_error()
     {
         _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
         _time.Advance(RejectedBatches.Expiration + TimeSpan.FromMilliseconds(1));

@@ -9,7 +9,7 @@ public class ReopenBackoffTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void They_double_up_to_five_minutes_while_the_disk_goes_on_failing()
+    public void The_delay_doubles_up_to_five_minutes_while_the_disk_keeps_failing()
     {
         var pauses = new ReopenBackoff(_time);
         var seconds = new List<double>();
@@ -24,7 +24,7 @@ public class ReopenBackoffTests
     }
 
     [Fact]
-    public void A_failure_long_after_the_last_is_the_first_again()
+    public void The_backoff_resets_after_a_long_time_without_failures()
     {
         var pauses = new ReopenBackoff(_time);
         for (var i = 0; i < 10; i++)

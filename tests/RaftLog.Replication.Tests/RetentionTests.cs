@@ -21,7 +21,7 @@ public class RetentionTests
     };
 
     [Fact]
-    public void Imported_records_go_by_their_own_age()
+    public void Imported_records_expire_by_their_timestamps()
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek);
@@ -62,7 +62,7 @@ public class RetentionTests
     }
 
     [Fact]
-    public void Records_without_a_time_go_by_when_they_were_written()
+    public void Records_without_timestamps_expire_by_append_time()
     {
         var disk = new MemoryDisk();
         var first = new Broker(disk, Broker.ForWeeks);
@@ -90,7 +90,7 @@ public class RetentionTests
     }
 
     [Fact]
-    public void A_young_record_without_a_time_keeps_the_old_ones_it_shares_a_segment_with()
+    public void A_recent_record_without_a_timestamp_retains_its_whole_segment()
     {
         using var broker = new Broker(new MemoryDisk(), Broker.ForWeeks);
         var partition = broker.Open(AWeek with { SegmentMs = long.MaxValue });
@@ -105,7 +105,7 @@ public class RetentionTests
     }
 
     [Fact]
-    public void Records_of_the_future_stay_and_keep_what_follows_them_unless_there_is_too_much()
+    public void Future_timestamps_block_retention_by_age_but_not_by_size()
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek with { SegmentBytes = 1024 });
@@ -133,7 +133,7 @@ public class RetentionTests
     }
 
     [Fact]
-    public void Retention_by_age_goes_on_by_itself_after_the_clock_was_put_right()
+    public void Retention_by_age_resumes_after_the_clock_is_corrected()
     {
         using var broker = new Broker(
             new MemoryDisk(),
@@ -150,7 +150,7 @@ public class RetentionTests
     }
 
     [Fact]
-    public void Where_many_producers_wrote_and_little_is_written_since_few_snapshots_are_taken()
+    public void Snapshots_are_rare_with_many_producers_and_few_new_writes()
     {
         var disk = new MemoryDisk();
         var first = new Broker(disk, NoPeriodicRetention);

@@ -26,7 +26,7 @@ public sealed class SimulatorTests
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
-    public void Transactions_keep_their_promises_whatever_breaks()
+    public void Transaction_invariants_hold_under_faults()
     {
         var outcomes = Enumerable
             .Range(0, 6)
@@ -46,7 +46,7 @@ public sealed class SimulatorTests
     /// </summary>
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
-    public void Compaction_keeps_its_promises_whatever_breaks()
+    public void Compaction_invariants_hold_under_faults()
     {
         var outcomes = Array.ConvertAll<ulong, Outcome>([1_000_007, 1_000_003, 1_000_011], static seed =>
             Cluster.Run(seed, 3000)
@@ -74,7 +74,7 @@ public sealed class SimulatorTests
 
     [Fact]
     [Slow(SlowBecause.Exhaustive)]
-    public void Nothing_hides_in_small_cases()
+    public void Small_cases_violate_no_invariant()
     {
         var outcome = SmallScope.Search(300_000);
 

@@ -8,7 +8,7 @@ public sealed class TickThreadTests
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void It_ticks_on_one_thread_of_its_own_and_not_faster_than_it_was_asked()
+    public void Ticks_run_on_one_dedicated_thread_and_no_faster_than_configured()
     {
         var ticks = new BlockingCollection<(int Thread, long At)>();
         var interval = TimeSpan.FromMilliseconds(5);
@@ -34,7 +34,7 @@ public sealed class TickThreadTests
     }
 
     [Fact]
-    public void It_ends_when_it_is_disposed_of_from_within_a_tick()
+    public void The_thread_stops_when_disposed_from_within_a_tick()
     {
         using var ended = new ManualResetEventSlim();
         IDisposable? thread = null;

@@ -12,7 +12,7 @@ namespace RaftLog.Storage.Tests;
 public sealed class RealFilesTests
 {
     [Fact]
-    public void Log_on_real_files_survives_everything_it_does()
+    public void A_log_on_real_files_supports_all_operations()
     {
         using var folder = new TemporaryFolder();
         var log = new LogHarness(new PosixDisk(folder.Path), tailBytes: 0);
@@ -86,7 +86,7 @@ public sealed class RealFilesTests
     }
 
     [Fact]
-    public void Journal_is_written_anew_while_it_is_open()
+    public void The_journal_is_rewritten_while_it_is_open()
     {
         using var folder = new TemporaryFolder();
         var (disk, scheduler, node) = (new PosixDisk(folder.Path), new ManualFlushScheduler(), Guid.NewGuid());

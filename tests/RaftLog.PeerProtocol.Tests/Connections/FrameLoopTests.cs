@@ -8,7 +8,7 @@ namespace RaftLog.PeerProtocol.Tests.Connections;
 public class FrameLoopTests
 {
     [Fact]
-    public async Task A_peer_that_never_pauses_does_not_keep_the_thread_that_reads_it()
+    public async Task A_peer_that_never_pauses_does_not_monopolize_the_reader_thread()
     {
         // A gigabyte that is always available, like a socket that never drains: far more work than one scheduling turn.
         const int FramesMax = 10_000;

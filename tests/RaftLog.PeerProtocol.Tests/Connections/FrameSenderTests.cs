@@ -103,7 +103,7 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     [Fact]
-    public async Task Closing_gives_every_payload_back()
+    public async Task Closing_releases_every_payload()
     {
         var sender = New();
         sender.TrySend(Frames.Group, Heartbeat(1));
@@ -139,7 +139,7 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     [Fact]
-    public async Task Entries_wait_until_the_peer_has_taken_those_before_them_and_votes_do_not()
+    public async Task Entries_wait_for_flow_control_and_votes_do_not()
     {
         const int AppendBytes = 100_000,
             InFlightBytesMax = 4 * AppendBytes,

@@ -63,7 +63,7 @@ public class HandshakeGoldenTests
     }
 
     [Fact]
-    public void An_age_comes_last_and_earlier_releases_send_none()
+    public void The_generation_is_the_last_field_and_earlier_releases_omit_it()
     {
         var hello = HandshakeCodec.Encode(Hello with { Generation = 0x0102030405060708 });
         var challenge = HandshakeCodec.Encode(Challenge with { LastSeenGeneration = 258 });
@@ -79,7 +79,7 @@ public class HandshakeGoldenTests
     }
 
     [Fact]
-    public void Proofs_cover_everything_said_before_and_differ_by_role()
+    public void Proofs_cover_the_handshake_transcript_and_differ_by_role()
     {
         var hello = Convert.FromHexString(Golden.Hello);
         var challenge = Convert.FromHexString(Golden.Challenge);

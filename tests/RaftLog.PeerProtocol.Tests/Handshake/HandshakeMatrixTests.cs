@@ -31,7 +31,7 @@ public class HandshakeMatrixTests
 
     [Theory]
     [MemberData(nameof(Misfits))]
-    public async Task Misfits_are_refused_with_a_reason_that_both_ends_have(
+    public async Task Incompatible_peers_are_rejected_and_both_ends_get_the_reason(
         string misfit,
         int code,
         bool acceptorRefuses,
@@ -77,7 +77,7 @@ public class HandshakeMatrixTests
     [InlineData(1, 1, 1, 3, 1)]
     [InlineData(1, 3, 2, 5, 3)]
     [InlineData(2, 4, 1, 4, 4)]
-    public async Task The_highest_version_that_both_know_is_spoken(int minA, int maxA, int minB, int maxB, int spoken)
+    public async Task The_highest_common_version_is_negotiated(int minA, int maxA, int minB, int maxB, int spoken)
     {
         var dialler = New(Identity(1, "c"), new PeerVersionRange((ushort)minA, (ushort)maxA));
         var acceptor = New(Identity(2, "c"), new PeerVersionRange((ushort)minB, (ushort)maxB));
@@ -89,7 +89,7 @@ public class HandshakeMatrixTests
     }
 
     [Fact]
-    public async Task Without_secrets_nothing_is_proven_and_all_is_well()
+    public async Task Without_secrets_the_handshake_succeeds_without_proofs()
     {
         var (dialled, accepted) = await RunAsync(
             New(Identity(1, "c"), secret: null),
@@ -102,7 +102,7 @@ public class HandshakeMatrixTests
     }
 
     [Fact]
-    public async Task A_proof_sent_back_to_its_maker_is_refused()
+    public async Task A_reflected_proof_is_rejected()
     {
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
         var dialling = CatchAsync(

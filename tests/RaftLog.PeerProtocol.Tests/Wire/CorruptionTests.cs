@@ -25,7 +25,7 @@ public class CorruptionTests
 
     [Theory]
     [MemberData(nameof(Goldens))]
-    public void Every_truncation_waits_for_more(string golden)
+    public void A_truncated_frame_waits_for_more_bytes(string golden)
     {
         var frame = Convert.FromHexString(golden);
 
@@ -92,7 +92,7 @@ public class CorruptionTests
     }
 
     [Fact]
-    public void Counts_that_promise_more_than_there_is_allocate_nothing()
+    public void Counts_that_exceed_the_frame_size_allocate_nothing()
     {
         var pool = new PayloadPool();
         byte[] many = [0xFF, 0xFF, 0xFF, 0x7F, .. new byte[60]];

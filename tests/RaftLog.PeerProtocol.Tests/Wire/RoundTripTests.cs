@@ -204,7 +204,7 @@ public class RoundTripTests
             );
 
     [Fact]
-    public void A_beat_holds_only_what_loses_nothing() =>
+    public void A_message_is_encoded_as_a_beat_only_if_no_field_is_lost() =>
         Gen.Select(Group, Message)
             .ForAll(
                 (group, message) =>
@@ -215,7 +215,7 @@ public class RoundTripTests
             );
 
     [Fact]
-    public void Large_payloads_are_sent_from_where_they_are()
+    public void Large_payloads_are_sent_without_copying()
     {
         var pool = new PayloadPool();
         var payload = pool.Copy(new byte[FrameBuffer.GatherBytesMin]);

@@ -11,7 +11,7 @@ namespace RaftLog.Replication.Tests.Brokers;
 public sealed class CorruptTailTests
 {
     [Fact]
-    public void Others_that_are_a_majority_fill_the_replica_again_and_its_log_is_kept()
+    public void A_majority_of_other_replicas_refills_the_replica_and_its_log_is_kept()
     {
         using var cluster = Ready(nodes: 3);
         cluster[3].Kill(isNoticed: true);
@@ -32,7 +32,7 @@ public sealed class CorruptTailTests
     }
 
     [Fact]
-    public void A_group_that_sleeps_wakes_for_a_replica_that_waits_to_be_filled()
+    public void A_quiesced_group_wakes_for_a_replica_that_awaits_a_refill()
     {
         using var cluster = Ready(nodes: 3);
         cluster[3].Kill(isNoticed: true);
@@ -45,7 +45,7 @@ public sealed class CorruptTailTests
     }
 
     [Fact]
-    public void A_replica_that_waits_goes_on_from_its_own_log_once_the_disk_gives_it_back()
+    public void A_waiting_replica_resumes_from_its_own_log_once_it_is_readable()
     {
         using var cluster = Ready(nodes: 3);
         cluster[1].Kill(isNoticed: true);
@@ -66,7 +66,7 @@ public sealed class CorruptTailTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Without_such_a_majority_the_log_waits_untouched_until_the_disk_gives_it_back(int nodes)
+    public void Without_a_majority_of_other_replicas_the_log_stays_untouched_until_it_is_readable(int nodes)
     {
         using var cluster = Ready(nodes);
         cluster[1].Kill(isNoticed: true);

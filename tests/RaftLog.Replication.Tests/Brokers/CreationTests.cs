@@ -20,7 +20,7 @@ public sealed class CreationTests
     }
 
     [Fact]
-    public void The_first_replica_goes_on_asking_while_the_others_are_not_open_yet()
+    public void The_first_replica_keeps_requesting_votes_until_the_others_open()
     {
         using var cluster = new ReplicationTestCluster();
         cluster[1].Open(0, [cluster[1].Member, cluster[2].Member, cluster[3].Member], new PartitionSettings());
@@ -48,7 +48,7 @@ public sealed class CreationTests
     }
 
     [Fact]
-    public void A_replica_that_restarts_does_not_take_itself_for_the_first_of_a_new_group()
+    public void A_restarted_replica_does_not_campaign_as_if_its_group_were_new()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open();
@@ -63,7 +63,7 @@ public sealed class CreationTests
     }
 
     [Fact]
-    public void Three_hundred_partitions_made_at_once_are_led_within_two_rounds_of_asking()
+    public void Three_hundred_new_partitions_get_leaders_within_two_vote_rounds()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);

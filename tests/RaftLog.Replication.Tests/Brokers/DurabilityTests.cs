@@ -123,10 +123,7 @@ public sealed class DurabilityTests
     [Theory]
     [InlineData(4000, long.MaxValue)]
     [InlineData(long.MaxValue, 6000)]
-    public void A_follower_whose_disk_hangs_takes_in_a_bounded_amount_and_catches_up_when_it_goes_on(
-        long ofGroup,
-        long ofBroker
-    )
+    public void A_follower_with_a_hung_disk_buffers_a_bounded_amount_and_catches_up_later(long ofGroup, long ofBroker)
     {
         using var cluster = Ready(
             LittleMemory with

@@ -138,7 +138,7 @@ public sealed class FailedDiskTests
     /// the process may crash right after.
     /// </summary>
     [Fact]
-    public void The_suspicion_is_on_record_before_the_mark_of_the_failed_sync_goes()
+    public void The_suspect_flag_is_persisted_before_the_failed_fsync_marker_is_deleted()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
         for (var i = 0; i < 5; i++)
@@ -167,7 +167,7 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
-    public void A_term_that_was_not_durable_when_the_replica_failed_is_waited_for_when_it_is_opened_anew()
+    public void A_reopened_replica_waits_until_its_pending_term_is_durable()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -218,7 +218,7 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
-    public void A_replica_that_fails_in_its_sleep_wakes_its_leader()
+    public void A_quiesced_replica_that_fails_wakes_its_leader()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -237,7 +237,7 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
-    public void A_disk_that_goes_on_failing_is_tried_less_and_less_often()
+    public void A_failing_disk_is_retried_with_backoff()
     {
         using var cluster = Ready(3);
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log", Times: int.MaxValue));

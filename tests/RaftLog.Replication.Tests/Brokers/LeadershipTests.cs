@@ -8,7 +8,7 @@ public sealed class LeadershipTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_broker_that_drains_hands_everything_over_and_takes_nothing_back(bool sleeps)
+    public async Task A_draining_broker_transfers_all_leaderships_and_accepts_none(bool sleeps)
     {
         using var cluster = Ready(partitions: 12);
         if (sleeps)
@@ -129,7 +129,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Nobody_waits_for_a_successor_longer_than_an_election_takes()
+    public void Waiting_for_a_successor_lasts_no_longer_than_an_election()
     {
         using var cluster = Ready(partitions: 1);
         (cluster[1].Flushes, cluster[3].Flushes) = (false, false);
@@ -239,7 +239,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void A_preferred_replica_that_declines_is_asked_less_and_less_and_the_leader_goes_on_meanwhile()
+    public void Transfers_to_a_declining_preferred_replica_back_off_while_the_leader_serves()
     {
         using var cluster = Ready(partitions: 1);
         cluster[2].Host!.DrainAsync(TimeSpan.Zero);
@@ -325,7 +325,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Broken_connections_alone_depose_nobody()
+    public void Broken_connections_alone_do_not_depose_a_leader()
     {
         using var cluster = Ready(partitions: 4);
 

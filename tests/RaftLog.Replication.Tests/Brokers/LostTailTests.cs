@@ -16,7 +16,7 @@ public sealed class LostTailTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Three_that_have_lost_the_ends_of_their_logs_go_on_from_the_longest(bool isOneGone)
+    public void Three_replicas_with_lost_tails_resume_from_the_longest_log(bool isOneGone)
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open(settings: new PartitionSettings());
@@ -58,7 +58,7 @@ public sealed class LostTailTests
     }
 
     [Fact]
-    public void The_one_that_has_all_its_records_leads_two_that_have_lost_theirs()
+    public void The_intact_replica_leads_two_replicas_with_lost_tails()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open(settings: new PartitionSettings());
@@ -83,7 +83,7 @@ public sealed class LostTailTests
     }
 
     [Fact]
-    public void A_log_that_has_lost_the_joining_of_the_others_does_not_lead_without_them()
+    public void A_replica_that_lost_the_entry_adding_the_other_voters_does_not_lead_alone()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open(0, new PartitionSettings(), 1);
@@ -112,7 +112,7 @@ public sealed class LostTailTests
     }
 
     [Fact]
-    public void A_log_that_was_to_be_filled_up_is_repaired_when_it_decays()
+    public void A_log_that_awaits_a_refill_is_repaired_when_it_becomes_corrupt()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open(0, new PartitionSettings(), 1);

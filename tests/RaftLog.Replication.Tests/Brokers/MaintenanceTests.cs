@@ -32,7 +32,7 @@ public sealed class MaintenanceTests
     }
 
     [Fact]
-    public void A_log_that_was_refilled_or_removed_and_came_back_is_not_held_to_what_the_checkpoint_said_before()
+    public void A_refilled_or_recreated_log_is_not_checked_against_its_old_checkpoint()
     {
         using var cluster = Ready();
         for (var i = 0; i < 20; i++)
@@ -49,7 +49,7 @@ public sealed class MaintenanceTests
     }
 
     [Fact]
-    public void An_entry_the_checkpoint_vouches_for_and_that_is_gone_is_corruption_also_after_an_unclean_stop()
+    public void A_missing_checkpointed_entry_is_corruption_even_after_an_unclean_stop()
     {
         using var cluster = Ready();
         for (var i = 0; i < 20; i++)

@@ -24,7 +24,7 @@ public sealed class NewLeaderTests
     }
 
     [Fact]
-    public void A_leader_that_a_reassignment_has_just_left_alone_waits_for_the_predecessor_too()
+    public void A_leader_left_as_the_only_replica_also_waits_for_the_preceding_batch()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open();
@@ -56,7 +56,7 @@ public sealed class NewLeaderTests
     }
 
     [Fact]
-    public void A_producer_that_outlived_an_earlier_topic_of_the_name_goes_on_at_once()
+    public void A_producer_continues_immediately_after_its_topic_is_recreated()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -68,7 +68,7 @@ public sealed class NewLeaderTests
     }
 
     [Fact]
-    public async Task A_later_leader_takes_such_a_producer_when_it_repeats_its_first_batch()
+    public async Task A_later_leader_accepts_a_producer_of_a_recreated_topic_when_it_retries()
     {
         using var cluster = await MovedAsync();
 

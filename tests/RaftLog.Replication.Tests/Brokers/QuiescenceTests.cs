@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Tests.Brokers;
 public sealed class QuiescenceTests
 {
     [Fact]
-    public void An_idle_group_falls_asleep_on_all_its_replicas_and_then_sends_nothing_and_is_not_ticked()
+    public void An_idle_group_quiesces_on_all_replicas_and_stops_sending_and_ticking()
     {
         using var cluster = Asleep();
 
@@ -19,7 +19,7 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
-    public void A_produce_wakes_its_group_without_a_round_trip_more_than_it_needs_anyway()
+    public void A_produce_wakes_its_group_without_an_extra_round_trip()
     {
         using var cluster = Asleep();
         var responses = new RecordingProduceObserver();
@@ -118,7 +118,7 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
-    public void A_follower_that_does_not_hear_its_leader_does_not_disturb_those_that_do()
+    public void A_follower_cut_off_from_its_leader_does_not_disrupt_the_others()
     {
         using var cluster = Asleep();
         var leader = cluster.Leader()!;
@@ -224,7 +224,7 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
-    public void A_group_never_falls_asleep_on_a_minority()
+    public void A_group_never_quiesces_with_only_a_minority()
     {
         using var cluster = new ReplicationTestCluster(
             5,

@@ -91,7 +91,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
-    public void Fewer_and_more_replicas_are_targets_like_any_other()
+    public void A_reassignment_can_raise_or_lower_the_replication_factor()
     {
         using var cluster = Ready(nodes: 3);
         Fill(cluster, 3);
@@ -108,7 +108,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
-    public void A_partition_that_moves_to_fewer_or_more_replicas_takes_acks_all_all_the_while()
+    public void Acks_all_succeeds_throughout_a_replication_factor_change()
     {
         using var cluster = Ready(nodes: 4, settings: new PartitionSettings { MinInSyncReplicas = 3 });
         foreach (
@@ -136,7 +136,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
-    public void A_move_whose_leader_dies_goes_on_under_the_next_one()
+    public void A_reassignment_continues_after_its_leader_dies()
     {
         using var cluster = Ready(
             nodes: 4,
@@ -163,7 +163,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
-    public void The_only_replica_moves_also_when_it_hears_of_it_before_it_leads()
+    public void The_only_replica_is_reassigned_even_if_the_target_arrives_before_it_leads()
     {
         using var cluster = Ready(nodes: 2, replicas: 1);
         Fill(cluster, 5);
@@ -178,7 +178,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
-    public void A_move_that_is_called_off_leaves_the_voters_as_they_are_and_no_learner()
+    public void A_cancelled_reassignment_keeps_the_voters_and_removes_the_learners()
     {
         using var cluster = Ready(nodes: 4);
         Fill(cluster, 5);
@@ -347,7 +347,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
-    public void A_replica_that_comes_back_empty_is_in_the_term_it_left_in()
+    public void A_replica_that_returns_empty_keeps_its_term()
     {
         using var cluster = Ready(nodes: 2, replicas: 1);
         Replace(cluster, [1], [2]);
@@ -385,7 +385,7 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
-    public void A_replica_that_is_back_already_is_not_thrown_away_on_an_earlier_report()
+    public void A_readded_replica_is_not_deleted_by_a_stale_report()
     {
         using var cluster = Ready(nodes: 2, replicas: 1);
         Fill(cluster, 10);

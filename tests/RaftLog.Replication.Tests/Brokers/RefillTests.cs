@@ -71,7 +71,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void A_refilled_replica_is_as_good_as_any_other_also_after_its_next_start()
+    public void A_refilled_replica_stays_healthy_after_a_restart()
     {
         using var cluster = Ready();
         Fill(cluster, 30);
@@ -89,7 +89,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void The_vote_of_a_replica_that_is_not_refilled_elects_nobody_who_may_lack_what_was_acknowledged()
+    public void A_refilling_vote_elects_no_candidate_that_may_lack_acknowledged_entries()
     {
         using var cluster = Ready();
         cluster.CutBoth(1, 2);
@@ -134,7 +134,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void A_corrupt_replica_that_cannot_be_set_aside_yet_is_tried_again()
+    public void A_failed_quarantine_of_a_corrupt_replica_is_retried()
     {
         using var cluster = Ready(new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
         Fill(cluster, 80);
@@ -182,7 +182,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void A_leader_that_was_itself_brought_up_by_a_snapshot_brings_up_others_by_one()
+    public void A_leader_that_caught_up_from_a_snapshot_can_send_snapshots()
     {
         using var cluster = Ready();
         cluster[3].Kill(isNoticed: true);
@@ -206,7 +206,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void A_leader_that_has_lost_the_snapshot_a_follower_needs_says_so_and_another_leads()
+    public void A_leader_that_lost_a_needed_snapshot_reports_it_and_is_replaced()
     {
         using var cluster = Ready();
         cluster[3].Kill(isNoticed: true);
@@ -266,7 +266,7 @@ public sealed class RefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Two_that_are_corrupt_are_set_aside_one_after_the_other_has_everything_again(bool isFoundAtStart)
+    public void Two_corrupt_replicas_are_quarantined_and_refilled_one_at_a_time(bool isFoundAtStart)
     {
         using var cluster = Ready();
         Fill(cluster, 80);
@@ -322,7 +322,7 @@ public sealed class RefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void One_of_two_that_is_corrupt_is_repaired_from_the_other(bool isFoundByReader)
+    public void One_of_two_replicas_is_repaired_from_the_other(bool isFoundByReader)
     {
         using var cluster = new ReplicationTestCluster(nodes: 2);
         cluster.Open(settings: SmallSegments);
@@ -350,7 +350,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void One_of_two_that_has_lost_the_end_of_its_log_helps_to_elect_the_other_and_gets_it_back()
+    public void One_of_two_replicas_with_a_lost_tail_elects_the_other_and_is_refilled()
     {
         using var cluster = new ReplicationTestCluster(nodes: 2);
         cluster.Open(settings: new PartitionSettings());
@@ -379,7 +379,7 @@ public sealed class RefillTests
     [Theory]
     [InlineData(CrashMode.KeepingAll)]
     [InlineData(CrashMode.LosingAllUnsynced)]
-    public void One_of_two_that_has_lost_the_end_of_its_log_is_a_suspect_wherever_its_start_breaks_off(CrashMode mode)
+    public void One_of_two_replicas_with_a_lost_tail_stays_suspect_after_any_interrupted_start(CrashMode mode)
     {
         using var cluster = new ReplicationTestCluster(nodes: 2);
         cluster.Open(settings: new PartitionSettings());

@@ -19,7 +19,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void Nothing_new_is_nothing_to_report_however_busy_or_idle_the_partition_is()
+    public void An_unchanged_partition_is_not_reported_whether_busy_or_idle()
     {
         using var cluster = Ready(out _);
         for (var i = 0; i < 20; i++)
@@ -36,7 +36,7 @@ public sealed class ReportTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_broker_that_dies_leaves_the_in_sync_set_and_comes_back_to_it_even_of_a_sleeping_group(bool sleeps)
+    public void A_crashed_broker_leaves_and_rejoins_the_ISR_even_of_a_quiesced_group(bool sleeps)
     {
         using var cluster = Ready(out _);
         if (sleeps)
@@ -53,7 +53,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_broker_that_comes_back_is_in_sync_again_also_when_its_groups_are_just_falling_asleep()
+    public void A_returning_broker_rejoins_the_ISR_while_its_groups_are_quiescing()
     {
         var lost = new List<int>();
         for (var millisecondsAway = 1000; millisecondsAway < 1400; millisecondsAway += 10)
@@ -101,7 +101,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_broker_that_restarted_counts_again_also_when_the_thread_that_tells_its_leaders_is_slow()
+    public void A_restarted_broker_rejoins_the_ISR_even_if_its_leaders_are_notified_slowly()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -156,7 +156,7 @@ public sealed class ReportTests
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_broker_that_comes_back_without_its_replica_brings_nobody_into_sync(int replicas)
+    public void A_broker_that_returns_without_its_replica_does_not_rejoin_the_ISR(int replicas)
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -228,7 +228,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_new_leader_gives_a_voter_that_is_far_behind_no_longer_than_it_takes_to_find_out()
+    public void A_new_leader_drops_a_lagging_voter_from_the_ISR_as_soon_as_it_detects_the_lag()
     {
         using var cluster = Ready(out _);
         cluster[3].Flushes = false;
@@ -296,7 +296,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void Every_leader_reports_again_to_a_new_controller_and_the_event_says_that_there_is_something()
+    public void Every_leader_reports_again_to_a_new_controller_and_raises_the_event()
     {
         using var cluster = Ready(out _);
         var raised = 0;

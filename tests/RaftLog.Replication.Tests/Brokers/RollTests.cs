@@ -10,7 +10,7 @@ public sealed class RollTests
 
     /// <summary>The next leader applies time-based retention to its own segments.</summary>
     [Fact]
-    public void A_replica_that_gets_imported_records_all_at_once_keeps_them_apart_by_their_age()
+    public void A_replica_catching_up_on_imported_records_rolls_segments_by_record_age()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -38,7 +38,7 @@ public sealed class RollTests
     }
 
     [Fact]
-    public void A_replica_that_gets_old_records_without_a_time_all_at_once_keeps_them_together()
+    public void A_replica_catching_up_on_old_records_without_timestamps_does_not_roll_per_record()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -58,7 +58,7 @@ public sealed class RollTests
     }
 
     [Fact]
-    public void A_replica_that_gets_old_commands_all_at_once_keeps_them_together()
+    public void A_replica_catching_up_on_old_commands_does_not_roll_per_command()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);

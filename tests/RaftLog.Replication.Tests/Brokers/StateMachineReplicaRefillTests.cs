@@ -21,7 +21,7 @@ public sealed class StateMachineReplicaRefillTests
     [InlineData(1, 8)]
     [InlineData(3, 8)]
     [InlineData(3, 300)]
-    public void A_replica_found_corrupt_while_the_broker_runs_has_everything_again_soon(int victim, int commands)
+    public void A_replica_found_corrupt_at_run_time_recovers_all_entries(int victim, int commands)
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -139,7 +139,7 @@ public sealed class StateMachineReplicaRefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_log_that_has_lost_its_end_does_not_pass_for_whole_at_a_later_start(bool isStopped)
+    public void A_lost_tail_is_still_detected_after_another_restart(bool isStopped)
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -169,7 +169,7 @@ public sealed class StateMachineReplicaRefillTests
     }
 
     [Fact]
-    public void Those_who_joined_since_the_group_was_created_fill_a_corrupt_replica_as_well()
+    public void Members_added_after_group_creation_can_refill_a_corrupt_replica()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -209,7 +209,7 @@ public sealed class StateMachineReplicaRefillTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_replica_that_a_failed_sync_has_stopped_goes_on_from_its_own_log(int victim)
+    public void A_replica_stopped_by_a_failed_fsync_resumes_from_its_own_log(int victim)
     {
         using var cluster = new ReplicationTestCluster(
             options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) }
@@ -238,7 +238,7 @@ public sealed class StateMachineReplicaRefillTests
     }
 
     [Fact]
-    public void A_deposed_leader_that_cannot_read_what_it_keeps_has_everything_again_soon()
+    public void A_deposed_leader_with_unreadable_retained_entries_recovers_all_entries()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);

@@ -11,9 +11,7 @@ public sealed class StuckLeaderTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_new_leader_that_cannot_bring_anybody_up_to_date_repairs_its_log_or_leaves_it_to_one_that_can(
-        bool canRepair
-    )
+    public void A_new_leader_that_cannot_replicate_repairs_its_log_or_yields_leadership(bool canRepair)
     {
         using var cluster = new ReplicationTestCluster(4);
         cluster.Run(300);

@@ -113,7 +113,7 @@ public class SurvivorTests
     }
 
     [Fact]
-    public void An_old_disk_that_hears_the_survivor_before_the_metadata_keeps_what_only_it_has()
+    public void An_old_replica_that_meets_the_survivor_before_the_metadata_keeps_its_unique_entries()
     {
         using var cluster = WithRecords(5);
         cluster.CutBoth(1, 2);
@@ -161,7 +161,7 @@ public class SurvivorTests
     }
 
     [Fact]
-    public void A_log_is_kept_until_the_survivor_leads_and_may_be_the_next_one()
+    public void A_log_is_kept_until_the_survivor_leads_and_can_become_the_next_survivor()
     {
         using var cluster = WithRecords(5);
         cluster[1].Kill();
@@ -180,7 +180,7 @@ public class SurvivorTests
     }
 
     [Fact]
-    public void A_crash_between_the_entry_and_the_term_leaves_a_replica_that_starts_only_when_that_is_finished()
+    public void A_crash_between_writing_the_entry_and_the_term_blocks_startup_until_both_are_done()
     {
         using var cluster = WithRecords(5);
         cluster[2].Kill();
@@ -205,7 +205,7 @@ public class SurvivorTests
     }
 
     [Fact]
-    public void An_open_replica_says_what_it_has_and_whether_it_leads()
+    public void An_open_replica_reports_its_log_state_and_leadership()
     {
         using var cluster = WithRecords(2);
         var leader = cluster.Leader()!;
@@ -229,7 +229,7 @@ public class SurvivorTests
     }
 
     [Fact]
-    public void A_leader_that_sleeps_does_not_say_that_it_leads_once_its_majority_is_gone()
+    public void A_quiesced_leader_does_not_report_leadership_after_losing_its_majority()
     {
         using var cluster = WithRecords(2);
         cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 30_000, "the group asleep");

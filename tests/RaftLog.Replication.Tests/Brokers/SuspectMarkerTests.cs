@@ -40,7 +40,7 @@ public sealed class SuspectMarkerTests
     }
 
     [Fact]
-    public void A_sound_majority_fills_up_a_copy_by_itself()
+    public void A_healthy_majority_refills_a_restored_replica_automatically()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open();
@@ -139,7 +139,7 @@ public sealed class SuspectMarkerTests
     }
 
     [Fact]
-    public void Copies_from_before_the_partition_was_moved_away_elect_nobody_among_themselves()
+    public void Backups_from_before_a_reassignment_elect_no_leader_among_themselves()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open(0, new PartitionSettings(), 1, 2);
@@ -162,7 +162,7 @@ public sealed class SuspectMarkerTests
     }
 
     [Fact]
-    public void All_that_were_copied_at_rest_elect_a_leader_though_one_has_missed_a_change_of_members()
+    public void Cold_backups_of_all_replicas_elect_a_leader_although_one_missed_a_membership_change()
     {
         using var cluster = new ReplicationTestCluster(nodes: 4);
         cluster.Open(0, new PartitionSettings(), 1, 2, 3);
@@ -200,7 +200,7 @@ public sealed class SuspectMarkerTests
     }
 
     [Fact]
-    public void The_only_copy_does_not_wait_for_replicas_that_have_left_since_they_were_reported()
+    public void The_only_replica_does_not_wait_for_replicas_removed_since_the_last_report()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open();
@@ -230,7 +230,7 @@ public sealed class SuspectMarkerTests
     }
 
     [Fact]
-    public void A_replica_that_is_open_falls_under_suspicion_durably_before_it_is_called_so()
+    public void An_open_replica_persists_its_suspect_flag_before_reporting_it()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open();
@@ -252,7 +252,7 @@ public sealed class SuspectMarkerTests
     }
 
     [Fact]
-    public void A_leader_that_has_committed_holds_everything_and_stays()
+    public void A_leader_that_has_committed_has_all_entries_and_remains_leader()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open();

@@ -87,7 +87,7 @@ public sealed class TruncationTests
     }
 
     [Fact]
-    public void A_deposed_leader_follows_also_when_a_batch_decays_that_it_keeps()
+    public void A_deposed_leader_becomes_a_follower_even_if_a_retained_batch_is_corrupt()
     {
         using var cluster = new ReplicationTestCluster();
 

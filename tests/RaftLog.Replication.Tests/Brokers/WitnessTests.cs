@@ -13,7 +13,7 @@ public sealed class WitnessTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Writes_go_on_without_any_one_of_three_and_nothing_is_lost(int lost)
+    public void Writes_continue_without_loss_when_any_one_of_three_voters_is_down(int lost)
     {
         using var cluster = Ready();
         for (var i = 0; i < 20; i++)
@@ -37,7 +37,7 @@ public sealed class WitnessTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Writes_go_on_while_any_one_of_three_is_cut_off_and_it_is_whole_again_afterwards(int lost)
+    public void Writes_continue_while_any_voter_is_isolated_and_the_voter_catches_up_later(int lost)
     {
         using var cluster = Ready();
         for (var i = 0; i < 5; i++)
@@ -60,7 +60,7 @@ public sealed class WitnessTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Any_one_of_three_may_lose_its_log_and_is_filled_again(int lost)
+    public void Any_one_of_three_voters_can_lose_its_log_and_be_refilled(int lost)
     {
         using var cluster = Ready();
         for (var i = 0; i < 20; i++)
@@ -108,7 +108,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public void A_witness_whose_log_cannot_be_read_begins_anew_when_a_copy_leads()
+    public void A_witness_with_an_unreadable_log_is_reset_when_a_full_replica_leads()
     {
         using var cluster = Ready();
         for (var i = 0; i < 20; i++)
@@ -150,7 +150,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public void A_witness_is_no_replica_in_sync()
+    public void A_witness_is_not_in_the_ISR()
     {
         using var cluster = Ready(new PartitionSettings { MinInSyncReplicas = 2 });
         cluster.Run(500);
@@ -205,7 +205,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public void A_witness_that_counts_for_long_keeps_a_small_log_without_records()
+    public void A_long_active_witness_keeps_a_small_log_without_records()
     {
         using var cluster = Ready();
         cluster[cluster.Leader()!.Id.Value == 1 ? 2 : 1].Kill(isNoticed: true);
@@ -220,7 +220,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public void A_witness_takes_over_what_its_leader_has_trimmed_long_ago()
+    public void A_witness_catches_up_past_entries_that_its_leader_has_trimmed()
     {
         using var cluster = Ready(new PartitionSettings { SegmentBytes = 8192 });
         var leader = cluster.Leader()!;
@@ -266,7 +266,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public void A_group_with_a_witness_sleeps_and_wakes_when_a_copy_is_gone()
+    public void A_group_with_a_witness_quiesces_and_wakes_when_a_replica_is_lost()
     {
         using var cluster = Ready();
         Produce(cluster);
@@ -278,7 +278,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public void A_broker_s_witness_becomes_a_copy_and_a_copy_a_witness()
+    public void A_witness_and_a_full_replica_can_swap_brokers()
     {
         using var cluster = Ready();
         for (var i = 0; i < 10; i++)
@@ -359,7 +359,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public void A_witness_is_in_no_list_of_partitions_and_goes_with_its_topic()
+    public void A_witness_is_not_listed_as_a_partition_and_is_deleted_with_its_topic()
     {
         using var cluster = Ready();
         var host = cluster[3].Host!;

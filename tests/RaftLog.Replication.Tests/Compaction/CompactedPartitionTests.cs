@@ -49,7 +49,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void A_tombstone_goes_after_its_time_unless_it_is_the_last_record()
+    public void An_expired_tombstone_is_removed_unless_it_is_the_last_record()
     {
         Open(Compacted);
         Write("a=1 b=1 c=1 a= b=");
@@ -82,7 +82,7 @@ public sealed class CompactedPartitionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_copy_from_before_a_tombstone_that_has_gone_is_filled_anew(bool losesPower)
+    public void A_backup_older_than_a_removed_tombstone_is_refilled(bool losesPower)
     {
         Open(Compacted);
         Write("a=1");
@@ -127,7 +127,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void A_copy_is_filled_anew_when_the_others_have_lost_a_record_that_superseded_another()
+    public void A_restored_replica_is_refilled_when_the_others_lost_a_superseding_record()
     {
         var large = new string('x', 700);
         Open(Compacted with { SegmentBytes = 1024 });
@@ -192,7 +192,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void After_a_restart_nothing_is_done_twice_and_the_time_of_tombstones_runs_on()
+    public void A_restart_repeats_no_compaction_and_does_not_reset_tombstone_retention()
     {
         Open(Compacted);
         Write("a=1 a= b=1");
@@ -209,7 +209,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void An_open_transaction_holds_compaction_back_and_its_records_go_when_it_aborts()
+    public void An_open_transaction_blocks_compaction_and_its_records_are_removed_on_abort()
     {
         Open(Compacted);
         Write("a=1");
@@ -227,7 +227,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void Records_of_aborted_transactions_that_the_history_has_evicted_go_and_replace_nothing()
+    public void Records_of_evicted_aborted_transactions_are_removed_and_supersede_nothing()
     {
         Open(new PartitionSettings());
         Write("a=1");
@@ -298,7 +298,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void Replicas_with_little_memory_or_a_throttle_come_to_the_same_bytes_later()
+    public void Throttled_or_low_memory_replicas_eventually_have_identical_bytes()
     {
         Open(Compacted with { SegmentBytes = 2048 });
         _cluster[2].Host!.Cleaner.Options = new CleanerOptions { KeyMapBytes = 128 };
@@ -313,7 +313,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void A_replica_without_room_keeps_its_records_and_tries_again_ever_more_seldom()
+    public void A_replica_with_a_full_disk_keeps_its_records_and_retries_with_backoff()
     {
         Open(Compacted with { SegmentBytes = 1024 });
         Pause(3, true);
@@ -331,7 +331,7 @@ public sealed class CompactedPartitionTests : IDisposable
     }
 
     [Fact]
-    public void An_order_is_fulfilled_when_all_that_it_names_was_trimmed()
+    public void A_compaction_order_is_complete_when_its_whole_range_was_trimmed()
     {
         Open(Compacted);
         Write("a=1 a=2");

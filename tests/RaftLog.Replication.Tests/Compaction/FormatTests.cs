@@ -10,7 +10,7 @@ public sealed class FormatTests
     );
 
     [Fact]
-    public void An_order_has_these_bytes()
+    public void A_compaction_order_matches_its_golden_bytes()
     {
         var order = new CompactionOrder(new(100), new(10), [new(new(50), 1000)], [new(5), new(7)]);
 
@@ -28,7 +28,7 @@ public sealed class FormatTests
     }
 
     [Fact]
-    public void A_note_of_progress_has_these_bytes_and_an_unknown_one_means_none()
+    public void A_progress_note_matches_its_golden_bytes_and_an_unknown_note_means_no_progress()
     {
         var progress = new CompactionProgress(new(9), new(2)) { NextIndex = new(5), Expiring = (new(3), new(8)) };
         var note = Convert.FromHexString(

@@ -25,7 +25,7 @@ public sealed class KeyMapTests
         Assert.NotEqual(SipHash.WithNewSecret().Of("key"u8), SipHash.WithNewSecret().Of("key"u8));
 
     [Fact]
-    public void However_many_keys_come_it_stays_within_its_bound()
+    public void The_map_stays_within_its_memory_limit_for_any_number_of_keys()
     {
         const int BytesMax = 2 << 20;
         var map = new KeyMap();
@@ -49,7 +49,7 @@ public sealed class KeyMapTests
 
     // The first offsets have a bit each, the later ones are looked up by key.
     [Fact]
-    public void It_knows_what_a_dictionary_knows()
+    public void The_map_agrees_with_a_dictionary()
     {
         var (map, random, start) = (new KeyMap(), new Random(1), new Offset(1000));
         int[] keys = [.. Enumerable.Range(0, 5000).Select(i => (i / 50) + random.Next(30))];

@@ -26,7 +26,7 @@ public sealed class PlannerTests
     [InlineData(210, 0.5, null)]
     [InlineData(300, 0.25, 400L)]
     [InlineData(400, 0.0, null)]
-    public void Closed_segments_are_compacted_once_enough_of_them_is_new(long cleanEnd, double ratio, long? end) =>
+    public void Closed_segments_are_compacted_once_the_dirty_ratio_is_reached(long cleanEnd, double ratio, long? end) =>
         Assert.Equal(end, Next(Settings with { MinDirtyRatio = ratio }, Done(cleanEnd), 6000)?.End.Value);
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class PlannerTests
     [InlineData(6000L, 200L)]
     [InlineData(5999L, 100L)]
     [InlineData(null, null)]
-    public void Young_records_are_safe(long? nowMs, long? end) =>
+    public void Records_within_the_minimum_compaction_lag_are_not_compacted(long? nowMs, long? end) =>
         Assert.Equal(end, Next(Settings with { MinLagMs = 3000 }, Done(0), nowMs)?.End.Value);
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class PlannerTests
         Assert.Equal(end, Next(Settings with { MaxLagMs = 3000 }, Done(300), nowMs)?.End.Value);
 
     [Fact]
-    public void The_time_of_tombstones_runs_from_when_all_replicas_have_compacted()
+    public void Tombstone_retention_starts_when_all_replicas_have_compacted()
     {
         Assert.Null(Next(Settings, Done(400), 9000, tombstone: 350, cleanedByAll: 0));
         var marked = Next(Settings, Done(400), 10_000, tombstone: 350)!;
@@ -59,7 +59,7 @@ public sealed class PlannerTests
     }
 
     [Fact]
-    public void The_last_record_outlasts_its_time_until_another_follows()
+    public void The_last_record_is_kept_past_its_expiry_until_another_follows()
     {
         var marked = Done(400) with { Marks = [new(new(400), 0)] };
 
@@ -68,7 +68,7 @@ public sealed class PlannerTests
     }
 
     [Fact]
-    public void Few_marks_make_no_tombstone_go_early_and_none_much_later()
+    public void With_few_marks_tombstones_are_removed_neither_early_nor_much_too_late()
     {
         var order = Done(1_000_000);
         for (var nowMs = 1; nowMs < 5000; nowMs++)

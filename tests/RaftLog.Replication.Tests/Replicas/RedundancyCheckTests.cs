@@ -18,7 +18,7 @@ public sealed class RedundancyCheckTests
     [InlineData("1 2 3", "1", "", true, false)]
     [InlineData("1 2 3", "1 2 4", "", true, true)]
     [InlineData("2", "", "1", true, true)]
-    public void Only_present_voters_count_and_one_of_them_has_to_hold_records(
+    public void Only_current_voters_count_and_one_must_be_a_full_replica(
         string voters,
         string outgoing,
         string learners,
@@ -39,7 +39,7 @@ public sealed class RedundancyCheckTests
     }
 
     [Fact]
-    public void Those_whose_brokers_are_down_do_not_count_when_that_is_asked()
+    public void Voters_on_dead_brokers_do_not_count_when_liveness_is_required()
     {
         var configuration = RaftConfiguration.Create(Members("1 2 3"));
 

@@ -76,7 +76,7 @@ public sealed class MarkerTests : IDisposable
     }
 
     [Fact]
-    public void An_operator_aborts_what_is_open_and_does_not_get_in_the_coordinators_way()
+    public void An_operator_can_abort_an_open_transaction_without_disrupting_the_coordinator()
     {
         _steps.End(7, commits: true, timeMs: 1);
         Assert.Equal(

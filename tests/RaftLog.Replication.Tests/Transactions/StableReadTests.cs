@@ -63,7 +63,7 @@ public sealed class StableReadTests : IDisposable
     }
 
     [Fact]
-    public void Aborted_transactions_go_with_their_records_and_stay_for_a_read_under_way()
+    public void Aborted_transactions_are_trimmed_with_their_records_except_for_reads_in_progress()
     {
         for (var i = 0; i < 50; i++)
         {

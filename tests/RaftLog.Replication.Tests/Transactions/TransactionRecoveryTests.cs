@@ -31,7 +31,7 @@ public sealed class TransactionRecoveryTests
     }
 
     [Fact]
-    public void A_deposed_leader_takes_its_marker_back_and_gives_up_its_questions()
+    public void A_deposed_leader_reverts_its_marker_and_abandons_its_verifications()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
@@ -57,7 +57,7 @@ public sealed class TransactionRecoveryTests
     }
 
     [Fact]
-    public void Records_whose_marker_does_not_read_back_are_not_shown_by_the_next_commit()
+    public void The_next_commit_does_not_expose_records_whose_marker_is_corrupt()
     {
         var disk = new SimulatedDisk(1);
         var before = TransactionSteps.On(new Broker(disk));

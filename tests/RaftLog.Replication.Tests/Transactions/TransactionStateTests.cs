@@ -21,7 +21,7 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
-    public void A_snapshot_with_transactions_has_these_bytes_and_is_refused_when_cut_short()
+    public void A_snapshot_with_transactions_matches_its_golden_bytes_and_rejects_truncation()
     {
         Replay(TransactionSteps.Batch(7, -1), Abort(7), TransactionSteps.Batch(7, -1));
         var bytes = Snapshot();

@@ -18,7 +18,7 @@ public sealed class VerificationTests : IDisposable
     public void Dispose() => _broker.Dispose();
 
     [Fact]
-    public void One_question_serves_a_transaction_whose_batches_keep_their_order_while_others_pass()
+    public void A_transaction_is_verified_once_keeps_its_batch_order_and_blocks_no_other_producer()
     {
         var (first, second) = (_steps.Write(7, 0), _steps.Write(7, 1));
         var other = _steps.Write(8, 0, isTransactional: false);
@@ -47,7 +47,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public void With_protocol_v2_the_marker_of_the_transaction_before_costs_no_second_question()
+    public void With_protocol_v2_the_previous_marker_causes_no_second_verification()
     {
         _steps.Write(7, 0);
         _steps.Answer(ProduceStatus.Ok);
@@ -85,7 +85,10 @@ public sealed class VerificationTests : IDisposable
     [Theory]
     [InlineData(false, ProduceStatus.Ok)]
     [InlineData(true, ProduceStatus.OutOfOrderSequence)]
-    public void Only_with_protocol_v1_an_unknown_producer_may_begin_anywhere(bool isProtocolV2, ProduceStatus expected)
+    public void An_unknown_producer_may_start_at_any_sequence_only_with_protocol_v1(
+        bool isProtocolV2,
+        ProduceStatus expected
+    )
     {
         _steps.IsProtocolV2 = isProtocolV2;
         var batch = _steps.Write(7, 1);

@@ -85,7 +85,7 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task A_token_changes_nothing()
+    public async Task A_token_grants_no_write_access()
     {
         await using var broker = await StartAsync();
 
@@ -184,7 +184,7 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Fact]
-    public void A_renewed_token_counts_and_the_old_one_does_not()
+    public void A_rotated_token_is_accepted_and_the_old_token_is_rejected()
     {
         using var bench = new AuthenticationHarness();
         var path = Write("token", Token);
@@ -228,7 +228,7 @@ public sealed class AdminAccessTests : IDisposable
     [InlineData("address: '::1'", false)]
     [InlineData("address: 0.0.0.0, insecure: true", false)]
     [InlineData("tokenFile: f", true)]
-    public void Only_loopback_and_what_is_meant_for_all_is_open(string admin, bool isAsked)
+    public void Only_loopback_and_explicitly_public_endpoints_are_open(string admin, bool isAsked)
     {
         var configuration = Load.All($"admin: {{ {admin} }}", []);
 

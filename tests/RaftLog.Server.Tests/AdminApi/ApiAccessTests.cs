@@ -36,7 +36,7 @@ public sealed class ApiAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task Pages_of_other_sites_get_nothing_from_an_open_endpoint()
+    public async Task Cross_site_requests_get_nothing_from_an_open_endpoint()
     {
         await using var broker = await StartAsync(static _ => { });
         using var api = new ApiClient(broker);
@@ -121,7 +121,7 @@ public sealed class ApiAccessTests : IDisposable
     [InlineData("logins", HttpStatusCode.Unauthorized)]
     [InlineData("certificates", HttpStatusCode.OK)]
     [InlineData("other certificates", HttpStatusCode.Unauthorized)]
-    public async Task A_certificate_counts_only_where_a_listener_would_take_it(
+    public async Task A_certificate_is_accepted_only_if_a_listener_would_accept_it(
         string listenerTakes,
         HttpStatusCode expected
     )
@@ -217,7 +217,7 @@ public sealed class ApiAccessTests : IDisposable
         );
 
     [Fact]
-    public async Task A_user_sees_and_does_what_the_rules_allow()
+    public async Task ACLs_determine_what_a_user_can_see_and_do()
     {
         await using var broker = await StartAsync(static options =>
         {

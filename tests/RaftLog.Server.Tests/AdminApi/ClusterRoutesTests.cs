@@ -44,7 +44,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
-    public async Task A_topic_shows_its_replicas_and_offsets_also_where_it_has_none()
+    public async Task A_topic_shows_its_replicas_and_offsets_on_a_broker_without_a_replica()
     {
         await cluster.CreateAsync("shown", partitions: 2, replicas: 2);
         await cluster.ProduceAsync("shown", 1, Batches.Of("a", "b", "c"));
@@ -145,7 +145,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
-    public async Task Events_tell_a_creation_once_and_its_audit_only_by_that_kind()
+    public async Task A_creation_is_listed_once_and_its_audit_event_only_under_the_audit_kind()
     {
         await cluster.CreateAsync("told");
 
@@ -165,7 +165,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
-    public async Task Another_brokers_configs_are_its_own()
+    public async Task Configs_of_another_broker_come_from_that_broker()
     {
         var configs = (await cluster.Api.GetAsync<ConfigList>("brokers/3/configs")).Items;
 
@@ -218,7 +218,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
         (await cluster.Api.SettledAsync(path, body)).AssertProblem(status, said);
 
     [Fact]
-    public async Task A_body_may_begin_with_a_byte_order_mark_and_not_be_endless()
+    public async Task A_body_may_have_a_byte_order_mark_and_is_limited_in_size()
     {
         Assert.Equal(
             "bom",

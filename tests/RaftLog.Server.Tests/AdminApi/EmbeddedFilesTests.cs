@@ -19,7 +19,7 @@ public sealed class EmbeddedFilesTests
     [Theory]
     [InlineData("/", Browser, "text/html; charset=utf-8", "no-cache")]
     [InlineData("/assets/app-1a2b.js", "*/*", "text/javascript; charset=utf-8", "max-age=31536000, immutable")]
-    public async Task A_file_comes_with_its_type_its_policy_and_a_tag(
+    public async Task A_file_is_served_with_its_content_type_policy_and_ETag(
         string path,
         string accept,
         string type,

@@ -91,7 +91,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
-    public async Task A_group_with_a_member_shows_who_reads_what_and_is_not_moved()
+    public async Task An_active_group_shows_its_assignments_and_rejects_offset_resets()
     {
         await FillAsync("joined");
         await cluster.CommitAsync("joiner", "joined", 4);
@@ -166,7 +166,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     [InlineData("offset", 2L, 2)]
     [InlineData("shift", -1L, 3)]
     [InlineData("shift", long.MaxValue, 10)]
-    public async Task A_dry_run_says_what_the_move_then_does(string to, long? value, long after)
+    public async Task A_dry_run_predicts_the_offset_reset(string to, long? value, long after)
     {
         var name = $"moved-{to}{value}";
         await FillAsync(name);
@@ -207,7 +207,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
-    public async Task A_plan_does_what_its_dry_run_said_once_and_only_from_where_that_was()
+    public async Task A_reset_plan_applies_once_and_only_if_offsets_are_unchanged_since_its_dry_run()
     {
         await FillAsync("planned");
         await cluster.CommitAsync("planned", "planned", 4);
@@ -259,7 +259,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     [InlineData(""" "to":"end","partitions":[] """, 400, "Omit it to reset all partitions.")]
     [InlineData(""" "to":"end","partitions":[2] """, 404, "has no partition 2")]
     [InlineData(""" "to":"shift","value":1 """, 400, "has no offset in unmoved/1 to shift")]
-    public async Task A_move_that_is_wrong_moves_nothing(string fields, int status, string said)
+    public async Task An_invalid_offset_reset_changes_nothing(string fields, int status, string said)
     {
         await FillAsync("unmoved");
         await cluster.CommitAsync("unmoved", "unmoved", 4);

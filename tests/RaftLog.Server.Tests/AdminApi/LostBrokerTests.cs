@@ -85,7 +85,7 @@ public sealed class LostBrokerTests
     }
 
     [Fact]
-    public async Task A_broker_that_hangs_is_given_up()
+    public async Task A_request_to_a_hung_broker_times_out()
     {
         var time = new FakeTimeProvider();
         var calls = new PeerCallDispatcher();
@@ -103,7 +103,7 @@ public sealed class LostBrokerTests
     }
 
     [Fact]
-    public async Task A_broker_of_the_release_before_is_named_as_such()
+    public async Task A_broker_of_the_previous_release_is_reported_as_such()
     {
         var problem = await Assert.ThrowsAsync<ApiException>(() =>
             AskAsync(new PeerCallDispatcher(), new FakeTimeProvider())
@@ -117,7 +117,7 @@ public sealed class LostBrokerTests
     }
 
     [Fact]
-    public void A_storm_of_elections_pushes_out_only_elections()
+    public void An_election_storm_evicts_only_election_events()
     {
         var history = new RecentHistory(new FakeTimeProvider());
         history.Add(

@@ -29,7 +29,7 @@ public sealed class OlderWatchTests
         """;
 
     [Fact]
-    public void A_refused_certificate_is_evidence_in_its_words_and_the_cause_by_its_field()
+    public void A_rejected_certificate_is_evidence_as_text_and_the_cause_only_by_its_field()
     {
         var older = JsonSerializer.Deserialize(Watch, ApiJson.Default.BrokerObservation)!;
         var newer = older with { Links = [older.Links[0] with { IsCertificateRefused = true }] };

@@ -13,7 +13,7 @@ public sealed partial class OpenApiTests(SharedCluster cluster)
     private static readonly string Root = ConfigurationReferenceTests.RepositoryRoot();
 
     [Fact]
-    public async Task The_document_that_is_served_is_that_of_the_routes()
+    public async Task The_served_document_matches_the_routes()
     {
         var expected = new OpenApiDocument().Write();
 

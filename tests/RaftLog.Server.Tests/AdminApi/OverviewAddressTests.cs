@@ -10,7 +10,7 @@ public sealed class OverviewAddressTests
     [InlineData("127.0.0.1", "localhost:19092")]
     [InlineData("2001:db8::1", "[2001:db8::1]:9094")]
     [InlineData("proxy.test", "raftlog-1:9092")]
-    public void It_is_that_of_the_listener_on_the_host_that_was_asked(string host, string expected) =>
+    public void The_address_is_that_of_the_listener_on_the_requested_host(string host, string expected) =>
         Assert.Equal(
             expected,
             OverviewResource.AddressFor(

@@ -9,7 +9,7 @@ public sealed class PagingTests
     [InlineData("lag", 7)]
     [InlineData("-lag", 50)]
     [InlineData("-lag", 1000)]
-    public void Pages_of_a_shuffled_list_hold_each_item_once_and_equals_by_name(string sort, int limit)
+    public void Pages_of_a_shuffled_list_hold_each_item_once_with_ties_ordered_by_name(string sort, int limit)
     {
         var random = new Random(limit);
         Paging.SortPosition[] all =

@@ -12,7 +12,7 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
     private static readonly long Epoch = DateTimeOffset.UtcNow.AddMinutes(-30).ToUnixTimeMilliseconds();
 
     [Fact]
-    public async Task Bytes_come_back_as_they_went_in_through_any_broker()
+    public async Task Record_bytes_round_trip_through_any_broker()
     {
         await cluster.CreateAsync("bytes", partitions: 3);
         const string Record =
@@ -110,7 +110,7 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
     [InlineData("offset=2&order=newest", "c b a")]
     [InlineData("offset=9007199254740993", "")]
     [InlineData("offset=9007199254740993&order=newest&limit=2", "e d")]
-    public async Task An_offset_says_where_to_begin(string query, string expected)
+    public async Task Reading_starts_at_the_given_offset(string query, string expected)
     {
         var topic = $"sought{query.Length}";
         await cluster.CreateAsync(topic);

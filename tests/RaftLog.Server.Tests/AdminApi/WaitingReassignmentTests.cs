@@ -9,7 +9,7 @@ namespace RaftLog.Server.Tests.AdminApi;
 public sealed class WaitingReassignmentTests
 {
     [Fact]
-    public async Task It_is_explained_and_can_be_cancelled_while_the_broker_is_still_down()
+    public async Task A_blocked_reassignment_is_explained_and_can_be_cancelled_while_the_broker_is_down()
     {
         const string Question = "explain/partitions/orders/0?watchMs=100";
         await using var cluster = await TestCluster.FormedAsync(3);

@@ -11,7 +11,7 @@ public sealed class BootstrapRulesTests
     private static readonly ImmutableArray<NodeId> Seeds = [new(1), new(2), new(3)];
 
     [Fact]
-    public void Without_all_seeds_nothing_begins()
+    public void Formation_does_not_start_without_all_seeds()
     {
         var wait = Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own: null, Seen(Empty(2))));
         Assert.Contains("unreachable: 3", wait.Missing, StringComparison.Ordinal);
@@ -47,7 +47,7 @@ public sealed class BootstrapRulesTests
         Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own: null, Seen(Empty(2))));
 
     [Fact]
-    public void It_is_complete_once_every_voter_keeps_it_and_not_before()
+    public void Formation_completes_only_when_every_voter_has_persisted_it()
     {
         var own = Formation("c-1", isComplete: false, uuids: [1, 2, 3]);
 
@@ -63,7 +63,7 @@ public sealed class BootstrapRulesTests
     }
 
     [Fact]
-    public void A_voter_that_was_wiped_while_it_was_formed_is_not_waited_for()
+    public void Formation_does_not_wait_for_a_voter_that_was_wiped_meanwhile()
     {
         var own = Formation("c-1", isComplete: false, uuids: [71, 2, 3]);
 
@@ -116,7 +116,7 @@ public sealed class BootstrapRulesTests
     }
 
     [Fact]
-    public void Contradictions_are_refused_in_words()
+    public void Contradictions_are_rejected_with_an_explanation()
     {
         var one = Formation("c-1", isComplete: true, uuids: [1, 2, 3]);
         var other = Formation("c-2", isComplete: true, uuids: [1, 2, 3]);
@@ -145,7 +145,7 @@ public sealed class BootstrapRulesTests
     }
 
     [Fact]
-    public void A_broker_that_is_no_seed_forms_nothing_and_joins_what_there_is()
+    public void A_non_seed_broker_only_joins_an_existing_cluster()
     {
         Assert.IsType<BootstrapStep.Wait>(Rules(9).Decide(own: null, Seen(Empty(1), Empty(2), Empty(3))));
         var formed = Formation("c-1", isComplete: true, uuids: [1, 2, 3]);
@@ -160,7 +160,7 @@ public sealed class BootstrapRulesTests
     }
 
     [Fact]
-    public void A_description_comes_back_as_it_was_and_every_truncation_is_refused()
+    public void A_description_round_trips_and_every_truncation_is_rejected()
     {
         foreach (
             var description in (SeedDescription[])
@@ -179,7 +179,7 @@ public sealed class BootstrapRulesTests
     /// a time. No second cluster completes while a voter of the first remains.
     /// </summary>
     [Fact]
-    public void However_forming_is_interrupted_there_is_one_cluster() =>
+    public void Interrupted_formation_always_yields_one_cluster() =>
         Gen.Select(Gen.Int[0, 2], Gen.Int[0, 9], Gen.Int[0, 7])
             .Array[1, 60]
             .ForAll(

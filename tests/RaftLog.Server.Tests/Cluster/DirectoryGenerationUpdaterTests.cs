@@ -7,7 +7,7 @@ namespace RaftLog.Server.Tests.Cluster;
 public sealed class DirectoryGenerationUpdaterTests
 {
     [Fact]
-    public async Task A_broker_that_wrote_makes_its_directory_older_and_the_others_remember_that()
+    public async Task Writes_advance_the_directory_generation_and_peers_record_it()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         var generationUpdater = cluster[1].Node.GenerationUpdater!;

@@ -7,7 +7,7 @@ namespace RaftLog.Server.Tests.Cluster;
 public sealed class HighWatermarkFetcherTests
 {
     [Fact]
-    public async Task A_leader_that_does_not_respond_in_time_costs_its_own_partitions_only()
+    public async Task A_leader_timeout_affects_only_the_partitions_of_that_leader()
     {
         await using var broker = await TestBroker.StartAsync();
         foreach (var id in (int[])[2, 3])

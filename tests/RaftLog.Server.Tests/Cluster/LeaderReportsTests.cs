@@ -11,7 +11,7 @@ public sealed class LeaderReportsTests
     /// looked already reported and was never sent, so clients saw the replica as out of sync.
     /// </summary>
     [Fact]
-    public async Task A_report_is_known_by_its_number_and_not_by_what_it_says()
+    public async Task A_report_is_identified_by_its_number_and_not_by_its_content()
     {
         await using var broker = await TestBroker.StartAsync();
         foreach (var id in (int[])[2, 3, 4])

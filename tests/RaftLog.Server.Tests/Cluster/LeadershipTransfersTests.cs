@@ -15,7 +15,7 @@ public sealed class LeadershipTransfersTests
     private static readonly PeerIdentity Peer = new(new NodeId(7), Guid.Empty, Guid.Empty, "cluster");
 
     [Fact]
-    public async Task A_partition_that_is_not_here_has_no_leader_here()
+    public async Task A_partition_that_is_not_hosted_has_no_local_leader()
     {
         await using var broker = await TestBroker.StartAsync();
         var transfers = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);

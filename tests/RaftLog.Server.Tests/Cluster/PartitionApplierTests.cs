@@ -11,7 +11,7 @@ public sealed class PartitionApplierTests
     /// reassigned away from both.
     /// </summary>
     [Fact]
-    public async Task Metadata_that_may_be_old_open_nothing_before_the_controller_has_said_what_is_new()
+    public async Task Possibly_stale_metadata_opens_no_partition_before_catching_up_with_the_controller()
     {
         await using var cluster = await TestBroker.StartAsync();
         await using var broker = await TestBroker.StartAsync();

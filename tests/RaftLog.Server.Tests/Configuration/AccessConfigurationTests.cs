@@ -10,7 +10,7 @@ public class AccessConfigurationTests
     [Theory]
     [InlineData("[admin, 'User:CN=ops,O=Acme']")]
     [InlineData("'admin;User:CN=ops,O=Acme'")]
-    public void Super_users_are_a_list_or_one_text_and_the_administrator_is_one(string names)
+    public void Super_users_are_a_list_or_a_string_and_include_the_administrator(string names)
     {
         var configuration = Load.All(
             $"{Logins}security:\n  authorizer: acl\n  superUsers: {names}\n  administrator: {{ name: first, password: p }}",
@@ -42,7 +42,7 @@ public class AccessConfigurationTests
     }
 
     [Fact]
-    public void A_cluster_that_nobody_could_ever_administer_does_not_start()
+    public void A_cluster_without_any_possible_administrator_does_not_start()
     {
         Assert.Equal(
             [
@@ -70,7 +70,7 @@ public class AccessConfigurationTests
     }
 
     [Fact]
-    public void Settings_that_change_nothing_are_warned_of()
+    public void Ineffective_settings_cause_a_warning()
     {
         Assert.Contains(WarningsOf("security:\n  superUsers: [admin]"), static warning =>
             warning.StartsWith("security.superUsers has no effect", StringComparison.Ordinal)

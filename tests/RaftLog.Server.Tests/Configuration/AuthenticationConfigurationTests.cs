@@ -15,7 +15,7 @@ public sealed class AuthenticationConfigurationTests : IDisposable
     [InlineData("[SCRAM-SHA-512, PLAIN]")]
     [InlineData("'SCRAM-SHA-512,PLAIN'")]
     [InlineData("\"scram-sha-512, plain\"")]
-    public void Mechanisms_are_a_list_or_one_text(string mechanisms)
+    public void Mechanisms_are_a_list_or_a_string(string mechanisms)
     {
         var configuration = Load.All($"{Listener}    sasl: {{ mechanisms: {mechanisms}, sessionLifetime: 1h }}", []);
 
@@ -96,7 +96,7 @@ public sealed class AuthenticationConfigurationTests : IDisposable
         "oauth.jwksUrl: must be an https URL"
     )]
     [InlineData("issuer: i, audience: a, jwksUrl: issuer.test", "oauth.jwksUrl: must be an https URL")]
-    public void Tokens_need_an_issuer_an_audience_and_keys_that_nobody_can_change(string oauth, string? expected)
+    public void Tokens_require_an_issuer_an_audience_and_a_secure_key_source(string oauth, string? expected)
     {
         var configuration = Load.All($"{Listener}    sasl: {{ mechanisms: OAUTHBEARER, oauth: {{ {oauth} }} }}", []);
 
@@ -110,7 +110,7 @@ public sealed class AuthenticationConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Keys_for_tokens_that_nobody_may_send_are_refused() =>
+    public void Token_settings_are_rejected_if_no_listener_accepts_tokens() =>
         Assert.Contains(
             "oauth.jwksFile: has no effect, because listeners.0.sasl.mechanisms has no OAUTHBEARER",
             Assert.Single(Load.All($"{Listener}    sasl: {{ oauth: {{ jwksFile: f }} }}", []).Lines()),

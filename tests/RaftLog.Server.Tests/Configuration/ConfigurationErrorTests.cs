@@ -237,7 +237,7 @@ public class ConfigurationErrorTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void File_with_a_mistake_says_where_and_what(string yaml, string[] lines)
+    public void A_file_error_reports_its_location_and_cause(string yaml, string[] lines)
     {
         var configuration = Load.Yaml(yaml);
 
@@ -301,7 +301,7 @@ public class ConfigurationErrorTests
         "cluster.seeds=1@localhost:1,2@b:2,1@b:3",
         "--set cluster.seeds=1@localhost:1,2@b:2,1@b:3: cluster.seeds.2.id: 1 is already the id of cluster.seeds.0"
     )]
-    public void Setting_with_a_mistake_says_what(string setting, string line) =>
+    public void An_invalid_setting_reports_the_cause(string setting, string line) =>
         Assert.Equal([line], Load.Set(setting).Lines());
 
     /// <summary>
@@ -332,7 +332,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void Variables_that_only_look_like_ours_are_left_alone()
+    public void Unrelated_variables_with_the_same_prefix_are_ignored()
     {
         var environment = new Dictionary<string, string>
         {
@@ -420,7 +420,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void File_nested_without_end_is_an_error_and_not_a_stack_overflow()
+    public void Excessive_nesting_is_an_error_and_not_a_stack_overflow()
     {
         var lines = Load.Yaml(string.Concat(Enumerable.Repeat("[", 100_000))).Lines();
 
@@ -438,7 +438,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void Topic_default_is_judged_by_the_rules_of_the_broker()
+    public void Topic_defaults_are_validated_by_the_broker_rules()
     {
         var configuration = Load.All(
             "topicDefaults:\n  retention.mss: 1\n  cleanup.policy: shred\n  retention.ms: 7d\n",
@@ -457,7 +457,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void Numbers_of_Kafkas_configs_are_refused_with_their_bounds()
+    public void Out_of_range_Kafka_config_values_are_rejected_with_their_bounds()
     {
         var configuration = Load.All(
             "topicDefaults:\n  segment.bytes: 100GiB\n  retention.ms: 7 days\n  num.partitions: -4\n",
@@ -486,7 +486,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void Configs_of_coordinators_have_a_section_of_their_own_and_are_sent_there()
+    public void Misplaced_coordinator_configs_point_to_their_own_section()
     {
         var configuration = Load.All(
             "topicDefaults:\n  group.max.size: 5\n  retention.ms: 1d\ngroups:\n  group.max.size: 5\n  group.max.sise: 5\n  retention.ms: 7d\n  session: [1]\n",
@@ -533,7 +533,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void Values_of_coordinators_configs_are_judged_as_Kafka_does()
+    public void Coordinator_configs_are_validated_as_in_Kafka()
     {
         var configuration = Load.All(
             "groups:\n  offsets.topic.num.partitions: 0\n  group.max.size: many\n",
@@ -547,7 +547,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void Options_made_by_hand_are_held_to_the_same_bounds()
+    public void Options_built_in_code_have_the_same_bounds()
     {
         var options = new BrokerOptions
         {
@@ -569,7 +569,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void Listener_that_anyone_reaches_is_warned_about()
+    public void An_unprotected_remote_listener_causes_a_warning()
     {
         var options = Load.Set(
             "listeners.0.address=0.0.0.0",

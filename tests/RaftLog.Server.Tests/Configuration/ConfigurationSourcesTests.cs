@@ -37,7 +37,7 @@ public class ConfigurationSourcesTests
     }
 
     [Fact]
-    public void Stronger_source_repairs_a_wrong_value()
+    public void A_higher_priority_source_overrides_an_invalid_value()
     {
         var configuration = Load.All("node:\n  id: x1\n", [], ["node.id=4"]);
 
@@ -97,7 +97,7 @@ public class ConfigurationSourcesTests
     }
 
     [Fact]
-    public void Seeds_can_be_items_or_one_text()
+    public void Seeds_are_a_list_or_a_string()
     {
         foreach (
             var yaml in (string[])
@@ -183,7 +183,7 @@ public class ConfigurationSourcesTests
     }
 
     [Fact]
-    public void Anchors_repeat_what_they_name()
+    public void YAML_aliases_expand_to_their_anchors()
     {
         var options = Load.Yaml("node: { rack: &here zone-a }\ncluster: { name: *here }\n").Options;
 
@@ -191,7 +191,7 @@ public class ConfigurationSourcesTests
     }
 
     [Fact]
-    public void An_alias_is_a_copy_that_other_sources_change_alone()
+    public void Overriding_an_alias_does_not_change_its_anchor()
     {
         const string Yaml = "listeners:\n  - &first { name: a, port: 1, address: 127.0.0.1 }\n  - *first\n";
 
@@ -203,7 +203,7 @@ public class ConfigurationSourcesTests
     }
 
     [Fact]
-    public void Merge_keys_take_in_what_a_section_does_not_say_itself()
+    public void Merge_keys_supply_the_keys_that_a_section_omits()
     {
         const string Yaml = """
             listeners:
@@ -223,7 +223,7 @@ public class ConfigurationSourcesTests
     }
 
     [Fact]
-    public void Aliases_of_aliases_end_before_the_memory_does()
+    public void Nested_alias_expansion_is_bounded()
     {
         var lines = Enumerable
             .Range(1, 30)

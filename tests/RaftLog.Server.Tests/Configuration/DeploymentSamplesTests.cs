@@ -82,7 +82,7 @@ public class DeploymentSamplesTests
     }
 
     [Fact]
-    public void Kubernetes_mounts_what_the_configuration_names_and_asks_where_the_broker_responds()
+    public void Kubernetes_mounts_and_probes_match_the_configuration()
     {
         var objects = Kubernetes();
         var options = Valid(

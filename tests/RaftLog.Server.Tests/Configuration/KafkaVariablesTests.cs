@@ -16,7 +16,7 @@ public class KafkaVariablesTests
     [Theory]
     [InlineData("")]
     [InlineData("RAFTLOG_KAFKA_VARIABLES=false")]
-    public void Without_the_switch_none_is_looked_at(string word)
+    public void Kafka_variables_are_ignored_unless_enabled(string word)
     {
         var read = Parse(
             $"{word} KAFKA_HOME=/opt/kafka KAFKA_PORT=tcp://10.0.0.1:9092 KAFKA_NODE_ID=7 KAFKA_LISTENERS=nonsense CLUSTER_ID=prod"
@@ -166,14 +166,14 @@ public class KafkaVariablesTests
     [InlineData("KAFKA_MESSAGE_MAX_BYTES=2000000", "max.message.bytes", "2000000")]
     [InlineData("KAFKA_LOG_CLEANUP_POLICY=compact", "cleanup.policy", "compact")]
     [InlineData("KAFKA_NUM_PARTITIONS=6", "num.partitions", "6")]
-    public void Defaults_of_topics_go_by_the_names_and_units_of_a_broker(
+    public void Topic_defaults_use_the_names_and_units_of_broker_configs(
         string variables,
         string config,
         string value
     ) => Assert.Equal(KeyValuePair.Create(config, value), Assert.Single(Valid(variables).Options.TopicDefaults));
 
     [Fact]
-    public void They_are_above_the_file_and_below_our_own_variables_and_the_command_line()
+    public void Kafka_variables_override_the_file_but_not_RaftLog_variables_or_the_command_line()
     {
         var read = Parse(
             $"{On} KAFKA_NODE_ID=2 KAFKA_BROKER_RACK=kafka KAFKA_LOG_DIRS=/kafka KAFKA_LISTENERS=PLAINTEXT://[::1]:1 RAFTLOG__NODE__RACK=own RAFTLOG__LISTENERS__0__PORT=2",
@@ -261,7 +261,7 @@ public class KafkaVariablesTests
     [Theory]
     [InlineData("SSL", TlsClientAuth.Require)]
     [InlineData("SASL_SSL", TlsClientAuth.None)]
-    public void Certificates_of_clients_are_asked_for_where_Kafka_would(string protocol, TlsClientAuth asked) =>
+    public void Client_certificates_are_requested_as_in_Kafka(string protocol, TlsClientAuth asked) =>
         Assert.Equal(
             asked,
             Parse($"{On} KAFKA_LISTENERS={protocol}://localhost:9092 KAFKA_SSL_CLIENT_AUTH=required")
@@ -304,7 +304,7 @@ public class KafkaVariablesTests
     [InlineData("KAFKA_SSL_CLIENT_AUTH=required", "saslTls", false)]
     [InlineData("KAFKA_CONNECTIONS_MAX_REAUTH_MS=60000", "saslPlaintext", true)]
     [InlineData("KAFKA_CONNECTIONS_MAX_REAUTH_MS=0", "saslPlaintext", false)]
-    public void A_protection_that_would_be_ignored_stops_the_start(string variable, string security, bool isError)
+    public void An_unsupported_security_setting_prevents_startup(string variable, string security, bool isError)
     {
         var lines = Parse($"{On} {variable}", $"listeners: [{{ name: external, security: {security} }}]").Lines();
 

@@ -16,7 +16,7 @@ public sealed class KafkaVolumesTests : IDisposable
     [InlineData("/var/lib/kafka/data", "/var/lib/kafka/data")]
     [InlineData("/bitnami/kafka", "/bitnami/kafka")]
     [InlineData("/bitnami", "/bitnami/kafka")]
-    public void One_that_would_stay_empty_is_refused_until_it_is_named(string mount, string folder)
+    public void An_unused_Kafka_volume_is_rejected_until_it_is_configured(string mount, string folder)
     {
         Mount(mount);
 
@@ -29,7 +29,7 @@ public sealed class KafkaVolumesTests : IDisposable
     }
 
     [Fact]
-    public void Other_mounts_and_a_system_that_tells_of_none_are_in_order()
+    public void Unrelated_mounts_and_missing_mount_information_are_accepted()
     {
         Assert.Empty(Judge(ImageDataDir).Errors);
         Mount("/bitnami/kafka/config/certs");
@@ -43,7 +43,7 @@ public sealed class KafkaVolumesTests : IDisposable
     [InlineData("/data", false)]
     [InlineData("/data/kafka/", false)]
     [InlineData("/var/lib/raftlog/other", false)]
-    public void A_folder_that_is_named_and_in_no_volume_gets_a_warning(string dataDir, bool isLost)
+    public void A_configured_folder_outside_any_volume_causes_a_warning(string dataDir, bool isLost)
     {
         Mount("/data");
 
@@ -57,7 +57,7 @@ public sealed class KafkaVolumesTests : IDisposable
     }
 
     [Fact]
-    public void Data_in_the_folder_of_the_image_still_start_with_a_warning()
+    public void Existing_data_in_the_image_folder_starts_with_a_warning()
     {
         Mount("/var/lib/kafka/data");
         Write("/var/lib/kafka/data/meta.properties");
@@ -77,7 +77,7 @@ public sealed class KafkaVolumesTests : IDisposable
     [InlineData("/var/lib/kafka/data", "meta.properties")]
     [InlineData("/bitnami/kafka", "data/meta.properties")]
     [InlineData("/var/lib/raftlog", "meta.properties")]
-    public void Data_of_Kafka_are_refused_whether_they_are_named_or_not(string mount, string file)
+    public void Kafka_data_is_rejected_whether_or_not_its_folder_is_configured(string mount, string file)
     {
         Mount(mount);
         Write($"{mount}/{file}");
@@ -94,7 +94,7 @@ public sealed class KafkaVolumesTests : IDisposable
     [Theory]
     [InlineData("meta.json")]
     [InlineData("state.journal")]
-    public void Our_own_data_are_not_taken_for_those_of_Kafka(string file)
+    public void RaftLog_data_is_not_mistaken_for_Kafka_data(string file)
     {
         Write("/var/lib/kafka/data/meta.properties");
         Write($"/var/lib/kafka/data/{file}");
@@ -105,7 +105,7 @@ public sealed class KafkaVolumesTests : IDisposable
     [Theory]
     [InlineData("true", false)]
     [InlineData("false", true)]
-    public void They_are_looked_at_only_with_the_variables_of_Kafka(string isOn, bool isValid)
+    public void Volumes_are_checked_only_when_Kafka_variables_are_enabled(string isOn, bool isValid)
     {
         Write("/data/meta.properties");
         var file = Write("/broker.yaml");

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Tests.Configuration;
 public sealed class MetaPropertiesTests
 {
     [Fact]
-    public async Task A_broker_says_in_its_data_directory_who_it_is()
+    public async Task A_broker_writes_its_identity_to_its_data_directory()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
 

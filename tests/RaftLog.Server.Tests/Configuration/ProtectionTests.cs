@@ -48,7 +48,7 @@ public sealed class ProtectionTests
     }
 
     [Fact]
-    public void Permissions_come_after_tls_between_brokers_is_required()
+    public void Authorization_is_enabled_after_tls_between_brokers_is_required()
     {
         const string Access = "security: { authorizer: acl, superUsers: ['User:ANONYMOUS'] }\n";
         var line = Assert.Single(
@@ -73,8 +73,7 @@ public sealed class ProtectionTests
     [InlineData(Open)]
     [InlineData(Open + "  secretFile: s\n" + Logins)]
     [InlineData(Seeds + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c } }\n" + Logins)]
-    public void Other_brokers_need_no_secret_where_none_is_missing(string yaml) =>
-        Assert.Empty(Load.Yaml(yaml).Lines());
+    public void Safe_configurations_need_no_peer_secret(string yaml) => Assert.Empty(Load.Yaml(yaml).Lines());
 
     [Theory]
     [InlineData(Open + "  secretFile: s\n" + Logins, true)]
@@ -84,7 +83,7 @@ public sealed class ProtectionTests
         Seeds + "  secretFile: s\n  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c } }\n" + Logins,
         false
     )]
-    public void Credentials_that_cross_between_brokers_in_clear_text_are_warned_of(string yaml, bool isWarned) =>
+    public void Credentials_sent_between_brokers_in_plaintext_cause_a_warning(string yaml, bool isWarned) =>
         Assert.Equal(isWarned, Warnings(yaml).Exists(static w => w.StartsWith(NotEncrypted, StringComparison.Ordinal)));
 
     /// <summary>
@@ -93,7 +92,10 @@ public sealed class ProtectionTests
     [Theory]
     [InlineData("", true)]
     [InlineData("listeners: [{ name: a }, { name: b, port: 9095, security: saslPlaintext }]\n", false)]
-    public void An_administrator_is_warned_of_while_nobody_has_to_log_in(string listeners, bool isWarned)
+    public void An_administrator_causes_a_warning_while_no_listener_requires_authentication(
+        string listeners,
+        bool isWarned
+    )
     {
         const string Warning =
             "security.administrator has no effect, because no listener uses SASL; set a listener's security to saslTls or saslPlaintext";

@@ -25,7 +25,7 @@ public sealed class InFlightBatchesTests
     }
 
     [Fact]
-    public void A_batch_of_an_earlier_life_is_counted_and_belongs_to_nobody()
+    public void A_batch_from_before_a_reload_is_counted_but_has_no_owner()
     {
         var (first, second) = (Added(), Added());
         _inFlight.Reset();

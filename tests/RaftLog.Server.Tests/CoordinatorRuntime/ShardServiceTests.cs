@@ -25,7 +25,7 @@ public sealed class ShardServiceTests : IDisposable
     }
 
     [Fact]
-    public void Nobody_waits_for_a_broker_that_does_not_lead_or_that_stops()
+    public void A_broker_that_is_stopping_or_not_leading_is_not_waited_for()
     {
         Assert.False(_bench.Partition.Status.IsLeader);
         Assert.True(_bench.Shard.WaitForLoadAsync().IsCompleted);

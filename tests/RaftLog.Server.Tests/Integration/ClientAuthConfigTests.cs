@@ -15,7 +15,7 @@ public sealed class ClientAuthConfigTests
     [InlineData("requested", TlsClientAuth.Require, TlsClientAuth.Request)]
     [InlineData("none", TlsClientAuth.None, TlsClientAuth.Require)]
     [InlineData(null)]
-    public void Certificates_that_every_listener_with_tls_asks_for_are_shown(
+    public void Client_auth_is_reported_when_every_tls_listener_requests_certificates(
         string? shown,
         params TlsClientAuth[] asked
     )

@@ -31,7 +31,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public async Task Without_one_seed_nothing_is_formed_and_it_is_said_who_is_missing()
+    public async Task A_missing_seed_blocks_formation_and_is_named_in_the_log()
     {
         await using var cluster = new TestCluster(seeds: 3);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -51,7 +51,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public async Task The_last_seed_completes_what_waited_for_it()
+    public async Task The_last_seed_completes_the_formation()
     {
         await using var cluster = new TestCluster(seeds: 3);
         var first = cluster.StartAllAsync(1, 2);
@@ -177,7 +177,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public async Task A_cluster_id_that_is_insisted_on_and_wrong_refuses_to_join()
+    public async Task A_broker_with_the_wrong_configured_cluster_id_does_not_join()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.KillAsync(3);
@@ -208,7 +208,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public async Task A_broker_that_is_alone_is_its_own_cluster_and_stays_it()
+    public async Task A_standalone_broker_forms_and_keeps_its_own_cluster()
     {
         await using var cluster = new TestCluster(seeds: 0);
         var id = (await cluster.StartAsync(1)).Member.Metadata.ClusterId;

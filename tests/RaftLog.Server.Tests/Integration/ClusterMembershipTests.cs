@@ -83,7 +83,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task A_coordinators_topic_waits_for_as_many_brokers_as_it_is_to_have_replicas()
+    public async Task An_internal_topic_waits_for_enough_brokers_for_its_replication_factor()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
 
@@ -135,7 +135,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task A_broker_that_stops_is_fenced_at_once_and_hands_over_what_it_controls()
+    public async Task A_stopping_broker_is_fenced_immediately_and_transfers_the_controller_role()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         var controller = await cluster.ControllerAsync();
@@ -153,7 +153,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task A_broker_that_is_no_seed_joins_as_a_learner()
+    public async Task A_non_seed_broker_joins_as_a_learner()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
 
@@ -171,7 +171,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task A_broker_that_left_while_others_still_spoke_of_it_is_no_peer_for_long()
+    public async Task A_departed_broker_that_others_still_advertised_is_soon_dropped_as_a_peer()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         var peers = cluster[1].Node.Peers!;
@@ -184,7 +184,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task An_upgrade_one_by_one_raises_the_format_level_with_the_last_broker()
+    public async Task A_rolling_upgrade_raises_the_format_level_with_the_last_broker()
     {
         await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1);
         cluster.FormatLevelMax = 2;
@@ -205,7 +205,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task A_live_brokers_number_is_refused_to_another_one()
+    public async Task The_id_of_a_live_broker_cannot_be_reused()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
@@ -266,7 +266,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task Without_a_majority_a_call_is_given_up_with_an_error_clients_retry()
+    public async Task Without_a_majority_a_call_fails_with_a_retriable_error()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.ControllerAsync();
@@ -315,7 +315,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task A_broker_that_stops_leads_nothing_any_more_when_it_has_left()
+    public async Task A_stopping_broker_gives_up_all_leaderships_before_it_exits()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         await cluster[1]

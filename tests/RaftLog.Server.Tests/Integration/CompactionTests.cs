@@ -14,7 +14,7 @@ namespace RaftLog.Server.Tests.Integration;
 public sealed class CompactionTests
 {
     [Fact]
-    public async Task Compaction_begins_with_its_format_level_and_as_the_configs_say()
+    public async Task Compaction_starts_at_its_format_level_and_follows_the_configs()
     {
         await using var cluster = await TestCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
         using (var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]))

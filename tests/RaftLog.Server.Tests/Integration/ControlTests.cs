@@ -18,7 +18,7 @@ public sealed class ControlTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public void A_new_controller_gives_everybody_the_time_of_a_session()
+    public void A_new_controller_gives_every_broker_a_full_session_timeout()
     {
         var sessions = Sessions();
         _time.Advance(Timeout - TimeSpan.FromMilliseconds(1));
@@ -64,7 +64,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_late_beat_does_not_bring_back_a_broker_that_stops()
+    public void A_late_heartbeat_does_not_unfence_a_stopping_broker()
     {
         var sessions = Sessions();
         var fenced = Broker(1) with { IsFenced = true };
@@ -79,7 +79,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void One_process_at_a_time_is_a_broker()
+    public void Only_one_process_at_a_time_can_use_a_broker_id()
     {
         var sessions = Sessions();
         sessions.Registered(new(1), Uuid(1), new LogIndex(10));
@@ -110,7 +110,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void One_voter_is_joined_by_two_at_once_and_never_by_one_of_them()
+    public void A_single_voter_grows_directly_to_three_voters_and_never_to_two()
     {
         var current = RaftConfiguration.Create([Member(1)], learners: [Member(2), Member(3), Member(4)]);
         var image = Image([1, 2, 3, 4], voters: [1, 2, 3]);
@@ -133,7 +133,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_wiped_broker_leaves_before_it_comes_back()
+    public void A_wiped_broker_is_removed_before_it_rejoins()
     {
         var current = RaftConfiguration.Create([Member(1), Member(2), new Member(new(3), Uuid(33))]);
         var image = Image([1, 2, 3], voters: [1, 2, 3]);
@@ -156,7 +156,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_voter_that_is_not_meant_to_vote_learns_unless_nobody_else_could()
+    public void An_unwanted_voter_is_demoted_unless_no_other_broker_can_vote()
     {
         var demote = Next(RaftConfiguration.Create([Member(1), Member(2)]), Image([1, 2], voters: [2]))!;
         Assert.Equal([new NodeId(1)], demote.Remove);
@@ -246,7 +246,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_heartbeat_says_the_time_behind_what_earlier_releases_read()
+    public void A_heartbeat_carries_its_time_after_the_fields_that_earlier_releases_read()
     {
         var beat = Beat(applied: 5);
         var bytes = (beat with { Clock = DateTimeOffset.UnixEpoch.AddMilliseconds(77) }).Encode();
@@ -257,7 +257,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void Clocks_that_differ_by_more_than_a_minute_are_said_once_each_time_they_drift_apart()
+    public void Clock_skew_above_a_minute_is_logged_once_per_occurrence()
     {
         using var log = new RecordedLog();
         var clocks = new BrokerClocks(_time, Timeout, log.CreateLogger("test"));
@@ -290,7 +290,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_heartbeat_that_was_held_up_is_no_wrong_clock()
+    public void A_delayed_heartbeat_is_not_clock_skew()
     {
         using var log = new RecordedLog();
         var clocks = new BrokerClocks(_time, Timeout, log.CreateLogger("test"));
@@ -306,7 +306,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_list_that_claims_more_than_there_are_bytes_is_refused_before_anything_is_made() =>
+    public void A_list_count_beyond_the_message_size_is_rejected_before_allocation() =>
         Assert.Throws<MalformedMessageException>(() =>
             TopicIdsCodec.Decode(new byte[] { 0xFF, 0xFF, 0xFF, 0xFF, 0x0F })
         );

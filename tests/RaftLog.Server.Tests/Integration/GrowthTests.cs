@@ -12,7 +12,7 @@ public sealed class GrowthTests
     private const string Offsets = "__consumer_offsets";
 
     [Fact]
-    public async Task A_broker_that_was_alone_shares_its_metadata_and_groups_with_the_seeds_that_join_it()
+    public async Task A_standalone_broker_shares_its_metadata_and_groups_with_joining_seeds()
     {
         await using var cluster = new TestCluster(seeds: 3);
         var alone = await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());
@@ -41,7 +41,7 @@ public sealed class GrowthTests
     }
 
     [Fact]
-    public async Task A_seed_finds_a_controller_that_is_none_and_came_while_it_was_away()
+    public async Task A_seed_finds_a_non_seed_controller_that_joined_while_it_was_down()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.KillAsync(3);
@@ -91,7 +91,7 @@ public sealed class GrowthTests
     }
 
     [Fact]
-    public async Task A_seed_that_does_not_come_leaves_the_vote_where_it_depends_on_nobody()
+    public async Task A_missing_seed_leaves_the_original_broker_as_the_only_voter()
     {
         await using var cluster = new TestCluster(seeds: 3);
         await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());

@@ -20,7 +20,7 @@ namespace RaftLog.Server.Tests.Integration;
 public sealed class HealthTests
 {
     [Fact]
-    public async Task A_partition_whose_files_cannot_be_opened_is_named_and_is_in_use_soon_after_they_can()
+    public async Task A_partition_that_fails_to_open_is_reported_and_recovers_when_its_files_open()
     {
         var disk = new SimulatedDisk(1);
         await using (var before = await StartAsync(disk))
@@ -116,7 +116,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_broker_whose_metadata_are_corrupt_repairs_them_before_it_is_ready()
+    public async Task A_broker_repairs_corrupt_metadata_before_it_is_ready()
     {
         var disk = new SimulatedDisk(3);
         await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
@@ -137,7 +137,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_topic_that_is_deleted_while_its_files_cannot_be_opened_is_not_missed_any_more()
+    public async Task Deleting_a_topic_clears_its_open_failure()
     {
         var disk = new SimulatedDisk(1);
         await using (var before = await StartAsync(disk))
@@ -168,7 +168,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_record_that_cannot_be_read_any_more_costs_its_offset_alone_and_shows()
+    public async Task An_unreadable_record_affects_only_its_offset_and_is_reported()
     {
         var disk = new SimulatedDisk(1);
         await using (var before = await StartAsync(disk))
@@ -211,7 +211,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_full_disk_that_refuses_produces_shows_until_there_is_room()
+    public async Task A_full_disk_that_rejects_produces_is_reported_until_space_is_freed()
     {
         var disk = new SimulatedDisk(1);
         await using var broker = await StartAsync(disk);
@@ -236,7 +236,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_clock_that_differs_from_those_of_the_other_brokers_is_said_and_shown_by_the_controller()
+    public async Task Clock_skew_is_logged_and_exposed_by_the_controller()
     {
         await using var cluster = new TestCluster(3)
         {
@@ -299,7 +299,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task The_broker_of_a_witness_is_not_to_be_restarted_while_a_copy_is_away()
+    public async Task Restarting_the_broker_of_a_witness_is_unsafe_while_a_replica_is_down()
     {
         await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel };
         await cluster.StartAllAsync(1, 2, 3);
@@ -328,7 +328,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task No_broker_is_to_be_restarted_while_a_replica_that_is_to_vote_is_filled()
+    public async Task Restarting_any_broker_is_unsafe_while_a_future_voter_is_catching_up()
     {
         var disk = new SimulatedDisk(3);
         await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
@@ -365,7 +365,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_broker_that_is_alone_may_be_restarted_because_waiting_would_not_help()
+    public async Task A_standalone_broker_may_be_restarted_because_waiting_would_not_help()
     {
         await using var broker = await StartAsync(new MemoryDisk());
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);

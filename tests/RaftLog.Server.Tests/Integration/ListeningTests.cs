@@ -97,10 +97,7 @@ public sealed class ListeningTests
         "203.0.113.9",
         "203.0.113.9 is not an address of this machine (listeners.0.address): 0.0.0.0 listens on all interfaces, and 'advertised' sets the address to connect to"
     )]
-    public async Task An_address_that_cannot_be_had_is_one_message_and_nothing_in_the_log(
-        string address,
-        string message
-    )
+    public async Task A_bind_failure_gives_one_error_message_and_no_log_line(string address, string message)
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();

@@ -12,7 +12,7 @@ public sealed class LostLeadershipTests
     /// backoff.
     /// </summary>
     [Fact]
-    public async Task A_leader_that_lost_its_followers_sends_nobody_back_to_itself()
+    public async Task A_leader_that_lost_its_followers_does_not_redirect_clients_to_itself()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         using var setUp = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);

@@ -125,7 +125,7 @@ public sealed class MetadataRecoveryTests
     }
 
     [Fact]
-    public async Task An_old_majority_that_hears_of_the_recovery_elects_no_controller_and_keeps_its_logs_until_the_survivor_leads()
+    public async Task An_old_majority_aware_of_the_recovery_elects_no_controller_and_keeps_its_logs_meanwhile()
     {
         await using var scene = await RecoveryScenario.StartAsync(7);
         await scene.KillAsync(1, 2, 3, 7);

@@ -19,7 +19,7 @@ public sealed class StandaloneBrokerTests
     private const sbyte Default = 5;
 
     [Fact]
-    public async Task Only_the_start_that_makes_the_data_directory_is_the_first()
+    public async Task Only_the_start_that_creates_the_data_directory_counts_as_the_first_start()
     {
         var disk = new MemoryDisk();
         await using (var first = await StartAsync(disk))
@@ -31,7 +31,7 @@ public sealed class StandaloneBrokerTests
     }
 
     [Fact]
-    public async Task A_start_does_not_forget_how_far_logs_were_durable()
+    public async Task Startup_preserves_the_recovery_checkpoint()
     {
         var disk = new MemoryDisk();
         await using (await StartAsync(disk)) { }
@@ -42,7 +42,7 @@ public sealed class StandaloneBrokerTests
     }
 
     [Fact]
-    public async Task Broker_configs_are_those_in_force()
+    public async Task Broker_configs_show_the_effective_values()
     {
         await using var broker = await StartAsync(new MemoryDisk(), options =>
         {
@@ -222,7 +222,7 @@ public sealed class StandaloneBrokerTests
     }
 
     [Fact]
-    public async Task A_broker_that_cannot_put_votes_on_record_is_to_be_started_again()
+    public async Task A_broker_that_cannot_persist_votes_needs_a_restart()
     {
         var disk = new SimulatedDisk(1);
         await using var broker = await StartAsync(disk);

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Tests.Integration;
 public sealed class TopicLifecycleTests
 {
     [Fact]
-    public async Task A_partition_without_a_leader_holds_up_nobody_who_changes_other_topics()
+    public async Task A_leaderless_partition_does_not_block_changes_to_other_topics()
     {
         // Without witnesses, two replicas need each other.
         await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1, isSteady: true);
@@ -53,7 +53,7 @@ public sealed class TopicLifecycleTests
     }
 
     [Fact]
-    public async Task The_log_says_what_becomes_of_topics_and_who_asked()
+    public async Task Topic_changes_are_logged_with_the_requesting_client()
     {
         await using var cluster = await TestCluster.FormedAsync(1);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);

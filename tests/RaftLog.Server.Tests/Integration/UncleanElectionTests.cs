@@ -21,7 +21,7 @@ public sealed class UncleanElectionTests
     private static long _lastProducerId;
 
     [Fact]
-    public async Task A_partition_that_lost_its_majority_goes_on_from_the_survivor_and_gets_its_replicas_back_on_empty_brokers()
+    public async Task A_partition_resumes_from_the_survivor_and_rebuilds_its_replicas_on_empty_brokers()
     {
         await using var cluster = await WithRecordsAsync(5);
         await LoseAsync(cluster, 7, 8);
@@ -43,7 +43,7 @@ public sealed class UncleanElectionTests
     }
 
     [Fact]
-    public async Task Old_disks_that_return_give_up_what_they_had_and_are_filled_again()
+    public async Task Returning_old_replicas_give_up_their_logs_and_are_refilled()
     {
         await using var cluster = await WithRecordsAsync(5);
         await LoseAsync(cluster, 7, 8);
@@ -104,7 +104,7 @@ public sealed class UncleanElectionTests
     }
 
     [Fact]
-    public async Task Partitions_whose_majority_is_there_are_left_alone_when_all_are_asked_for()
+    public async Task An_unclean_election_of_all_partitions_skips_those_with_a_majority()
     {
         await using var cluster = await WithRecordsAsync(1);
         await cluster[2]

@@ -15,7 +15,7 @@ public sealed class WitnessTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task Two_replicas_go_on_without_any_one_broker_and_it_is_whole_again_when_it_comes_back_empty(int lost)
+    public async Task Two_replicas_tolerate_the_loss_of_any_broker_and_refill_it_when_it_returns_empty(int lost)
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await CreateAsync(cluster, "orders", [1, 2]);
@@ -63,7 +63,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public async Task A_witness_comes_with_the_third_broker_and_changes_its_place_with_a_copy()
+    public async Task A_witness_is_added_with_the_third_broker_and_can_swap_with_a_replica()
     {
         await using var cluster = await TestCluster.FormedAsync(2);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);

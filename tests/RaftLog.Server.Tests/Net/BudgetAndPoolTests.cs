@@ -25,7 +25,7 @@ public sealed class BudgetAndPoolTests
     }
 
     [Fact]
-    public async Task Half_grown_holders_cannot_wait_for_each_other_for_ever()
+    public async Task Holders_of_partial_reservations_cannot_deadlock()
     {
         var budget = new ByteBudget(100);
         var holders = Enumerable.Range(0, 4).Select(static _ => new object()).ToArray();

@@ -30,7 +30,7 @@ public sealed class FrameReaderTests
     }
 
     [Fact]
-    public void Every_truncation_waits_and_takes_nothing()
+    public void A_truncated_frame_waits_and_consumes_nothing()
     {
         var stream = Pieces.Framed([1, 2, 3, 4, 5]);
         for (var length = 0; length < stream.Length; length++)
@@ -48,7 +48,7 @@ public sealed class FrameReaderTests
     [InlineData(int.MinValue)]
     [InlineData(101)]
     [InlineData(int.MaxValue)]
-    public void A_length_is_judged_before_its_content_is_there(int length)
+    public void The_length_is_validated_before_the_content_arrives(int length)
     {
         var prefix = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(prefix, length);

@@ -49,7 +49,7 @@ public sealed class GatheringWriterTests
     }
 
     [Fact]
-    public async Task A_flush_is_over_when_the_system_has_taken_everything_and_no_earlier()
+    public async Task A_flush_completes_only_when_the_kernel_has_accepted_all_bytes()
     {
         await using var ends = await Ends.ConnectAsync();
         var large = Enumerable.Range(0, 100).Select(static i => Enumerable.Repeat((byte)i, 1 << 20).ToArray()).ToList();
@@ -82,7 +82,7 @@ public sealed class GatheringWriterTests
     }
 
     [Fact]
-    public async Task A_connection_aborted_in_the_middle_ends_the_flush_and_gives_everything_back()
+    public async Task Aborting_the_connection_ends_the_flush_and_releases_all_buffers()
     {
         await using var ends = await Ends.ConnectAsync();
         ends.Writer.Write("head"u8);

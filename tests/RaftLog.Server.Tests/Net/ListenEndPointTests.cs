@@ -13,7 +13,7 @@ public sealed class ListenEndPointTests
     private static readonly IPAddress Nowhere = IPAddress.Parse("203.0.113.9");
 
     [Fact]
-    public async Task Localhost_takes_connections_at_both_addresses_on_one_port()
+    public async Task Localhost_accepts_connections_on_both_addresses_with_one_port()
     {
         Loopback.NeedsIPv6();
         var stop = TestContext.Current.CancellationToken;
@@ -38,7 +38,7 @@ public sealed class ListenEndPointTests
     }
 
     [Fact]
-    public void A_port_that_is_taken_on_the_second_address_of_localhost_leaves_the_first()
+    public void A_port_conflict_on_the_second_localhost_address_keeps_the_first_bound()
     {
         Loopback.NeedsIPv6();
         using var held = Loopback.HoldPort(out var port);
@@ -67,7 +67,7 @@ public sealed class ListenEndPointTests
     }
 
     [Fact]
-    public void An_address_this_machine_does_not_have_is_left_out_of_several_and_refused_alone()
+    public void A_nonlocal_address_is_skipped_among_several_and_rejected_alone()
     {
         using var several = new ListenEndPoint([Nowhere, IPAddress.Loopback], 0);
         several.Open();

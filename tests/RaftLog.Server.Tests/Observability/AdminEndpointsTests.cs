@@ -89,7 +89,7 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_next_broker_may_be_restarted_when_nothing_speaks_against_it()
+    public async Task The_next_broker_may_be_restarted_when_no_check_blocks_it()
     {
         Assert.Equal((HttpStatusCode.OK, "ok\n"), await GetAsync("/restartz"));
 

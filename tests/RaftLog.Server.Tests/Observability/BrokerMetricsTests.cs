@@ -25,7 +25,7 @@ public class BrokerMetricsTests
     );
 
     [Fact]
-    public async Task Every_promised_series_is_there_with_help_for_an_operator()
+    public async Task Every_expected_series_exists_with_help_text()
     {
         var metrics = new BrokerMetrics(new MetricsOptions(), Names);
         Exercise(metrics);
@@ -93,7 +93,7 @@ public class BrokerMetricsTests
     }
 
     [Fact]
-    public async Task A_process_has_the_series_that_dashboards_of_any_process_read()
+    public async Task The_standard_process_metrics_are_exposed()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not tell all of them.");
         using var file = File.OpenRead(typeof(BrokerMetrics).Assembly.Location);
@@ -115,11 +115,11 @@ public class BrokerMetricsTests
     }
 
     [Fact]
-    public void A_system_that_does_not_tell_its_limits_has_no_series_for_them() =>
+    public void Unavailable_system_limits_have_no_series() =>
         Assert.Null(ProcessMetrics.ReadDescriptorsMax(Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString())));
 
     [Fact]
-    public async Task An_api_has_series_from_its_first_request_and_wait_on_with_every_step_that_alerts_may_name()
+    public async Task API_series_appear_on_first_use_with_every_bucket_that_alerts_may_use()
     {
         var metrics = new BrokerMetrics(new MetricsOptions(), Names);
         Assert.DoesNotContain("api=", await ScrapeAsync(metrics), StringComparison.Ordinal);
@@ -372,7 +372,7 @@ public class BrokerMetricsTests
     /// A scrape drops the series of deleted topics while producers already write to new ones of the same names.
     /// </summary>
     [Fact]
-    public async Task Topics_that_are_deleted_and_created_at_once_are_counted_on()
+    public async Task Topics_that_are_deleted_and_immediately_recreated_are_still_counted()
     {
         var metrics = new BrokerMetrics(new MetricsOptions(), Names);
         var names = Enumerable.Range(0, 2000).Select(static i => $"orders-{i:d4}").ToArray();
@@ -401,7 +401,7 @@ public class BrokerMetricsTests
     }
 
     [Fact]
-    public async Task Clients_cannot_make_series_without_end()
+    public async Task Clients_cannot_create_unbounded_series()
     {
         var metrics = new BrokerMetrics(new MetricsOptions(), Names);
 

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Tests.Observability;
 public sealed partial class EventHistoryLoggerTests
 {
     [Fact]
-    public void A_broker_that_is_away_for_hours_is_one_warning_and_pushes_out_nothing()
+    public void A_broker_that_is_down_for_hours_causes_one_warning_and_evicts_no_events()
     {
         var time = new FakeTimeProvider();
         var history = new RecentHistory(time);

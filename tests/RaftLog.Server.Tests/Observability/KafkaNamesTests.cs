@@ -19,11 +19,11 @@ public class KafkaNamesTests
     private const string BytesIn = "kafka_server_brokertopicmetrics_bytesin_total";
 
     [Fact]
-    public async Task They_are_there_only_when_asked_for() =>
+    public async Task Kafka_metric_names_are_exposed_only_when_enabled() =>
         Assert.Empty(await new Broker(new MetricsOptions()).ScrapeAsync());
 
     [Fact]
-    public async Task Leaders_tell_offsets_and_every_replica_its_log()
+    public async Task Leaders_report_offsets_and_every_replica_reports_its_log()
     {
         var series = await new Broker().ScrapeAsync();
 
@@ -68,7 +68,7 @@ public class KafkaNamesTests
     }
 
     [Fact]
-    public async Task The_controller_speaks_for_the_cluster_as_long_as_it_is_the_controller()
+    public async Task Only_the_current_controller_reports_cluster_metrics()
     {
         var broker = new Broker();
 
@@ -107,7 +107,7 @@ public class KafkaNamesTests
     }
 
     [Fact]
-    public async Task A_group_has_a_lag_where_the_end_is_known_minus_one_where_it_has_committed_nothing_and_no_sum_of_some()
+    public async Task Lag_needs_a_known_end_offset_is_minus_one_without_a_commit_and_has_no_partial_sum()
     {
         const string Billing = "{consumergroup=\"billing\",topic=\"orders\"";
 
@@ -129,7 +129,7 @@ public class KafkaNamesTests
     }
 
     [Fact]
-    public async Task Of_too_many_groups_those_furthest_behind_have_series_under_both_names()
+    public async Task Above_the_group_limit_the_most_lagging_groups_have_series_under_both_names()
     {
         var level = Enumerable
             .Range(0, GroupMetrics.GroupSeriesMax)
@@ -151,7 +151,7 @@ public class KafkaNamesTests
     }
 
     [Fact]
-    public async Task The_traffic_of_all_topics_does_not_fall_when_one_leaves()
+    public async Task Total_traffic_does_not_decrease_when_a_topic_is_removed()
     {
         var broker = new Broker();
         broker.Metrics.Topics.Of("orders").Received(100, 3);

@@ -36,7 +36,7 @@ public class LogFormatTests
         );
 
     [Fact]
-    public void Words_of_a_client_cannot_start_a_line_of_their_own()
+    public void Client_text_cannot_inject_a_log_line()
     {
         var line = Write(
             new TextLogFormatter("x", 3, Noon, forSystemd: false),
@@ -49,7 +49,7 @@ public class LogFormatTests
     }
 
     [Fact]
-    public void No_format_lets_a_client_change_the_direction_of_writing()
+    public void No_format_passes_bidi_control_characters_from_a_client()
     {
         ConsoleFormatter[] formatters =
         [

@@ -24,7 +24,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     private IEnumerable<string> Written => _log.Lines.Select(static line => line["test: ".Length..].TrimEnd());
 
     [Fact]
-    public void A_line_that_comes_again_and_again_is_written_once_a_minute_with_its_count()
+    public void A_repeated_line_is_written_once_a_minute_with_its_count()
     {
         for (var second = 0; second < 150; second++)
         {
@@ -43,7 +43,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     }
 
     [Fact]
-    public void Lines_that_name_something_else_are_all_written()
+    public void Lines_with_different_arguments_are_all_written()
     {
         foreach (var topic in (string[])["orders", "payments", "orders", "payments"])
             Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
@@ -111,7 +111,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     }
 
     [Fact]
-    public void Of_more_different_lines_than_are_remembered_none_is_lost()
+    public void No_line_is_lost_when_distinct_lines_exceed_the_capacity()
     {
         for (var i = 0; i < 3; i++)
             Damaged(_logger, "t", 0, 1);
@@ -123,7 +123,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     }
 
     [Fact]
-    public void A_line_that_the_host_cannot_write_keeps_nobody_from_going_on()
+    public void A_host_logger_failure_does_not_affect_callers()
     {
         using var lines = new RateLimitedLogger(new FailingLog(_log, "orders"), _time);
         var logger = lines.CreateLogger("test");

@@ -62,6 +62,6 @@ public class UnitsTests
     [InlineData("adress", "address")]
     [InlineData("electiontimeout", "electionTimeout")]
     [InlineData("xyzzy", null)]
-    public void Near_name_is_suggested_and_a_far_one_is_not(string typed, string? meant) =>
+    public void Only_similar_names_are_suggested(string typed, string? meant) =>
         Assert.Equal(meant, Suggestion.For(typed, ["address", "port", "name", "electionTimeout"]));
 }

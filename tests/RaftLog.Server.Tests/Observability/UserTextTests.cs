@@ -26,6 +26,6 @@ public sealed class UserTextTests
     [InlineData("it's $(x)", @"'it'\''s $(x)'")]
     [InlineData("a\u001b[201~\u0015>marker #", "NAME")]
     [InlineData("a\nb", "NAME")]
-    public void A_shell_word_runs_nothing(string text, string word) =>
+    public void Shell_quoting_prevents_command_execution(string text, string word) =>
         Assert.Equal(word, UserText.ShellWord(text, "NAME"));
 }

@@ -129,7 +129,7 @@ public sealed class AuthenticationTests : IDisposable
     }
 
     [Fact]
-    public async Task A_changed_password_and_a_removed_user_count_at_the_next_authentication_of_an_open_connection()
+    public async Task Password_changes_and_user_removals_apply_at_reauthentication()
     {
         await _bench.SetAsync("alice", "secret");
         var login = _bench.NewLogin(TimeSpan.FromMinutes(10));
@@ -194,7 +194,7 @@ public sealed class AuthenticationTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_that_left_before_its_password_was_checked_has_not_failed()
+    public async Task A_disconnect_before_the_password_check_is_not_a_failed_attempt()
     {
         await _bench.SetAsync("alice", "secret");
         _bench.ClientGone = new CancellationToken(canceled: true);
@@ -208,7 +208,7 @@ public sealed class AuthenticationTests : IDisposable
     }
 
     [Fact]
-    public async Task Connections_of_an_address_that_guesses_wait_side_by_side()
+    public async Task Connections_from_an_address_with_failed_attempts_are_delayed_concurrently()
     {
         await _bench.SetAsync("alice", "secret");
         for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++)
@@ -251,7 +251,7 @@ public sealed class AuthenticationTests : IDisposable
     }
 
     [Fact]
-    public async Task Log_lines_about_a_client_count_as_repeated_whatever_it_calls_itself_before_authentication()
+    public async Task Log_lines_about_an_unauthenticated_client_count_as_repeats_for_any_client_id()
     {
         await _bench.SetAsync("alice", "secret");
         var login = _bench.Client.Sasl = _bench.NewLogin();

@@ -35,7 +35,7 @@ public sealed class MechanismTests : IDisposable
     }
 
     [Fact]
-    public async Task The_example_of_RFC_7677_comes_out()
+    public async Task SCRAM_matches_the_example_of_RFC_7677()
     {
         await _bench.SetAsync("user", "pencil", salt: Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ=="));
         var exchange = new ScramExchange(
@@ -77,7 +77,7 @@ public sealed class MechanismTests : IDisposable
     [InlineData(ScramMechanism.Sha256, "alice")]
     [InlineData(ScramMechanism.Sha512, "a=b,c=2C")]
     [InlineData(ScramMechanism.Sha512, "Zoë")]
-    public async Task Both_sides_prove_themselves(ScramMechanism mechanism, string user)
+    public async Task SCRAM_authenticates_both_sides(ScramMechanism mechanism, string user)
     {
         await _bench.SetAsync(user, "sécret", mechanism, iterations: 8192);
         var client = new ScramClient(
@@ -143,7 +143,7 @@ public sealed class MechanismTests : IDisposable
     [InlineData("p=tls-unique,,n=alice,r=abc")]
     [InlineData("n,a=bob,n=alice,r=abc")]
     [InlineData("\0alice\0secret")]
-    public async Task A_first_message_that_is_none_fails(string message)
+    public async Task A_malformed_first_message_fails(string message)
     {
         var exchange = new ScramExchange(_bench.Services.Users, ScramMechanism.Sha256);
 
@@ -252,10 +252,7 @@ public sealed class MechanismTests : IDisposable
     [Theory]
     [InlineData("new", ErrorCode.None)]
     [InlineData("old", ErrorCode.SaslAuthenticationFailed)]
-    public async Task A_password_that_was_replaced_for_sha_512_no_longer_passes_by_plain(
-        string password,
-        ErrorCode expected
-    )
+    public async Task A_password_replaced_for_sha_512_is_rejected_by_plain(string password, ErrorCode expected)
     {
         await _bench.SetAsync("alice", "old", ScramMechanism.Sha256);
         await _bench.SetAsync("alice", "old", ScramMechanism.Sha512);

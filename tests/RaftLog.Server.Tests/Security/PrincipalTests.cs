@@ -60,7 +60,7 @@ public sealed class PrincipalTests
     [InlineData("1b03612362", @"CN=a\#b")]
     [InlineData("1a03612362", "CN=#1a03612362")]
     [InlineData("1c0c000000610000002300000062", "CN=#1c0c000000610000002300000062")]
-    public void Every_type_of_text_is_read_as_Java_does(string value, string text)
+    public void Every_string_type_is_decoded_as_in_Java(string value, string text)
     {
         var attribute = "0603550403" + value;
         var name = $"30{attribute.Length / 2:x2}{attribute}";
@@ -79,7 +79,7 @@ public sealed class PrincipalTests
     [InlineData(@"RULE:CN=(a{1,3})\/b/$1\/c/,RULE:.*/other/", "CN=aa/b", "aa/c")]
     [InlineData("RULE:CN=b/b/,RULE:CN=a/a/", "CN=a", "a")]
     [InlineData("RULE:CN=b/b/", "CN=abc", null)]
-    public void The_first_rule_that_fits_the_whole_subject_counts(string? rules, string subject, string? name) =>
+    public void The_first_rule_that_matches_the_whole_subject_applies(string? rules, string subject, string? name) =>
         Assert.Equal(name, PrincipalRules.Parse(rules).NameOf(subject));
 
     /// <summary>Each name is what Kafka 4.3.1's SslPrincipalMapper gives.</summary>

@@ -43,7 +43,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task A_token_of_the_issuer_says_who_the_client_is_and_for_how_long()
+    public async Task A_valid_token_determines_the_principal_and_the_session_lifetime()
     {
         var (login, client) = NewLogin();
 
@@ -99,7 +99,7 @@ public sealed class TokenTests : IDisposable
     [Theory]
     [InlineData("n,a=alice,", true)]
     [InlineData("n,a=bob,", false)]
-    public async Task A_client_acts_as_nobody_else(string start, bool isRight)
+    public async Task A_client_cannot_act_as_another_principal(string start, bool isRight)
     {
         var (login, _) = NewLogin();
 
@@ -110,7 +110,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task The_name_is_in_the_claim_of_the_configuration()
+    public async Task The_principal_comes_from_the_configured_claim()
     {
         WriteKeys(Key);
         var options = Options();
@@ -127,7 +127,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task Renewed_keys_count_and_corrupt_ones_change_nothing()
+    public async Task Rotated_keys_take_effect_and_corrupt_keys_are_ignored()
     {
         WriteKeys(Key);
         using var rules = Open(Options());
@@ -202,7 +202,7 @@ public sealed class TokenTests : IDisposable
     )]
     [InlineData("no keys")]
     [InlineData("")]
-    public void A_file_without_public_keys_is_no_start(string text)
+    public void A_file_without_public_keys_prevents_startup(string text)
     {
         File.WriteAllText(KeysFile, text);
 
@@ -216,7 +216,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task Keys_at_an_address_are_read_when_there_are_new_ones_but_not_for_every_bad_token()
+    public async Task Remote_keys_are_refetched_after_rotation_but_not_for_every_bad_token()
     {
         var source = new Source { Text = KeysOf(Key) };
         using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
@@ -233,7 +233,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task An_issuer_that_cannot_be_reached_lets_nobody_in_and_takes_nobodys_key_away()
+    public async Task An_unreachable_issuer_neither_admits_clients_nor_invalidates_cached_keys()
     {
         var source = new Source();
         using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
@@ -304,7 +304,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task Keys_come_from_where_the_address_is_and_no_redirection_counts()
+    public async Task Key_fetches_do_not_follow_redirects()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();

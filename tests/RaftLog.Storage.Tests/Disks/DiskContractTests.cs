@@ -25,7 +25,7 @@ public abstract class DiskContractTests
     }
 
     [Fact]
-    public void A_file_is_itself_under_another_name_and_its_copy_is_not()
+    public void File_identity_survives_a_rename_and_differs_for_a_copy()
     {
         Disk.Open("a", DiskOpenMode.CreateNew).Dispose();
         var identity = Disk.Identify("a");
@@ -86,7 +86,7 @@ public abstract class DiskContractTests
     }
 
     [Fact]
-    public void Open_modes_say_what_must_and_must_not_exist()
+    public void Open_modes_enforce_whether_the_file_exists()
     {
         Assert.Equal(DiskFailure.Access, Assert.Throws<DiskException>(() => Disk.Open("a", DiskOpenMode.Read)).Failure);
         Assert.Equal(
@@ -213,7 +213,7 @@ public abstract class DiskContractTests
     }
 
     [Fact]
-    public void Space_is_known()
+    public void Disk_space_is_reported()
     {
         var space = Disk.GetSpace();
         Assert.True(space.Free > 0 && space.Free <= space.Total);

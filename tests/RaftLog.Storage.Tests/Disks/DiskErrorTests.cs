@@ -16,11 +16,11 @@ public sealed class DiskErrorTests
     [InlineData(2, DiskFailure.Access)]
     [InlineData(30, DiskFailure.Access)]
     [InlineData(117, DiskFailure.Io)] // EUCLEAN, and whatever else is unknown
-    public void An_error_number_says_who_suffers(int errno, DiskFailure expected) =>
+    public void An_errno_maps_to_its_failure_kind(int errno, DiskFailure expected) =>
         Assert.Equal(expected, DiskErrors.ClassifyErrno(errno));
 
     [Fact]
-    public void A_quota_is_a_full_disk() =>
+    public void An_exceeded_disk_quota_counts_as_a_full_disk() =>
         Assert.Equal(DiskFailure.Full, DiskErrors.ClassifyErrno(OperatingSystem.IsMacOS() ? 69 : 122));
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class DiskErrorTests
     }
 
     [Fact]
-    public void A_system_call_that_a_signal_interrupted_is_made_again()
+    public void A_system_call_interrupted_by_a_signal_is_retried()
     {
         const int Interrupted = 4;
         const int IoError = 5;

@@ -37,7 +37,7 @@ public sealed class MeasuredDiskTests
     }
 
     [Fact]
-    public void It_replaces_files_as_the_disk_below_does()
+    public void File_replacement_behaves_as_on_the_underlying_disk()
     {
         Assert.True(
             new MeasuredDisk(

@@ -8,7 +8,7 @@ public sealed class MemoryDiskTests
     private const int Block = 16 * 1024;
 
     [Fact]
-    public void A_power_cut_takes_what_was_not_synced_and_nothing_else()
+    public void A_power_cut_loses_only_unsynced_data()
     {
         var disk = new MemoryDisk(canLosePower: true);
         disk.CreateDirectory("logs");

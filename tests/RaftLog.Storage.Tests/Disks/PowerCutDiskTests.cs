@@ -32,7 +32,7 @@ public sealed class PowerCutDiskTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Synced_bytes_stay_and_later_ones_go()
+    public void Synced_bytes_survive_and_later_bytes_are_lost()
     {
         var file = Create("a");
         file.Write([1, 2, 3, 4], 0);
@@ -46,7 +46,7 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     [Fact]
-    public void Bytes_that_were_cut_off_come_back()
+    public void An_unsynced_truncation_is_reverted()
     {
         var file = Create("a");
         file.Write([1, 2, 3, 4], 0);
@@ -77,7 +77,7 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     [Fact]
-    public void A_name_goes_unless_its_folder_was_synced()
+    public void A_directory_entry_is_lost_unless_its_folder_was_synced()
     {
         _disk.CreateDirectory("kept/lost");
         _disk.SyncDirectory("");
@@ -93,7 +93,7 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_that_goes_takes_everything_in_it()
+    public void A_lost_folder_loses_all_its_content()
     {
         _disk.CreateDirectory("lost");
         Create("lost/a");
@@ -167,7 +167,7 @@ public sealed class PowerCutDiskTests : IDisposable
     /// Creates, replaces, deletes and syncs files in many folders concurrently, as flusher threads do.
     /// </summary>
     [Fact]
-    public void Folders_are_synced_beside_each_other()
+    public void Folders_can_be_synced_concurrently()
     {
         Parallel.For(0, 8, i =>
         {
@@ -192,7 +192,7 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_is_lost_without_a_cut()
+    public void Nothing_is_lost_without_a_power_cut()
     {
         CreateUnsynced("a");
 
@@ -202,7 +202,7 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     [Fact]
-    public void A_lie_about_a_sync_costs_what_it_promised()
+    public void An_ignored_fsync_loses_its_data()
     {
         using var disk = new PowerCutDisk(Path.Combine(_folder.Path, "lying"), (path, syncs) =>
             path == "a" && syncs > 0
@@ -230,7 +230,7 @@ public sealed class PowerCutDiskTests : IDisposable
     /// change.
     /// </summary>
     [Fact]
-    public void A_cut_that_chooses_keeps_whole_sectors()
+    public void A_partial_power_cut_keeps_whole_sectors()
     {
         var file = Create("a");
         file.Write(Filled(64 * 512, 1), 0);

@@ -189,7 +189,7 @@ public sealed class SimulatedDiskTests
     }
 
     [Fact]
-    public void A_lying_sync_promises_and_does_not_keep()
+    public void An_ignored_fsync_succeeds_without_persisting_data()
     {
         var disk = new SimulatedDisk(1);
         var file = CreateDurably(disk, "a", [1]);
@@ -203,7 +203,7 @@ public sealed class SimulatedDiskTests
     }
 
     [Fact]
-    public void Faults_strike_the_operation_path_and_turn_they_name()
+    public void Faults_match_their_operation_path_and_occurrence()
     {
         var disk = new SimulatedDisk(1);
         using var file = CreateDurably(disk, "a", [1]);
@@ -225,7 +225,7 @@ public sealed class SimulatedDiskTests
     }
 
     [Fact]
-    public void A_full_disk_takes_a_prefix_and_overwrites_still_work()
+    public void A_full_disk_accepts_a_partial_write_and_overwrites_still_work()
     {
         var disk = new SimulatedDisk(1) { CapacityBytes = 10 };
         using var file = disk.Open("a", DiskOpenMode.CreateNew);
@@ -306,7 +306,7 @@ public sealed class SimulatedDiskTests
             );
 
     [Fact]
-    public void A_clone_goes_its_own_way()
+    public void A_clone_is_independent()
     {
         var disk = new SimulatedDisk(1);
         var file = CreateDurably(disk, "a", [1]);

@@ -17,7 +17,7 @@ public sealed class WindowsFilesTests : IDisposable
     }
 
     [Fact]
-    public void The_old_file_gets_its_name_back_when_the_new_one_cannot_have_it()
+    public void The_old_file_is_restored_when_renaming_the_new_file_fails()
     {
         var target = Write("old");
         Assert.Throws<FileNotFoundException>(() =>
@@ -35,7 +35,7 @@ public sealed class WindowsFilesTests : IDisposable
     [InlineData("state.journal..tmp", false)]
     [InlineData("1.tmp", false)]
     [InlineData(".tmp", false)]
-    public void A_file_that_made_way_is_known_by_its_name(string name, bool isAside) =>
+    public void A_displaced_file_is_recognised_by_its_name(string name, bool isAside) =>
         Assert.Equal(isAside, WindowsFiles.IsAside(name));
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class WindowsFilesTests : IDisposable
     [Theory]
     [InlineData(8, "03000000" + "00000000" + "0000000000000000" + "04000000" + "61006200" + "0000")]
     [InlineData(4, "03000000" + "00000000" + "04000000" + "61006200" + "0000")]
-    public void A_rename_is_described_as_the_process_has_its_pointers(int pointerBytes, string expected) =>
+    public void The_rename_structure_matches_the_pointer_size(int pointerBytes, string expected) =>
         Assert.Equal(expected, Convert.ToHexString(WindowsCalls.RenameInformation("ab", pointerBytes)));
 
     public void Dispose() => _folder.Dispose();

@@ -16,7 +16,7 @@ public sealed class BackgroundSyncTests
     };
 
     [Fact]
-    public void Appends_go_on_during_a_sync_and_only_what_came_before_it_is_durable()
+    public void Appends_continue_during_an_fsync_and_only_earlier_entries_become_durable()
     {
         var disk = new SimulatedDisk(3);
         var log = new LogHarness(disk, InMemory);
@@ -44,7 +44,7 @@ public sealed class BackgroundSyncTests
     }
 
     [Fact]
-    public void The_index_is_written_by_the_way_so_that_recovery_reads_little()
+    public void The_index_is_written_in_the_background_so_that_recovery_reads_little()
     {
         var disk = new SimulatedDisk(3);
         var log = new LogHarness(disk, InMemory);
@@ -88,7 +88,7 @@ public sealed class BackgroundSyncTests
     }
 
     [Fact]
-    public void A_sync_that_fails_ends_the_log_once()
+    public void A_failed_fsync_fails_the_log_once()
     {
         var disk = new SimulatedDisk(3);
         var log = new LogHarness(disk, InMemory);

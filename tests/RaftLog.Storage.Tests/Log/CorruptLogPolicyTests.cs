@@ -15,7 +15,7 @@ public class CorruptLogPolicyTests
     private const string FirstSegment = LogHarness.Directory + "/00000000000000000001.log";
 
     [Fact]
-    public void Whichever_byte_decays_in_a_sealed_segment_only_the_batch_around_it_cannot_be_read()
+    public void Any_corrupt_byte_in_a_sealed_segment_affects_only_its_batch()
     {
         var (disk, written, _) = ClosedLog();
         var length = LengthOf(disk, FirstSegment);
@@ -34,9 +34,7 @@ public class CorruptLogPolicyTests
     [InlineData(true)]
     [InlineData(false)]
     [Slow(SlowBecause.Exhaustive)]
-    public void Whichever_byte_decays_in_the_last_segment_the_log_goes_on_and_only_the_batch_around_it_cannot_be_read(
-        bool isIndexed
-    )
+    public void Any_corrupt_byte_in_the_last_segment_affects_only_its_batch(bool isIndexed)
     {
         var (disk, written, promise) = ClosedLog();
         var path = LastSegment(disk);
@@ -70,7 +68,7 @@ public class CorruptLogPolicyTests
     }
 
     [Fact]
-    public void A_log_that_gives_up_its_lost_end_goes_on_before_it_and_is_sound_at_the_next_start()
+    public void A_log_that_discards_its_lost_tail_continues_and_is_intact_after_a_restart()
     {
         var (disk, written, promise) = ClosedLog();
         var path = LastSegment(disk);
@@ -97,7 +95,7 @@ public class CorruptLogPolicyTests
     }
 
     [Fact]
-    public void A_segment_that_is_gone_or_unreadable_costs_what_was_in_it()
+    public void A_missing_or_unreadable_segment_loses_only_its_own_entries()
     {
         var (disk, written, promise) = ClosedLog();
         var middle = disk.ListFiles(LogHarness.Directory)
@@ -149,7 +147,7 @@ public class CorruptLogPolicyTests
     }
 
     [Fact]
-    public void A_sector_that_the_disk_cannot_read_costs_the_batches_in_its_block()
+    public void An_unreadable_sector_loses_the_batches_in_its_block()
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk, new LogOptions());

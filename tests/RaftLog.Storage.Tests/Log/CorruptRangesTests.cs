@@ -93,7 +93,7 @@ public class CorruptRangesTests
 
     [Theory]
     [MemberData(nameof(Places))]
-    public void A_look_up_by_time_passes_no_record_over_that_can_be_read(Kind kind, int index, bool isIndexed)
+    public void A_timestamp_lookup_skips_no_readable_record(Kind kind, int index, bool isIndexed)
     {
         var (disk, written, promises) = Damaged(kind, index, isIndexed);
         if (TryOpen(disk, promises[^1]) is not { } opened)
@@ -139,7 +139,7 @@ public class CorruptRangesTests
     [Theory]
     [MemberData(nameof(Places))]
     [Slow(SlowBecause.Exhaustive)]
-    public void A_log_is_truncated_wherever_a_new_leader_says(Kind kind, int index, bool isIndexed)
+    public void A_corrupt_log_can_be_truncated_at_any_index(Kind kind, int index, bool isIndexed)
     {
         if (IsAllLost(kind, index, isIndexed))
             return;

@@ -211,7 +211,7 @@ public class LogBehaviourTests
     }
 
     [Fact]
-    public void Memory_mode_writes_little_at_once_and_leaves_the_disk_to_the_flusher()
+    public void Memory_mode_does_small_writes_inline_and_leaves_the_rest_to_the_flusher()
     {
         var disk = new SimulatedDisk(3);
         var log = new LogHarness(disk, new LogOptions { SyncMode = SyncMode.Memory, BackgroundSyncBytes = 100 << 10 });

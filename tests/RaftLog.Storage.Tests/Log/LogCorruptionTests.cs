@@ -128,7 +128,7 @@ public class LogCorruptionTests
     [InlineData(40, -1L)] // end offset
     [InlineData(96 + 16, -1L)] // a row's position
     [InlineData(96, long.MaxValue)] // a row's index
-    public void Sealed_index_file_that_makes_no_sense_is_not_trusted(int at, long value)
+    public void An_invalid_index_file_with_a_valid_checksum_is_not_trusted(int at, long value)
     {
         var (disk, indexPath, contents) = ClosedLogOfTwoTerms();
         Forge(disk, indexPath, index => BinaryPrimitives.WriteInt64LittleEndian(index.AsSpan(at), value));
@@ -140,7 +140,7 @@ public class LogCorruptionTests
     }
 
     [Fact]
-    public void Sealed_index_file_whose_terms_fall_is_corruption_and_no_broken_invariant()
+    public void An_index_file_with_decreasing_terms_is_corruption_and_not_a_broken_invariant()
     {
         var (disk, indexPath, _) = ClosedLogOfTwoTerms();
         Forge(disk, indexPath, static index =>
@@ -276,7 +276,7 @@ public class LogCorruptionTests
     }
 
     [Fact]
-    public void Room_behind_the_last_entry_is_no_torn_tail()
+    public void Preallocated_space_is_not_a_torn_tail()
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk);
@@ -359,7 +359,7 @@ public class LogCorruptionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Where_the_first_segment_is_lost_and_no_sound_snapshot_follows_the_others_stay(bool hasBadSnapshot)
+    public void Later_segments_are_kept_if_the_first_is_lost_and_no_intact_snapshot_follows(bool hasBadSnapshot)
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk);

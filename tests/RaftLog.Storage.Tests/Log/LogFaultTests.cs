@@ -379,7 +379,7 @@ public class LogFaultTests
     /// A stale marker would make a later segment of the same name look incomplete, even after a clean shutdown.
     /// </summary>
     [Fact]
-    public void The_mark_of_a_failed_sync_goes_with_the_segment_that_never_came_into_use()
+    public void The_failed_fsync_marker_is_deleted_with_its_unused_segment()
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk);
@@ -406,7 +406,7 @@ public class LogFaultTests
     /// all others.
     /// </summary>
     [Fact]
-    public void Close_waits_for_the_flush_under_way_and_deletes_nothing_that_it_deletes()
+    public void Close_waits_for_the_running_flush_and_does_not_repeat_its_deletions()
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk);
@@ -435,7 +435,7 @@ public class LogFaultTests
     }
 
     [Fact]
-    public void A_flush_that_was_still_due_finds_a_closed_log_and_leaves_its_folder_alone()
+    public void A_pending_flush_does_not_touch_the_folder_of_a_closed_log()
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk);

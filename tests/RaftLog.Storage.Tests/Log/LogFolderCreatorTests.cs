@@ -41,7 +41,7 @@ public sealed class LogFolderCreatorTests
     }
 
     [Fact]
-    public void A_folder_that_was_taken_away_is_made_again()
+    public void A_deleted_folder_is_recreated()
     {
         _folders.Prepare("a");
         _disk.Rename("a", "b");

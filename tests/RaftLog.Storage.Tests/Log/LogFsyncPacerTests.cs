@@ -33,7 +33,7 @@ public sealed class LogFsyncPacerTests
     }
 
     [Fact]
-    public void A_backlog_is_synced_in_slices_only_while_a_modest_log_is_written()
+    public void A_backlog_is_synced_in_slices_only_while_a_low_volume_log_is_written()
     {
         Assert.Equal(1, SyncsOf(_greedy, Large));
 
@@ -45,7 +45,7 @@ public sealed class LogFsyncPacerTests
     }
 
     [Fact]
-    public void A_small_batch_between_large_ones_makes_no_log_modest()
+    public void A_small_batch_between_large_batches_does_not_make_a_log_low_volume()
     {
         SyncsOf(_greedy, 100);
 
@@ -53,7 +53,7 @@ public sealed class LogFsyncPacerTests
     }
 
     [Fact]
-    public void A_log_without_the_right_of_way_slows_nobody_down()
+    public void A_log_without_priority_does_not_slow_other_logs()
     {
         SyncsOf(
             new LogHarness(new SimulatedDisk(3), new LogOptions { HasFsyncPriority = false }, scheduler: _flusher),
@@ -76,7 +76,7 @@ public sealed class LogFsyncPacerTests
     [Theory]
     [InlineData(CrashMode.LosingAllUnsynced)]
     [InlineData(CrashMode.Random)]
-    public void A_power_cut_between_slices_takes_nothing_that_was_acknowledged(CrashMode mode)
+    public void A_power_cut_between_slices_loses_no_acknowledged_entry(CrashMode mode)
     {
         SyncsOf(_modest, 100);
         List<(SimulatedDisk Disk, int Acknowledged)> moments = [];
@@ -99,7 +99,7 @@ public sealed class LogFsyncPacerTests
     }
 
     [Fact]
-    public void A_failed_sync_of_a_slice_ends_the_log()
+    public void A_failed_fsync_of_a_slice_fails_the_log()
     {
         SyncsOf(_modest, 100);
         _disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log", Skip: 1) { Failure = DiskFailure.Full });

@@ -83,7 +83,7 @@ public class PartitionLogTests
     [InlineData(-1, -1, 0, 800, 800)]
     [InlineData(-1, 9000, 9000, 800, 800)]
     [InlineData(-1, -1, 0, long.MaxValue, -1)]
-    public void A_segment_is_as_old_as_its_newest_record_or_its_being_written(
+    public void Segment_age_counts_from_the_newest_record_timestamp_or_the_append_time(
         long maxTimestampMs,
         long lastUntimedMs,
         long lastAppendMs,
@@ -106,7 +106,7 @@ public class PartitionLogTests
     }
 
     [Fact]
-    public void Closed_and_reopened_log_goes_on_where_it_was()
+    public void A_reopened_log_resumes_at_its_previous_end()
     {
         var log = new LogHarness(_disk);
         FillSegments(log, 20);
@@ -203,7 +203,7 @@ public class PartitionLogTests
     }
 
     [Fact]
-    public void Entry_that_does_not_continue_the_log_is_an_error_of_ours()
+    public void A_noncontiguous_append_is_an_internal_error()
     {
         var log = new LogHarness(_disk);
         var entry = log.AppendData(2);

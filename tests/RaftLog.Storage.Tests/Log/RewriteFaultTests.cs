@@ -195,7 +195,7 @@ public class RewriteFaultTests
     }
 
     [Fact]
-    public void An_origin_that_the_disk_refuses_is_not_taken_for_none()
+    public void An_unreadable_origin_is_not_treated_as_missing()
     {
         var disk = new SimulatedDisk(10);
         var log = Filled(disk).Log;
@@ -223,7 +223,7 @@ public class RewriteFaultTests
     [Theory]
     [InlineData(20, 0)]
     [InlineData(128 + 20, 1)]
-    public void A_bad_header_of_a_rewritten_segment_or_of_a_gap_costs_no_batch(long position, int places)
+    public void A_corrupt_header_of_a_rewritten_segment_or_gap_loses_no_batch(long position, int places)
     {
         var disk = new SimulatedDisk(6);
         var log = Filled(disk);

@@ -15,7 +15,7 @@ public class RewriteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_limit_in_bytes_passes_over_gaps_and_holds_for_the_batches_behind_them(bool areInNextSegment)
+    public void A_byte_limit_skips_gaps_and_applies_to_the_following_batches(bool areInNextSegment)
     {
         var disk = new SimulatedDisk(1);
         var log = new LogHarness(disk, tailBytes: 1);
@@ -255,7 +255,7 @@ public class RewriteTests
     }
 
     [Fact]
-    public void A_scan_goes_on_where_it_stopped_and_skips_what_was_trimmed()
+    public void A_scan_resumes_where_it_stopped_and_skips_trimmed_entries()
     {
         var log = Filled(_disk);
         var seen = new List<long>();
@@ -286,7 +286,7 @@ public class RewriteTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_note_outlives_a_restart_but_not_the_segments_it_speaks_of(bool isReset)
+    public void The_progress_note_survives_a_restart_but_not_the_deletion_of_its_segments(bool isReset)
     {
         var log = Filled(_disk);
         log.Log.Rewriter.SaveProgress([1, 2], log.Log.Generation);

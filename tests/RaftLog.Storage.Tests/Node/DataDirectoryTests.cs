@@ -54,7 +54,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Another_nodes_directory_is_refused_and_says_whose_it_is()
+    public void A_directory_of_another_node_is_rejected_and_its_owner_is_named()
     {
         var disk = new MemoryDisk();
         Open(disk).Dispose();
@@ -174,7 +174,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_clean_stop_counts_once()
+    public void A_clean_stop_applies_to_the_next_start_only()
     {
         var disk = new MemoryDisk();
         using (var directory = Open(disk))
@@ -208,7 +208,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_new_boot_without_a_clean_stop_casts_doubt_until_it_is_dealt_with()
+    public void A_reboot_without_a_clean_stop_is_suspect_until_it_is_handled()
     {
         var disk = new MemoryDisk();
         var nextBoot = Options() with { BootId = "boot-2" };
@@ -229,7 +229,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_clean_stop_vouches_for_the_boots_around_it_only()
+    public void A_clean_stop_covers_only_the_adjacent_boots()
     {
         var disk = new MemoryDisk();
         using (var directory = Open(disk))
@@ -245,7 +245,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Trash_takes_folders_of_the_same_name_and_is_purged()
+    public void Trash_accepts_folders_of_the_same_name_and_is_purged()
     {
         var disk = new MemoryDisk();
         using var directory = Open(disk);
@@ -352,7 +352,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_full_disk_while_it_is_made_leaves_something_that_opens_once_there_is_room()
+    public void A_directory_created_on_a_full_disk_opens_once_space_is_freed()
     {
         for (var capacity = 0; capacity < 1200; capacity += 50)
         {

@@ -11,7 +11,7 @@ public sealed class DirectoryGenerationTests
     private static readonly Guid SecondStart = new("aaaaaaaa-0000-0000-0000-000000000002");
 
     [Fact]
-    public void Each_start_makes_a_directory_older_and_casts_no_doubt()
+    public void Each_start_advances_the_generation_without_making_the_directory_suspect()
     {
         var disk = new SimulatedDisk(1);
         for (var start = 1; start <= 3; start++)
@@ -42,7 +42,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void Time_that_passes_on_a_full_disk_makes_a_directory_no_older()
+    public void The_generation_does_not_advance_over_time_on_a_full_disk()
     {
         var disk = new SimulatedDisk(1);
         var age = DirectoryGeneration.Load(disk);
@@ -89,7 +89,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void Connections_of_the_same_start_are_no_earlier_start()
+    public void Connections_from_the_same_start_do_not_indicate_a_rollback()
     {
         var age = DirectoryGeneration.Load(new SimulatedDisk(1));
 
@@ -128,7 +128,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void A_full_disk_keeps_nobody_from_starting()
+    public void A_full_disk_does_not_prevent_startup()
     {
         var disk = new SimulatedDisk(1) { CapacityBytes = 0 };
         var age = DirectoryGeneration.Load(disk);
@@ -139,7 +139,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void A_disk_that_does_not_tell_files_apart_is_named_and_casts_no_doubt()
+    public void A_disk_without_file_identities_is_reported_and_is_not_suspect()
     {
         var disk = new MemoryDisk();
         var age = DirectoryGeneration.Load(disk);

@@ -34,7 +34,7 @@ public sealed class FlusherTests
     }
 
     [Fact]
-    public void Writes_gather_while_a_flush_is_under_way()
+    public void Writes_accumulate_during_a_flush()
     {
         using var flusher = new Flusher(threads: 1);
         using var gated = new Gated();
@@ -49,7 +49,7 @@ public sealed class FlusherTests
     }
 
     [Fact]
-    public void Urgent_things_overtake_ordinary_ones()
+    public void Urgent_flushes_overtake_ordinary_flushes()
     {
         var order = new ConcurrentQueue<string>();
         using var flusher = new Flusher(threads: 1);
@@ -67,7 +67,7 @@ public sealed class FlusherTests
     }
 
     [Fact]
-    public void Backlogs_take_turns_and_leave_the_threads_to_modest_logs_as_long_as_there_are_any()
+    public void Backlogs_take_turns_while_low_volume_logs_need_threads()
     {
         var time = new FakeTimeProvider();
         var turns = new FsyncScheduler(time);
@@ -98,7 +98,7 @@ public sealed class FlusherTests
     }
 
     [Fact]
-    public void Things_nobody_waits_for_leave_threads_to_the_others()
+    public void Background_flushes_leave_threads_for_other_flushes()
     {
         var gated = Enumerable.Range(0, 3).Select(static _ => new Gated(FlushPriority.Background)).ToList();
         using var flusher = new Flusher(threads: 3);
@@ -133,7 +133,7 @@ public sealed class FlusherTests
     }
 
     [Fact]
-    public void Stopping_drains_also_what_asks_to_be_flushed_again()
+    public void Stopping_also_drains_rescheduled_flushes()
     {
         var insisting = new RepeatingFlushable(times: 50);
         var flusher = new Flusher(threads: 3);

@@ -9,7 +9,7 @@ public sealed class IoWorkersTests
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void A_full_queue_refuses_and_what_was_taken_is_run_before_the_stop()
+    public void A_full_queue_rejects_jobs_and_accepted_jobs_run_before_shutdown()
     {
         using var entered = new ManualResetEvent(initialState: false);
         using var release = new ManualResetEvent(initialState: false);
@@ -37,7 +37,7 @@ public sealed class IoWorkersTests
     }
 
     [Fact]
-    public void A_job_that_throws_is_reported_and_does_not_take_the_thread()
+    public void A_job_that_throws_is_reported_and_does_not_kill_the_thread()
     {
         var escaped = new ConcurrentQueue<Exception>();
         var ran = false;
@@ -92,7 +92,7 @@ public sealed class DiskSpaceMonitorTests
     }
 
     [Fact]
-    public void A_refused_write_stops_produces_whatever_the_free_space_says()
+    public void A_failed_write_stops_produces_regardless_of_reported_free_space()
     {
         var monitor = new DiskSpaceMonitor(minFreeBytes: MiB);
         Assert.True(monitor.ObserveFullWrite());

@@ -65,7 +65,7 @@ public sealed class RecoveryCheckpointTests
     }
 
     [Fact]
-    public void Every_crash_state_holds_an_old_or_a_new_checkpoint_and_what_is_forgotten_stays_so()
+    public void A_crash_leaves_the_old_or_new_checkpoint_and_never_restores_removed_entries()
     {
         var oldest = 0;
         var newest = 0;
@@ -109,7 +109,7 @@ public sealed class RecoveryCheckpointTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_run_that_begins_takes_the_mark_of_the_clean_stop_away_and_nothing_else_if_there_is_room(bool isFull)
+    public void Startup_clears_only_the_clean_stop_marker_if_the_disk_has_space(bool isFull)
     {
         var disk = new SimulatedDisk(1);
         RecoveryCheckpoint.Load(disk).Write([(Group(0), Entry(10))], clean: true);

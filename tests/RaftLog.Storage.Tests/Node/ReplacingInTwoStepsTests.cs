@@ -14,7 +14,7 @@ public sealed class ReplacingInTwoStepsTests
     private static readonly Guid ReplicaUuid = new("aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeee01");
 
     [Fact]
-    public void A_journal_that_had_no_name_for_a_moment_is_found_with_every_vote()
+    public void A_journal_keeps_every_vote_after_a_kill_between_renames()
     {
         var (killed, votes) = KillWhileTheJournalIsReplaced();
         Assert.False(killed.FileExists(StateJournal.Path));
@@ -35,7 +35,7 @@ public sealed class ReplacingInTwoStepsTests
     }
 
     [Fact]
-    public void A_new_journal_that_is_corrupt_does_not_take_the_place_and_stays()
+    public void A_corrupt_replacement_journal_is_kept_but_not_installed()
     {
         var (killed, _) = KillWhileTheJournalIsReplaced();
         killed.FlipBit(NextJournal, JournalFormat.SlotBytes + 40, 0);
@@ -52,7 +52,7 @@ public sealed class ReplacingInTwoStepsTests
     }
 
     [Fact]
-    public void Where_files_are_replaced_in_one_step_a_missing_journal_is_missing()
+    public void With_atomic_replacement_a_missing_journal_is_not_recovered()
     {
         var (killed, _) = KillWhileTheJournalIsReplaced();
         using var directory = Open(killed);
@@ -65,7 +65,7 @@ public sealed class ReplacingInTwoStepsTests
     }
 
     [Fact]
-    public void An_identity_that_had_no_name_for_a_moment_is_found()
+    public void The_identity_is_recovered_after_a_kill_between_renames()
     {
         var disk = new TwoStepDisk(new SimulatedDisk(1));
         Guid uuid;
@@ -88,7 +88,7 @@ public sealed class ReplacingInTwoStepsTests
     }
 
     [Fact]
-    public void An_age_that_had_no_name_for_a_moment_is_found_with_what_is_known_of_others()
+    public void Local_and_peer_generations_are_recovered_after_a_kill_between_renames()
     {
         var (disk, peer) = (new TwoStepDisk(new SimulatedDisk(1)), Guid.NewGuid());
         var age = DirectoryGeneration.Load(disk);
@@ -100,7 +100,7 @@ public sealed class ReplacingInTwoStepsTests
     }
 
     [Fact]
-    public void A_leftover_that_cannot_be_deleted_stops_nobody()
+    public void An_undeletable_leftover_file_is_not_fatal()
     {
         const string leftover = "clean-stop.3.tmp";
         var disk = new SimulatedDisk(1);

@@ -43,7 +43,7 @@ public sealed class StateJournalTests
     }
 
     [Fact]
-    public void Flags_are_added_to_the_latest_state_and_to_nothing_that_is_not_there()
+    public void Flags_are_added_to_the_latest_state_of_existing_replicas_only()
     {
         var (disk, scheduler, listener) = (NewDisk(), new ManualFlushScheduler(), new Listener());
         using (var journal = Open(disk, scheduler))
@@ -196,7 +196,7 @@ public sealed class StateJournalTests
     }
 
     [Fact]
-    public void A_tail_torn_at_any_byte_is_cut_and_the_journal_goes_on()
+    public void A_tail_torn_at_any_byte_is_truncated_and_the_journal_stays_usable()
     {
         var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
         using (var journal = Open(disk, scheduler))
@@ -272,7 +272,7 @@ public sealed class StateJournalTests
     /// match.
     /// </summary>
     [Fact]
-    public void Remains_behind_a_hole_stay_gone_when_the_same_record_is_saved_again()
+    public void Records_after_a_hole_do_not_reappear_when_the_lost_record_is_saved_again()
     {
         var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
         using (var journal = Open(disk, scheduler))
@@ -518,7 +518,7 @@ public sealed class StateJournalTests
     }
 
     [Fact]
-    public void The_bytes_are_those_of_the_documentation()
+    public void The_bytes_match_the_documentation()
     {
         var header = new byte[JournalFormat.SlotBytes];
         var headerCrc = JournalFormat.WriteHeader(header, NodeUuid, generation: 3);

@@ -26,7 +26,7 @@ public sealed class WriteStallPredictorTests : IDisposable
     }
 
     [Fact]
-    public void A_write_that_slept_is_the_last_for_a_second()
+    public void A_blocked_write_disables_pump_writes_for_a_second()
     {
         var pace = new WriteStallPredictor(new DirtyPages(Counters), () => _now, threads: 1);
         pace.RecordWrite(TimeSpan.FromMilliseconds(1));

@@ -92,7 +92,7 @@ public sealed class RangeRepairTests : IDisposable
     }
 
     [Fact]
-    public void A_leader_that_nobody_can_relieve_fetches_the_entry_that_a_new_replica_waits_for()
+    public void A_leader_without_a_successor_fetches_the_entry_that_a_new_replica_needs()
     {
         OpenAndFill();
         foreach (var node in _cluster.Nodes)

@@ -18,7 +18,7 @@ public sealed class GroupEventLoggerTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     [Fact]
-    public async Task A_group_is_followed_from_its_first_member_to_its_last()
+    public async Task Group_events_are_logged_from_the_first_join_to_the_last_leave()
     {
         var options = new BrokerOptions
         {
@@ -91,7 +91,7 @@ public sealed class GroupEventLoggerTests : IDisposable
         "consumer poll timeout has expired",
         "consumer poll timeout has expired"
     )]
-    public void Why_a_member_left_is_said_in_full(
+    public void The_reason_for_a_member_leaving_is_logged_in_full(
         GroupRebalanceReason reason,
         int waitedMs,
         string? words,
@@ -113,7 +113,7 @@ public sealed class GroupEventLoggerTests : IDisposable
     }
 
     [Fact]
-    public void A_group_that_rebalances_without_end_is_a_line_a_minute()
+    public void Continuous_rebalancing_is_logged_once_a_minute()
     {
         using var lines = new RateLimitedLogger(_log, new FakeTimeProvider());
         var log = new GroupEventLogger(lines.CreateLogger("groups"), new TestGroupObserver());
@@ -128,7 +128,7 @@ public sealed class GroupEventLoggerTests : IDisposable
     }
 
     [Fact]
-    public void Ids_of_any_length_are_cut()
+    public void Long_ids_are_truncated()
     {
         var log = new GroupEventLogger(_log.CreateLogger("groups"), new TestGroupObserver());
         var (group, client) = (new string('g', 30_000), new string('c', 30_000));
@@ -156,7 +156,7 @@ public sealed class GroupEventLoggerTests : IDisposable
     }
 
     [Fact]
-    public void Every_reason_has_words()
+    public void Every_reason_has_a_description()
     {
         var log = new GroupEventLogger(_log.CreateLogger("groups"), new TestGroupObserver());
 

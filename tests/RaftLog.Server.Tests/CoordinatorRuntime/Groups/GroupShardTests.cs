@@ -20,7 +20,7 @@ public sealed class GroupShardTests
     private const string Group = "g";
 
     [Fact]
-    public async Task A_shard_that_finds_no_thread_to_load_with_says_so_and_loads_when_it_finds_one()
+    public async Task A_shard_without_a_free_loader_thread_reports_it_and_loads_later()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -53,7 +53,7 @@ public sealed class GroupShardTests
     }
 
     [Fact]
-    public async Task A_load_that_has_begun_goes_on_when_no_thread_takes_its_next_piece()
+    public async Task A_started_load_continues_when_no_thread_accepts_its_next_chunk()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -113,7 +113,7 @@ public sealed class GroupShardTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_load_that_compaction_overtakes_loses_no_offset_and_brings_none_back(bool tombstonesGo)
+    public async Task A_load_overtaken_by_compaction_neither_loses_nor_resurrects_offsets(bool tombstonesGo)
     {
         var compaction = new CompactionSettings { DeleteRetentionMs = tombstonesGo ? 0 : 86_400_000 };
         await using var broker = await StartAsync(

@@ -47,7 +47,7 @@ public sealed class OffsetTransactionsTests : IDisposable
     [Theory]
     [InlineData(MarkerKind.KeepsEpoch, 0)]
     [InlineData(MarkerKind.RaisesEpoch, 1)]
-    public async Task A_verification_that_the_marker_overtakes_counts_for_nothing(MarkerKind kind, short epoch)
+    public async Task A_verification_overtaken_by_the_marker_is_ignored(MarkerKind kind, short epoch)
     {
         var late = Send(2);
         Mark(decision: 2, ControlRecordType.Abort, kind, epoch);
@@ -101,7 +101,7 @@ public sealed class OffsetTransactionsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_shard_that_ends_sends_offsets_and_markers_on_and_ignores_a_late_verification()
+    public async Task A_closing_shard_redirects_offsets_and_markers_and_ignores_a_late_verification()
     {
         var marker = Mark(decision: 2);
         var commit = Send(2);

@@ -10,7 +10,7 @@ public sealed class SharedTopicViewTests
     /// Groups re-resolve regex subscriptions only when the view changes, and the matches depend on ACLs.
     /// </summary>
     [Fact]
-    public async Task A_change_of_permissions_alone_makes_another_view()
+    public async Task An_ACL_change_alone_creates_a_new_view()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();

@@ -25,7 +25,7 @@ public sealed class BatchedCallsTests
     private readonly ConcurrentQueue<byte[]> _requests = [];
 
     [Fact]
-    public Task A_verification_has_these_bytes() =>
+    public Task A_verification_matches_its_golden_bytes() =>
         AssertBytesAsync(Join(9), "00027478" + "0000000000000009" + "0003" + "01" + PartitionBytes, static row =>
             row with
             {
@@ -34,7 +34,7 @@ public sealed class BatchedCallsTests
         );
 
     [Fact]
-    public Task A_marker_has_these_bytes() =>
+    public Task A_marker_matches_its_golden_bytes() =>
         AssertBytesAsync(
             new MarkerRow(
                 new TransactionMarker(ControlRecordType.Commit, 9, 3, 5, 256),
@@ -46,7 +46,7 @@ public sealed class BatchedCallsTests
         );
 
     [Fact]
-    public async Task Rows_beyond_the_calls_in_flight_share_one_and_each_gets_its_own_response()
+    public async Task Rows_beyond_the_in_flight_limit_share_a_call_and_get_separate_responses()
     {
         var gate = new TaskCompletionSource();
         var calls = Connect<JoinRow>(async row =>

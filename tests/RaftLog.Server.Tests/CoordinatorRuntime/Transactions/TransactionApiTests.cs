@@ -224,7 +224,7 @@ public sealed class TransactionApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_operator_can_abort_in_a_partition_but_not_commit_and_is_noted()
+    public async Task An_operator_can_abort_but_not_commit_in_a_partition_and_is_audited()
     {
         var producer = await RawProducer.StartAsync(_cluster, isV2: true);
         await producer.SendAsync("a", "1");

@@ -19,7 +19,7 @@ public sealed class AuditTests
     private const string Secret = "recognisable-secret-0123456789ab";
 
     [Fact]
-    public async Task A_change_that_another_broker_carries_out_is_noted_once_with_its_own_client()
+    public async Task A_forwarded_change_is_audited_once_with_the_original_client()
     {
         await using var cluster = new TestCluster(3) { IsSteady = true };
         await cluster.StartAllAsync(1, 2, 3);
@@ -60,7 +60,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Offsets_that_are_set_from_outside_are_noted_once_for_each_topic_group_and_outcome()
+    public void External_offset_changes_are_audited_once_per_topic_group_and_outcome()
     {
         using var bench = new AuthenticationHarness();
         var audit = new AuditTrail(bench.Log, bench.Time);
@@ -88,7 +88,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Changes_that_their_client_did_not_wait_for_are_all_named()
+    public void Changes_are_audited_even_if_the_client_did_not_wait()
     {
         using var bench = new AuthenticationHarness();
         var late = Enumerable
@@ -110,7 +110,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public async Task Among_many_changes_that_come_to_nothing_none_that_was_made_is_hidden()
+    public async Task Many_ineffective_changes_do_not_hide_an_applied_change()
     {
         using var log = new RecordedLog();
         await using var broker = await StartAsync(log, ListenerSecurity.Plaintext);
@@ -136,7 +136,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public async Task Configs_are_those_of_the_resource_and_as_long_as_a_line_may_be()
+    public async Task Audited_configs_belong_to_the_resource_and_fit_the_line_limit()
     {
         using var log = new RecordedLog();
         await using var broker = await StartAsync(log, ListenerSecurity.Plaintext);
@@ -197,7 +197,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void A_client_that_is_refused_again_and_again_is_noted_once_a_minute()
+    public void A_repeatedly_denied_client_is_audited_once_a_minute()
     {
         using var bench = new AuthenticationHarness();
         var audit = new AuditTrail(bench.Log, bench.Time);
@@ -434,7 +434,7 @@ public sealed class AuditTests
 
     /// <summary>The controller of a standalone broker receives no leader reports.</summary>
     [Fact]
-    public async Task Events_of_a_broker_that_is_alone_are_in_the_topic()
+    public async Task Events_of_a_standalone_broker_are_in_the_topic()
     {
         using var log = new RecordedLog();
         await using var broker = await StartAsync(log, ListenerSecurity.Plaintext, auditTopic: "audit");
@@ -448,7 +448,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public async Task Events_that_find_no_room_are_counted_and_the_log_says_so()
+    public async Task Dropped_events_are_counted_and_logged()
     {
         using var bench = new AuthenticationHarness();
         var dropped = 0;

@@ -61,7 +61,7 @@ public sealed class AuthenticationTests
     }
 
     [Fact]
-    public async Task An_unknown_mechanism_gets_those_there_are_and_then_the_connection_ends()
+    public async Task An_unknown_mechanism_gets_the_supported_list_and_the_connection_closes()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -74,7 +74,7 @@ public sealed class AuthenticationTests
     }
 
     [Fact]
-    public async Task After_the_first_version_of_the_handshake_tokens_have_no_header()
+    public async Task Tokens_have_no_header_after_a_version_0_handshake()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -97,7 +97,10 @@ public sealed class AuthenticationTests
     [Theory]
     [InlineData("first-secret", true)]
     [InlineData("wrong", false)]
-    public async Task Without_headers_success_is_an_empty_token_and_failure_the_end(string password, bool isRight)
+    public async Task Without_headers_success_is_an_empty_token_and_failure_closes_the_connection(
+        string password,
+        bool isRight
+    )
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -268,7 +271,7 @@ public sealed class AuthenticationTests
     }
 
     [Fact]
-    public async Task Authentication_of_a_client_that_leaves_while_it_waits_ends_with_it()
+    public async Task A_disconnect_cancels_a_delayed_authentication()
     {
         await using var broker = await TestBroker.StartAsync(
             new TestBrokerOptions { Logins = Rules, ConnectionTime = new FakeTimeProvider() }

@@ -76,7 +76,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Requests_before_a_malformed_one_get_responses_and_those_behind_it_are_not()
+    public async Task Only_requests_before_a_malformed_request_get_responses()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();

@@ -36,7 +36,7 @@ public sealed class BorrowedResponseTests
     }
 
     [Fact]
-    public async Task Records_of_a_client_that_goes_away_are_given_back_once()
+    public async Task Records_of_a_disconnected_client_are_released_once()
     {
         var lender = new BorrowedRecordsHandler();
         await using (var broker = await StartAsync(lender))

@@ -27,7 +27,7 @@ public sealed class ClientCertificateTests : IDisposable
     [Theory]
     [InlineData(null, "User:CN=Billing")]
     [InlineData("RULE:CN=(.*)/$1/L", "User:billing")]
-    public async Task The_certificate_says_who_a_client_is(string? rules, string principal)
+    public async Task The_certificate_determines_the_principal(string? rules, string principal)
     {
         var authorizer = new RecordingAuthorizer();
         using var tls = ListenerTls.Open(
@@ -129,7 +129,7 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     [Fact]
-    public async Task A_listener_that_only_requests_one_takes_clients_without()
+    public async Task A_listener_with_optional_certificates_accepts_clients_without_one()
     {
         using var theirs = new TestAuthority("theirs");
         await using var broker = await StartAsync(Listener(TlsClientAuth.Request));
@@ -176,7 +176,7 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     [Fact]
-    public void Settings_that_do_not_fit_together_are_reported_with_their_location()
+    public void Conflicting_settings_are_reported_with_their_location()
     {
         var own = Listener(TlsClientAuth.None).Tls;
 

@@ -34,7 +34,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task One_address_has_a_limit_of_its_own()
+    public async Task Connections_are_limited_per_address()
     {
         var options = new ConnectionOptions { ConnectionsPerIpMax = 1 };
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = options });
@@ -47,7 +47,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_connection_that_never_asks_anything_has_the_idle_timeout_as_well()
+    public async Task The_idle_timeout_applies_before_the_first_request()
     {
         var (broker, time) = await StartWithFakeTimeAsync();
         await using var _ = broker;
@@ -82,7 +82,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_request_that_trickles_in_is_given_up()
+    public async Task A_request_that_arrives_too_slowly_times_out()
     {
         var (broker, time) = await StartWithFakeTimeAsync();
         await using var _ = broker;
@@ -96,7 +96,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_tls_handshake_that_does_not_come_is_given_up_and_takes_a_place_until_then()
+    public async Task A_stalled_tls_handshake_occupies_a_slot_until_it_times_out()
     {
         using var folder = new TlsFolder();
         using var authority = new TestAuthority("ours");
@@ -128,7 +128,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_long_poll_is_no_idleness()
+    public async Task A_long_poll_does_not_count_as_idle()
     {
         var (broker, time) = await StartWithFakeTimeAsync();
         await using var _ = broker;

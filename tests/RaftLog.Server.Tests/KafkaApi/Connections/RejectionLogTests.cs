@@ -36,7 +36,7 @@ public sealed class RejectionLogTests : IDisposable
     [InlineData("\0ABCDEFGHIJKLMNOPQRS\0secret-word")]
     [InlineData("n,,n=alice,r=secret-word")]
     [InlineData("n,a=alice,\u0001auth=Bearer secret-word\u0001\u0001")]
-    public async Task Credentials_without_a_request_around_them_are_recognised_and_never_shown(string token)
+    public async Task Raw_credentials_outside_a_request_are_recognised_and_never_logged(string token)
     {
         await using var broker = await StartAsync();
         using var client = await IntroducedAsync(broker);
@@ -72,7 +72,7 @@ public sealed class RejectionLogTests : IDisposable
     }
 
     [Fact]
-    public async Task Versions_and_sizes_are_said_with_their_bounds_and_the_client()
+    public async Task Rejected_versions_and_sizes_are_logged_with_their_limits_and_the_client()
     {
         await using var broker = await StartAsync();
         using (var old = await IntroducedAsync(broker))
@@ -94,7 +94,7 @@ public sealed class RejectionLogTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_that_comes_again_and_again_is_one_line_and_its_count_at_the_end()
+    public async Task Repeated_rejections_of_a_client_log_one_line_and_a_final_count()
     {
         await using (var broker = await StartAsync())
         {
@@ -166,7 +166,7 @@ public sealed class RejectionLogTests : IDisposable
     }
 
     [Fact]
-    public async Task The_client_who_had_a_topic_created_is_named_by_the_beginning_of_its_id()
+    public async Task A_client_that_triggers_topic_creation_is_logged_with_a_truncated_id()
     {
         await using var broker = await StartAsync();
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);

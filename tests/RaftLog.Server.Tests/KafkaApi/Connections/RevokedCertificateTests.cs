@@ -46,7 +46,9 @@ public sealed class RevokedCertificateTests : IDisposable
     [InlineData("a list")]
     [InlineData("its authority")]
     [InlineData("its authority leaves ca")]
-    public async Task A_client_is_cut_off_within_seconds_and_stays_out_and_no_other_one_is(string withdrawn)
+    public async Task A_revoked_client_is_disconnected_within_seconds_and_stays_blocked_without_affecting_others(
+        string withdrawn
+    )
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         using var department = new TestAuthority("department", _ours);
@@ -166,7 +168,7 @@ public sealed class RevokedCertificateTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_not_understood_in_full_is_refused()
+    public void A_partly_invalid_file_is_rejected()
     {
         var stolen = _ours.Issue("billing");
 

@@ -45,7 +45,7 @@ public sealed class TlsListenerTests : IDisposable
     }
 
     [Fact]
-    public async Task Old_versions_of_tls_are_refused_and_the_log_says_so()
+    public async Task Old_tls_versions_are_rejected_and_logged()
     {
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
@@ -172,7 +172,7 @@ public sealed class TlsListenerTests : IDisposable
     [Theory]
     [InlineData(-20, -1, "The certificate CN=broker of listeners.0.tls has expired")]
     [InlineData(1, 1000, "The certificate CN=broker of listeners.0.tls is not valid before ")]
-    public async Task A_certificate_that_is_out_of_date_keeps_no_broker_from_starting(int from, int until, string said)
+    public async Task An_expired_or_not_yet_valid_certificate_does_not_prevent_startup(int from, int until, string said)
     {
         var files = _folder.Write("broker", _authority.Issue("broker", from, until), "");
         await using var broker = await StartAsync(
@@ -186,7 +186,7 @@ public sealed class TlsListenerTests : IDisposable
     }
 
     [Fact]
-    public void A_renewal_that_is_out_of_date_leaves_the_certificate_in_force_that_was()
+    public void A_renewal_outside_its_validity_period_keeps_the_previous_certificate()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var files = _folder.WriteForClients("broker", _authority);

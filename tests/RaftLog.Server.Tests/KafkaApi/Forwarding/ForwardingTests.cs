@@ -84,7 +84,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public async Task The_controller_decides_in_the_name_of_the_client()
+    public async Task The_controller_acts_with_the_identity_of_the_client()
     {
         using var controller = new AdminHarness();
         using var broker = Behind(controller);
@@ -161,7 +161,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public async Task A_voter_that_is_gone_when_its_removal_is_asked_for_again_was_removed()
+    public async Task A_retried_removal_succeeds_if_the_voter_is_already_removed()
     {
         using var controller = new AdminHarness();
         using var broker = Behind(controller);
@@ -180,7 +180,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public async Task A_controller_that_is_deposed_when_the_request_arrives_has_its_caller_look_further()
+    public async Task A_deposed_controller_makes_the_caller_retry_elsewhere()
     {
         using var controller = new AdminHarness();
         controller.Cluster.IsDeposed = true;
@@ -251,7 +251,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public async Task Calls_that_are_no_forwarded_requests_are_refused()
+    public async Task Calls_that_are_not_forwarded_requests_are_rejected()
     {
         using var controller = new AdminHarness();
         var receiver = Receiver(controller);

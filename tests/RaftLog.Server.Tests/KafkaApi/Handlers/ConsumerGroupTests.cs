@@ -60,7 +60,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task A_topic_that_has_just_been_made_is_assigned_to_who_joins_next()
+    public async Task A_new_topic_is_assigned_to_the_next_joining_member()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -185,7 +185,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public async Task A_group_that_is_none_is_described_as_such()
+    public async Task A_nonexistent_group_is_described_as_such()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();

@@ -124,7 +124,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task A_client_that_leaves_takes_its_long_poll_along()
+    public async Task A_disconnect_cancels_the_long_poll()
     {
         await using var broker = await TestBroker.StartAsync();
         using var other = await broker.ConnectAsync();

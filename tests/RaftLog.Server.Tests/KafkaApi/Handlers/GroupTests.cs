@@ -425,7 +425,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public async Task Topics_a_client_may_not_see_are_refused_in_their_place()
+    public async Task Unauthorized_topics_get_errors_in_request_order()
     {
         await using var broker = await StartAsync(new Denies(AclResource.Topic, "secret"));
         using var client = await broker.ConnectAsync();

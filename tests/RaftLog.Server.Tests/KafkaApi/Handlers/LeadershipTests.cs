@@ -68,7 +68,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task The_oldest_version_names_only_replicas_that_can_be_reached_and_says_so()
+    public async Task The_oldest_version_lists_only_reachable_replicas_and_returns_an_error()
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
@@ -171,7 +171,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task While_replicas_move_all_of_them_are_shown()
+    public async Task All_replicas_are_listed_during_a_reassignment()
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
@@ -232,7 +232,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task A_broker_that_is_known_as_the_leader_and_does_not_lead_sends_nobody_back_to_itself()
+    public async Task A_broker_wrongly_listed_as_leader_does_not_redirect_clients_to_itself()
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);

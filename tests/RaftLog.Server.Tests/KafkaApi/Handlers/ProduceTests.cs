@@ -166,7 +166,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task A_transactional_id_beside_plain_records_is_no_offence_and_transactional_records_without_one_are()
+    public async Task A_transactional_id_is_optional_for_plain_records_and_required_for_transactional_ones()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -223,7 +223,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task One_timestamp_out_of_bounds_makes_it_the_error_of_a_batch_with_other_bad_records()
+    public async Task An_invalid_timestamp_takes_precedence_over_other_record_errors()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -274,7 +274,7 @@ public sealed class ProduceTests
     [InlineData(0, 3)]
     [InlineData(5, 5)]
     [InlineData(10_000, 9)]
-    public void Texts_about_bad_records_are_made_for_as_many_as_the_response_has_room_for(int room, int made)
+    public void Record_error_messages_are_built_only_while_they_fit_in_the_response(int room, int made)
     {
         var batch = new RecordBatchBuilder();
         for (var i = 0; i < 9; i++)
@@ -338,7 +338,7 @@ public sealed class ProduceTests
     }
 
     [Fact]
-    public async Task A_topics_own_codec_replaces_the_producers()
+    public async Task The_topic_codec_overrides_the_producer_codec()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();

@@ -24,7 +24,7 @@ public sealed class ClientRatesTests
     ];
 
     [Fact]
-    public void The_most_specific_entity_decides_and_says_who_shares_its_quota()
+    public void The_most_specific_entity_determines_the_quota_and_its_sharing()
     {
         for (var first = 0; first < Kinds.Length; first++)
         {

@@ -23,7 +23,7 @@ public sealed class QuotaBucketsTests
     }
 
     [Fact]
-    public void Long_names_count_by_their_beginning()
+    public void Long_names_are_keyed_by_their_prefix()
     {
         var buckets = new QuotaBuckets();
         var name = new string('x', 30_000);

@@ -44,7 +44,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Clients_that_share_a_quota_wait_for_each_other_and_the_rest_does_not()
+    public async Task Clients_that_share_a_quota_are_throttled_together_and_others_are_not()
     {
         using var greedy = await ConnectAsync("t");
         await SetAsync(new QuotaEntity(null, new QuotaName(greedy.ClientId), null), QuotaKeys.ProducerByteRate, 100);
@@ -59,7 +59,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_consumer_over_its_rate_gets_a_second_s_worth_at_a_time_and_nothing_while_others_have_used_it_up()
+    public async Task A_throttled_consumer_gets_one_second_of_quota_per_fetch_and_nothing_if_it_is_used_up()
     {
         using var client = await ConnectAsync("t");
         for (var i = 0; i < 30; i++)
@@ -86,7 +86,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_whose_requests_take_more_than_its_share_of_a_thread_is_paused_until_it_has_made_up_for_it()
+    public async Task A_client_over_its_request_percentage_is_throttled_until_the_excess_is_repaid()
     {
         using var client = await ConnectAsync("t");
         await SetAsync(Everybody, QuotaKeys.RequestPercentage, 10);
@@ -113,7 +113,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Quotas_that_are_changed_hold_at_once_also_for_who_is_waiting()
+    public async Task Quota_changes_apply_immediately_even_to_throttled_clients()
     {
         using var client = await ConnectAsync("t");
         await SetAsync(Everybody, QuotaKeys.ProducerByteRate, 1);
@@ -139,7 +139,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Topics_beyond_the_rate_of_changes_are_refused_to_who_knows_the_error_and_throttled_for_the_others()
+    public async Task Topics_beyond_the_mutation_rate_are_rejected_for_new_clients_and_throttled_for_old_ones()
     {
         using var client = await ConnectAsync();
         await SetAsync(Everybody, QuotaKeys.ControllerMutationRate, 1);

@@ -22,7 +22,7 @@ public sealed class ThrottleTimeTrackerTests
     }
 
     [Fact]
-    public void A_full_book_takes_newcomers_in_place_of_those_who_wait_no_more()
+    public void A_full_tracker_replaces_clients_that_are_no_longer_throttled()
     {
         for (var i = 0; i <= ThrottleTimeTracker.CountMax; i++)
             _book.Add(Client(i), 1, Seconds(i == 0 ? 60 : 5), now: Seconds(0));

@@ -7,7 +7,7 @@ public sealed class TokenBucketTests
     private readonly TokenBucket _bucket = new();
 
     [Fact]
-    public void Ten_seconds_worth_can_be_taken_at_once_and_the_rest_is_a_debt()
+    public void The_burst_allowance_is_ten_seconds_and_any_excess_is_debt()
     {
         Assert.Equal(0, Take(1000, at: 0));
         Assert.Equal(-50, Take(50, at: 0));
@@ -25,7 +25,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void A_debt_is_paid_off_at_the_rate_that_holds_by_then()
+    public void Debt_is_repaid_at_the_current_rate()
     {
         Take(2000, at: 0);
 
@@ -33,7 +33,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void A_lower_rate_takes_away_what_was_saved_up_for_a_higher_one()
+    public void Lowering_the_rate_caps_the_accumulated_tokens()
     {
         Take(0, at: 0);
 
@@ -49,7 +49,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void A_clock_that_is_read_late_adds_nothing()
+    public void A_stale_timestamp_adds_no_tokens()
     {
         Take(1000, at: 5);
 
@@ -57,7 +57,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void It_is_as_good_as_new_once_it_is_full()
+    public void A_full_bucket_is_equivalent_to_a_new_bucket()
     {
         Assert.True(_bucket.IsFull(TimeSpan.Zero));
         Take(500, at: 0);

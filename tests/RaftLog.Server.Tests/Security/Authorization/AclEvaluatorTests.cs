@@ -21,7 +21,7 @@ public class AclEvaluatorTests
     );
 
     [Fact]
-    public void Without_a_rule_nothing_is_allowed()
+    public void Without_an_ACL_nothing_is_allowed()
     {
         Assert.False(Allows([], "orders"));
         Assert.False(Allows([Rule], "orders-2"));
@@ -35,7 +35,7 @@ public class AclEvaluatorTests
     [InlineData(AclPattern.Literal, "*", Alice)]
     [InlineData(AclPattern.Prefixed, "ord", StandardAcl.WildcardPrincipal)]
     [InlineData(AclPattern.Literal, "*", StandardAcl.WildcardPrincipal)]
-    public void A_rule_that_denies_outweighs_all_that_allow(AclPattern pattern, string name, string principal)
+    public void A_deny_ACL_overrides_all_allow_ACLs(AclPattern pattern, string name, string principal)
     {
         var deny = Rule with { Permission = AclPermission.Deny, Pattern = pattern, Name = name, Principal = principal };
 
@@ -106,7 +106,11 @@ public class AclEvaluatorTests
     [InlineData("prefixed ord", "prefixed o", false)]
     [InlineData("literal *", "prefixed ord", true)]
     [InlineData("literal *", "literal *", false)]
-    public void Something_is_allowed_unless_what_is_denied_covers_it(string allowed, string denied, bool expected)
+    public void Some_resource_is_allowed_unless_deny_ACLs_cover_all_allowed_resources(
+        string allowed,
+        string denied,
+        bool expected
+    )
     {
         var rules = Sorted([.. RulesOf(allowed, AclPermission.Allow), .. RulesOf(denied, AclPermission.Deny)]);
 
@@ -120,7 +124,7 @@ public class AclEvaluatorTests
     /// Compares the evaluator with a linear scan. The ACLs use few names and values, so that most overlap.
     /// </summary>
     [Fact]
-    public void The_search_finds_what_a_look_at_every_rule_finds()
+    public void The_lookup_agrees_with_a_linear_scan_of_all_ACLs()
     {
         const int Seed = 20_261;
         var random = new Random(Seed);

@@ -38,7 +38,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 
     [Fact]
-    public async Task Before_there_are_rules_only_super_users_may_do_anything()
+    public async Task Without_ACLs_only_super_users_are_authorized()
     {
         Assert.False(Ask(ClientIdentity.Anonymous));
         Assert.True(Ask("User:admin"));
@@ -87,7 +87,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_rule_acts_on_open_connections_at_once_and_so_does_its_end()
+    public async Task Creating_or_deleting_an_ACL_affects_open_connections_immediately()
     {
         var client = NewClient(ClientIdentity.Anonymous);
         Assert.False(Ask(client));
@@ -175,7 +175,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Observed_permissions_refuse_nothing_and_tell_what_is_missing()
+    public void Observe_mode_denies_nothing_and_reports_missing_permissions()
     {
         var missing = new List<(AclOperation, AclResource)>();
         // Inner is set by the constructor.

@@ -26,7 +26,7 @@ public sealed class CertificateExpiryTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void The_log_tells_once_a_day_that_a_certificate_expires_and_then_that_it_has()
+    public void Upcoming_and_past_certificate_expiry_is_logged_once_a_day()
     {
         using var ours = new TestAuthority("ours");
         using var broker = Open(_folder.Write("one", ours.Issue("one", until: 33), ours.Pem));
@@ -57,7 +57,7 @@ public sealed class CertificateExpiryTests : IDisposable
     }
 
     [Fact]
-    public void An_authority_that_expires_before_its_certificates_is_warned_of_at_the_start()
+    public void A_CA_that_expires_before_its_certificates_causes_a_startup_warning()
     {
         using var ours = new TestAuthority("ours", daysLeft: 5);
         using var broker = Open(_folder.Write("one", ours));

@@ -74,7 +74,7 @@ public sealed class CertificateTrustTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_authority_that_only_looks_like_ours_is_not_trusted(bool isIntermediate)
+    public async Task A_lookalike_CA_is_not_trusted(bool isIntermediate)
     {
         using var root = new TestAuthority("root");
         using var ours = new TestAuthority("ours", isIntermediate ? root : null);
@@ -108,7 +108,7 @@ public sealed class CertificateTrustTests : IDisposable
     /// A leaked certificate and key allow impersonating that broker, but not issuing other certificates.
     /// </summary>
     [Fact]
-    public async Task A_broker_s_certificate_issues_no_others()
+    public async Task A_broker_certificate_cannot_issue_certificates()
     {
         using var ours = new TestAuthority("ours");
         var stolen = ours.Issue("broker");
@@ -134,7 +134,7 @@ public sealed class CertificateTrustTests : IDisposable
     }
 
     [Fact]
-    public void A_broker_starts_with_no_certificate_that_others_refuse()
+    public void A_broker_does_not_start_with_a_certificate_that_peers_would_reject()
     {
         const string ServerOnly = "1.3.6.1.5.5.7.3.1";
         using var ours = new TestAuthority("ours");

@@ -28,7 +28,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_broker_with_another_authority_s_certificate_is_refused_and_the_log_says_whose()
+    public async Task A_peer_certificate_from_another_CA_is_rejected_and_identified_in_the_log()
     {
         using var authority = new TestAuthority("ours");
         using var outsider = new TestAuthority("theirs");
@@ -49,7 +49,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_broker_does_not_talk_to_one_with_another_authority_s_certificate()
+    public async Task A_broker_does_not_connect_to_a_peer_with_a_certificate_from_another_CA()
     {
         using var authority = new TestAuthority("ours");
         using var outsider = new TestAuthority("theirs");
@@ -173,7 +173,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData("certificate")]
     [InlineData("key")]
     [InlineData("ca")]
-    public void A_file_that_cannot_be_used_is_named_with_its_key(string key)
+    public void An_unusable_file_is_reported_with_its_config_key(string key)
     {
         using var authority = new TestAuthority("ours");
         var files = _folder.Write("one", authority);
@@ -201,7 +201,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public void A_key_is_refused_with_what_is_wrong_with_it()
+    public void An_invalid_key_is_rejected_with_the_reason()
     {
         using var authority = new TestAuthority("ours");
         var (files, others) = (_folder.Write("one", authority), _folder.Write("two", authority));
@@ -226,7 +226,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public void Half_of_it_is_refused_and_none_of_it_is_no_tls()
+    public void Partial_tls_settings_are_rejected_and_empty_settings_disable_tls()
     {
         var options = new BrokerOptions();
         Assert.DoesNotContain(BrokerOptionsChecks.Of(options), e =>

@@ -20,7 +20,7 @@ public sealed class AclApisTests : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task Rules_are_described_by_resource(short version)
+    public async Task ACLs_are_described_by_resource(short version)
     {
         var created = await CreateAsync(
             version,
@@ -39,7 +39,7 @@ public sealed class AclApisTests : IDisposable
     }
 
     [Fact]
-    public async Task A_filter_deletes_its_rules_and_names_them()
+    public async Task A_filter_deletes_and_returns_the_matching_ACLs()
     {
         await CreateAsync(3, Row(Topic, "orders", Literal, 3), Row(Group, "g", Literal, 3));
 
@@ -77,7 +77,7 @@ public sealed class AclApisTests : IDisposable
     }
 
     [Fact]
-    public async Task A_rule_that_is_refused_has_its_place_among_the_others()
+    public async Task A_rejected_ACL_keeps_its_position_in_the_results()
     {
         var response = await CreateAsync(3, Row(Topic, "", Literal, 3), Row(Topic, "orders", Literal, 3));
 

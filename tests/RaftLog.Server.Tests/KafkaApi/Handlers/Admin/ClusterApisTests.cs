@@ -10,7 +10,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 public sealed class ClusterApisTests
 {
     [Fact]
-    public async Task The_cluster_is_described_with_the_endpoints_of_the_listener_asked_on()
+    public async Task The_cluster_is_described_with_the_endpoints_of_the_receiving_listener()
     {
         using var bench = new AdminHarness();
         await bench.RegisterAsync(2);
@@ -202,7 +202,7 @@ public sealed class ClusterApisTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_level_in_force_is_finalized_again_without_effect(short version)
+    public async Task Finalizing_the_current_level_has_no_effect(short version)
     {
         using var bench = new AdminHarness();
         var epoch = bench.Cluster.Image.FeaturesEpoch;
@@ -308,7 +308,7 @@ public sealed class ClusterApisTests
     }
 
     [Fact]
-    public async Task Log_directories_say_their_space_and_hide_from_those_who_may_not_describe()
+    public async Task Log_directories_report_their_space_and_require_describe_permission()
     {
         using var bench = new AdminHarness();
 

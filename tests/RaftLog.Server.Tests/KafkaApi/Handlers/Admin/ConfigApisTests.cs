@@ -13,7 +13,7 @@ public sealed class ConfigApisTests
     private const sbyte Subtract = 3;
 
     [Fact]
-    public async Task A_topic_describes_every_config_with_its_source_type_and_words()
+    public async Task A_topic_describes_every_config_with_its_source_type_and_documentation()
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders", 1, 1, ("retention.ms", "604800000")));
@@ -181,7 +181,7 @@ public sealed class ConfigApisTests
     }
 
     [Fact]
-    public async Task Each_resource_fails_by_itself_in_the_order_asked_and_in_Kafkas_words()
+    public async Task Resources_fail_independently_in_request_order_with_Kafka_error_messages()
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));
@@ -240,7 +240,7 @@ public sealed class ConfigApisTests
     }
 
     [Fact]
-    public async Task Validating_only_finds_what_is_wrong_and_changes_nothing()
+    public async Task Validate_only_reports_errors_and_changes_nothing()
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));
@@ -282,7 +282,7 @@ public sealed class ConfigApisTests
     }
 
     [Fact]
-    public async Task Nulls_are_refused_in_Kafkas_words()
+    public async Task Nulls_are_rejected_with_the_Kafka_error_message()
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"));

@@ -27,7 +27,7 @@ public sealed class CorruptPrefixTests
     [InlineData($"a=1|b={Corrupt}|a=2 a=3", 1, 3, true)] // the offset splits a batch
     [InlineData($"a=1|a={Corrupt}|c=1", 1, 2, false)] // a corrupt record supersedes nothing
     [InlineData($"a=1|a=2|b={Corrupt}|c=1", 2, 1, false)] // superseded, but no corruption before the offset
-    public async Task It_is_accepted_only_if_no_live_readable_record_is_lost(
+    public async Task DeleteRecords_is_accepted_only_if_no_live_readable_record_is_lost(
         string batches,
         long corruptOffset,
         long before,

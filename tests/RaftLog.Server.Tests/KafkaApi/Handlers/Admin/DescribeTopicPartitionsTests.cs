@@ -7,7 +7,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 public sealed class DescribeTopicPartitionsTests
 {
     [Fact]
-    public async Task Without_a_replica_here_a_partition_has_no_leader_but_its_replicas()
+    public async Task A_partition_without_a_local_replica_lists_its_replicas_but_no_leader()
     {
         using var bench = new AdminHarness();
         await bench.RegisterAsync(2, fenced: true);
@@ -36,7 +36,7 @@ public sealed class DescribeTopicPartitionsTests
     }
 
     [Fact]
-    public async Task Voters_that_are_gone_or_wiped_are_not_in_sync_and_when_most_are_the_partition_has_no_leader()
+    public async Task Lost_or_wiped_voters_leave_the_ISR_and_losing_a_majority_leaves_no_leader()
     {
         using var bench = new AdminHarness();
         bench.Cluster.Register(2);
@@ -80,7 +80,7 @@ public sealed class DescribeTopicPartitionsTests
     }
 
     [Fact]
-    public async Task Topics_come_by_name_each_once_and_what_is_unknown_or_misnamed_says_so()
+    public async Task Topics_are_sorted_and_deduplicated_and_unknown_or_invalid_names_get_errors()
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("b"), Topic("a"), Topic("c"));
@@ -188,7 +188,7 @@ public sealed class DescribeTopicPartitionsTests
     }
 
     [Fact]
-    public async Task A_cursor_of_all_topics_may_name_one_that_is_gone()
+    public async Task A_cursor_over_all_topics_may_name_a_deleted_topic()
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("c"));

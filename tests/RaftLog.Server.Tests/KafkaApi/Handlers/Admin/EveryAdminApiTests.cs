@@ -86,7 +86,7 @@ public sealed class EveryAdminApiTests
 
     [Theory]
     [MemberData(nameof(Versions))]
-    public async Task Each_version_can_say_that_the_client_is_not_authorized(ApiKey api, short version)
+    public async Task Each_version_can_return_an_authorization_error(ApiKey api, short version)
     {
         using var bench = new AdminHarness();
         if (api != ApiKey.CreateTopics)
@@ -115,7 +115,7 @@ public sealed class EveryAdminApiTests
     [Theory]
     [InlineData(ErrorCode.NotController)]
     [InlineData(ErrorCode.KafkaStorageError)]
-    public async Task Each_version_that_changes_the_cluster_can_say_that_there_is_no_controller(ErrorCode error)
+    public async Task Each_mutating_version_can_report_a_missing_controller(ErrorCode error)
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(AdminRequests.Topic("orders"));

@@ -10,7 +10,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 public sealed class OperationsApisTests
 {
     [Fact]
-    public async Task A_move_is_listed_until_it_has_ended()
+    public async Task A_reassignment_is_listed_until_it_completes()
     {
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("t", [1, 2], [1, 2]);
@@ -117,7 +117,7 @@ public sealed class OperationsApisTests
     }
 
     [Fact]
-    public async Task An_unregistered_broker_is_gone_and_what_it_had_is_offline()
+    public async Task An_unregistered_broker_is_removed_and_its_replicas_are_offline()
     {
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("t", [1, 3]);
@@ -205,7 +205,7 @@ public sealed class OperationsApisTests
     /// A client retries like this when the controller commits the removal and crashes before responding.
     /// </summary>
     [Fact]
-    public async Task A_removal_that_is_asked_for_again_ends_like_the_first()
+    public async Task A_retried_removal_has_the_same_result()
     {
         using var bench = await WithBrokersAsync();
         var (one, two) = (
@@ -255,7 +255,7 @@ public sealed class OperationsApisTests
     }
 
     [Fact]
-    public async Task A_voter_need_not_be_waited_for()
+    public async Task Adding_a_voter_can_return_without_waiting()
     {
         using var bench = await WithBrokersAsync();
 
@@ -275,7 +275,7 @@ public sealed class OperationsApisTests
     }
 
     [Fact]
-    public async Task Voters_that_cannot_be_are_refused()
+    public async Task Invalid_voters_are_rejected()
     {
         using var bench = await WithBrokersAsync();
         var request = new AddRaftVoterRequest

@@ -90,7 +90,7 @@ public sealed class QuotaApisTests
     }
 
     [Fact]
-    public async Task A_controller_of_the_last_release_is_not_asked_to_keep_quotas()
+    public async Task Quota_changes_are_not_sent_to_a_controller_of_the_previous_release()
     {
         using var bench = new AdminHarness(ClusterFeatures.AclsLevel - 1);
         bench.Cluster.Controller = new NodeId(2);

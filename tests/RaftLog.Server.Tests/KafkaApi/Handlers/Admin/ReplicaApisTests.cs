@@ -116,7 +116,7 @@ public sealed class ReplicaApisTests
     }
 
     [Fact]
-    public async Task A_replica_may_be_asked_into_the_directory_it_is_in()
+    public async Task Moving_a_replica_to_its_current_directory_succeeds()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();

@@ -257,7 +257,7 @@ public sealed class TopicApisTests
     [InlineData(2, ErrorCode.InvalidRequest)]
     [InlineData(3, ErrorCode.TopicDeletionDisabled)]
     [InlineData(5, ErrorCode.TopicDeletionDisabled)]
-    public async Task That_deletion_is_disabled_is_said_with_a_code_the_version_knows(short version, ErrorCode error)
+    public async Task Disabled_deletion_returns_an_error_code_that_the_version_supports(short version, ErrorCode error)
     {
         using var bench = new AdminHarness(("delete.topic.enable", "false"));
         await bench.CreateAsync(Topic("a"));
@@ -302,7 +302,7 @@ public sealed class TopicApisTests
     }
 
     [Fact]
-    public async Task Growing_validates_only_when_asked_and_never_without_permission()
+    public async Task Adding_partitions_honours_validate_only_and_requires_authorization()
     {
         using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));

@@ -24,7 +24,7 @@ public sealed class UserApisTests
     }
 
     [Fact]
-    public async Task Those_who_are_unknown_or_asked_for_twice_are_named_in_Kafkas_words()
+    public async Task Unknown_and_duplicate_users_get_Kafka_error_messages()
     {
         using var bench = new AdminHarness();
         await AlterAsync(bench, Upsertion("alice", 1));
@@ -85,7 +85,7 @@ public sealed class UserApisTests
     }
 
     [Fact]
-    public async Task A_controller_of_the_last_release_is_not_asked_to_keep_users()
+    public async Task User_changes_are_not_sent_to_a_controller_of_the_previous_release()
     {
         using var bench = new AdminHarness(ClusterFeatures.UsersLevel - 1);
         bench.Cluster.Controller = new NodeId(2);
