@@ -3,7 +3,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Benchmarks;
 
-/// <summary>What a produced batch costs before it is appended: 160 records of 100 bytes, about 16 KiB.</summary>
+/// <summary>Validation cost of a produced batch: 160 records of 100 bytes, about 16 KiB.</summary>
 [MemoryDiagnoser]
 public class BatchValidationBenchmarks
 {

@@ -4,8 +4,8 @@ using RaftLog.Simulation.Consensus;
 namespace RaftLog.Benchmarks;
 
 /// <summary>
-/// The Raft core alone: three replicas in memory on one core. A proposal is an entry of its own of 128 B with a
-/// completion of its own; what is proposed together travels together.
+/// The Raft core alone: three in-memory replicas on one CPU core. Each proposal is one 128 B entry with its own
+/// completion. Proposals of one round are replicated together.
 /// </summary>
 [MemoryDiagnoser]
 public class CoreBenchmarks
@@ -13,7 +13,7 @@ public class CoreBenchmarks
     private const int Proposals = 16_384;
     private CoreGroup _group = new();
 
-    /// <summary>How many proposals share a round.</summary>
+    /// <summary>Proposals per round.</summary>
     [Params(1, 16, 256, 2048)]
     public int Batch { get; set; }
 

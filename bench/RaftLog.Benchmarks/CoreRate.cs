@@ -2,7 +2,7 @@ using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Benchmarks;
 
-/// <summary>Proposals per second of one core, by the time the process had a processor for.</summary>
+/// <summary>Proposals per second of CPU time, on one core.</summary>
 internal static class CoreRate
 {
     private const int Proposals = 2_000_000;

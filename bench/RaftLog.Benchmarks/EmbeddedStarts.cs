@@ -4,7 +4,7 @@ using RaftLog.Testing;
 
 namespace RaftLog.Benchmarks;
 
-/// <summary>What a test pays for a broker of its own, in a process that has started some before.</summary>
+/// <summary>The cost of starting an embedded broker for a test, in a warmed-up process.</summary>
 internal static class EmbeddedStarts
 {
     private const int WarmUps = 100;
@@ -63,7 +63,7 @@ internal static class EmbeddedStarts
         return clock.Elapsed.TotalMilliseconds;
     }
 
-    /// <summary>Bytes of the process in memory, without what the collector can give back.</summary>
+    /// <summary>Resident bytes of the process after garbage collection.</summary>
     private static long Settled(Process process)
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);

@@ -60,7 +60,7 @@ public class FrameDecodeBenchmarks
         var output = new ArrayBufferWriter<byte>();
         FrameEncoder.WriteRequest(output, api, version, 1, "bench", message);
 
-        // The decoder takes what follows the length.
+        // The decoder expects the frame without its length prefix.
         return output.WrittenMemory[4..];
     }
 }

@@ -38,7 +38,7 @@ public class LogBenchmarks
             Append(log, BatchesPerRun);
             while (log.Flush())
             {
-                // Each call takes a bounded part.
+                // Each call flushes a limited amount.
             }
         }
     }
@@ -52,11 +52,11 @@ public class LogBenchmarks
     [IterationCleanup(Targets = [nameof(Append), nameof(AppendAndFlush)])]
     public void Close() => _log?.Close();
 
-    /// <summary>The pump's part: 256 batches into the tail.</summary>
+    /// <summary>The pump's work: appends 256 batches to the in-memory tail.</summary>
     [Benchmark(OperationsPerInvoke = BatchesPerRun)]
     public void Append() => Append(_log!, BatchesPerRun);
 
-    /// <summary>With the flusher's part: 256 batches, one fdatasync for each 16.</summary>
+    /// <summary>Includes the flusher's work: 256 batches, one fdatasync per 16.</summary>
     [Benchmark(OperationsPerInvoke = BatchesPerRun)]
     public void AppendAndFlush()
     {
@@ -120,7 +120,7 @@ public class LogBenchmarks
     {
         public void Ackable(LogIndex lastIndex, Term term, long generation)
         {
-            // Nobody waits.
+            // The benchmark does not wait for this notification.
         }
 
         public void DiskFull(bool isFull) => throw new InvalidOperationException("The disk is full.");

@@ -130,7 +130,7 @@ public class PeerFrameBenchmarks : IFrameSink
 
     private void WriteAppend()
     {
-        // The buffer takes a reference over, as from a log that lends its entries.
+        // The buffer takes ownership of one reference per payload, as it does for entries from a log.
         foreach (var entry in _entries)
             entry.Payload!.AddReference();
         FrameEncoder.OpenMessages(_buffer!, FrameType.Appends);

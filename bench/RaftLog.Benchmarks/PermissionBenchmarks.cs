@@ -12,7 +12,7 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Benchmarks;
 
 /// <summary>
-/// What a produce or fetch pays for each topic: usually the first, and the second after a change of the rules.
+/// Authorization cost per topic of a produce or fetch: usually cached, and uncached after an ACL change.
 /// </summary>
 [MemoryDiagnoser]
 public class PermissionBenchmarks
@@ -29,7 +29,7 @@ public class PermissionBenchmarks
     private RequestContext? _context;
     private ImmutableSortedSet<StandardAcl> _rules = [];
 
-    /// <summary>Rules in the cluster: half of them for the client, half of those for prefixes.</summary>
+    /// <summary>ACLs in the cluster. Half apply to the client, and half of those are prefixed.</summary>
     [Params(10, 10_000)]
     public int Rules { get; set; }
 
@@ -68,22 +68,22 @@ public class PermissionBenchmarks
         _context = new RequestContext(new LocalRequest(), client, new RequestHeader(), TimeProvider.System);
     }
 
-    /// <summary>A question that the connection has asked before.</summary>
+    /// <summary>An authorization check that the connection has cached.</summary>
     [Benchmark(Baseline = true)]
-    public bool Known() => _authorizer.Allows(_context!, AclOperation.Read, AclResource.Topic, Topic); // set up
+    public bool Known() => _authorizer.Allows(_context!, AclOperation.Read, AclResource.Topic, Topic); // from setup
 
-    /// <summary>The questions of a fetch of sixteen partitions of four topics.</summary>
+    /// <summary>The checks for a fetch of sixteen partitions of four topics.</summary>
     [Benchmark]
     public int Fetch()
     {
         var allowed = 0;
-        // set up
+        // The setup has assigned _context.
         for (var i = 0; i < 16; i++)
             allowed += _authorizer.Allows(_context!, AclOperation.Read, AclResource.Topic, Topics[i / 4]) ? 1 : 0;
         return allowed;
     }
 
-    /// <summary>One that it has not.</summary>
+    /// <summary>An uncached authorization check.</summary>
     [Benchmark]
     public bool New() =>
         new AclEvaluator(_rules, "User:client-0", IPAddress.Loopback, AclOperation.Read, AclResource.Topic).Allows(

@@ -47,7 +47,7 @@ internal sealed class ConfluentContender : IContender
             }
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
             {
-                await Task.Delay(1); // there is nothing to wait for
+                await Task.Delay(1); // the client has no signal to await
             }
         }
     }
@@ -103,7 +103,7 @@ internal sealed class ConfluentContender : IContender
         );
         while (take(consumer.Consume(CancellationToken.None).Message.Value))
         {
-            // Until the taker has enough.
+            // Consume until the callback returns false.
         }
 
         consumer.Close();

@@ -1,9 +1,9 @@
 namespace RaftLog.ClientLoads;
 
-/// <summary>A client, used as its documents say. Values may be changed once a call has returned.</summary>
+/// <summary>A client, used as its documentation recommends. A value buffer may be reused once a call returns.</summary>
 internal interface IContender : IAsyncDisposable
 {
-    /// <summary>Puts a record on its way to any partition; waits only while the client has no room.</summary>
+    /// <summary>Enqueues a record for any partition. Waits only while the client's buffer is full.</summary>
     ValueTask EnqueueAsync(byte[] value);
 
     /// <summary>Waits until all are acknowledged. Throws when one has failed.</summary>
@@ -13,7 +13,7 @@ internal interface IContender : IAsyncDisposable
     ValueTask SendAsync(byte[] value);
 
     /// <summary>
-    /// Gives every record of the topic, from its first on, to <paramref name="take"/>, until that returns false.
+    /// Passes the topic's records, from the beginning, to <paramref name="take"/> until it returns false.
     /// </summary>
     Task ReadAsync(Func<byte[], bool> take);
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.ClientLoads;
 
-/// <summary>What to do, and the settings that both clients get.</summary>
+/// <summary>The load's parameters and the settings shared by both clients.</summary>
 internal sealed record LoadOptions(
     string Bootstrap,
     string Topic,
@@ -17,7 +17,7 @@ internal sealed record LoadOptions(
     /// </summary>
     internal const int BatchBytes = 1_000_000;
 
-    /// <summary>Part of the duration before anything is measured: code is compiled, connections are made.</summary>
+    /// <summary>Unmeasured time for JIT compilation and connection setup.</summary>
     internal TimeSpan WarmUp => Duration * 0.6;
 
     internal static LoadOptions Parse(string[] words) =>

@@ -12,7 +12,7 @@ internal static class Loads
     private const int StoredBytes = 256 << 20;
     private const long MicrosecondsMax = 60_000_000;
 
-    /// <summary>As many records as there is room for.</summary>
+    /// <summary>Produces as fast as the client's buffer allows.</summary>
     internal static async Task<string> ProduceAsync(IContender client, LoadOptions options)
     {
         var value = NewValue(options);
@@ -36,7 +36,7 @@ internal static class Loads
         }
     }
 
-    /// <summary>Each record waits for the one before.</summary>
+    /// <summary>Sends each record after the previous one is acknowledged.</summary>
     internal static async Task<string> SendOneByOneAsync(IContender client, LoadOptions options)
     {
         var value = NewValue(options);
@@ -98,9 +98,7 @@ internal static class Loads
         }
     }
 
-    /// <summary>
-    /// Records at fixed times, whatever became of those before; from the time a record was due until a consumer has it.
-    /// </summary>
+    /// <summary>Open-loop load. Measures latency from a record's scheduled send time until it is consumed.</summary>
     internal static async Task<string> EndToEndAsync(IContender client, LoadOptions options)
     {
         var latencies = new LongHistogram(MicrosecondsMax, 3);
@@ -142,7 +140,9 @@ internal static class Loads
         }
     }
 
-    /// <summary>Until the runtime has next to nothing left to compile: that would count as the client's work.</summary>
+    /// <summary>
+    /// Runs until JIT compilation has almost stopped, because it would count as the client's CPU time.
+    /// </summary>
     private static async Task WarmUpAsync(LoadOptions options, Func<TimeSpan, Task<long>> runAsync)
     {
         const int Few = 10;

@@ -10,8 +10,8 @@ using RaftLog.LoadGenerator.Reporting;
 using RaftLog.LoadGenerator.Systems;
 using RaftLog.LoadGenerator.Witness;
 
-// The client must not wait for thread pool hops either: completions run where they are seen. Read when the first socket
-// is made.
+// Run socket completions inline, so the client also avoids thread pool hops. The runtime reads this variable when the
+// first socket is created.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 
 if (args is ["raft-layer", var root, var bytes, var outstanding, var seconds])

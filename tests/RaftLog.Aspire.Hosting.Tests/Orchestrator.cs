@@ -3,14 +3,14 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RaftLog.Aspire.Hosting.Tests;
 
 /// <summary>
-/// Whether Aspire runs app hosts on this machine at all. It leaves that to a process of its own, and where this one has
-/// trouble, each start and stop takes minutes. An app host with nothing of ours shows it.
+/// Checks that Aspire can run app hosts on this machine, using an app host without RaftLog. Aspire relies on a separate
+/// orchestrator process; if that malfunctions, each start and stop takes minutes.
 /// </summary>
 public sealed class Orchestrator : IAsyncLifetime
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>A bound for one test, beyond which something hangs.</summary>
+    /// <summary>A test that takes longer is considered hung.</summary>
     private static readonly TimeSpan TestMax = TimeSpan.FromMinutes(2);
     private string? _trouble;
 
@@ -40,7 +40,7 @@ public sealed class Orchestrator : IAsyncLifetime
         return limit;
     }
 
-    /// <summary>A builder as a developer has it, without the dashboard.</summary>
+    /// <summary>Creates a default builder without the dashboard.</summary>
     internal static IDistributedApplicationBuilder CreateBuilder() =>
         DistributedApplication.CreateBuilder(
             new DistributedApplicationOptions

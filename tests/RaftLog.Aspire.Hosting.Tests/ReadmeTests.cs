@@ -4,8 +4,7 @@ using Microsoft.Extensions.Hosting;
 namespace RaftLog.Aspire.Hosting.Tests;
 
 /// <summary>
-/// The code of the package's README, line by line, as it is compiled here. <see cref="AppHostTests"/> runs the same
-/// calls.
+/// Compiles the code in the package's README, verbatim. <see cref="AppHostTests"/> runs the same calls.
 /// </summary>
 public sealed class ReadmeTests
 {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RaftLog.Aspire.Hosting.Tests;
 
-/// <summary>The app host of <c>clients/samples/aspire</c>, as it stands there.</summary>
+/// <summary>Runs the unmodified app host of <c>clients/samples/aspire</c>.</summary>
 [Slow(SlowBecause.Processes)]
 public sealed class SampleTests(Orchestrator orchestrator) : IClassFixture<Orchestrator>
 {

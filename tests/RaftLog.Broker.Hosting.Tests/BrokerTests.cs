@@ -30,7 +30,7 @@ public sealed class BrokerTests : IDisposable
             await host.StopAsync(Cancel);
         }
 
-        // What one application wrote is there for the next.
+        // The records survive an application restart.
         var last = Application(Section(_folder.FullName));
         last.Services.AddRaftLogBroker(last.Configuration.GetSection("Broker"));
         using var reading = last.Build();

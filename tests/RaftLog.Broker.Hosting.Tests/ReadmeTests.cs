@@ -6,18 +6,18 @@ using RaftLog.Client;
 
 namespace RaftLog.Broker.Hosting.Tests;
 
-/// <summary>The code of the package's README, line by line, as it is compiled and run here.</summary>
+/// <summary>Compiles and runs the code in the package's README, verbatim.</summary>
 public sealed class ReadmeTests
 {
     [Fact]
     public async Task Code_for_a_broker_and_its_client_works()
     {
-        // A port that nobody else gets, and on which the broker may listen all the same.
+        // Reserve a port by binding without listening. The broker can still listen on it.
         using var held = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         held.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         string[] args =
         [
-            // bound
+            // The socket is bound, so it has a local endpoint.
             "--Broker:Node:DataDir=:memory:",
             "--Broker:Listeners:0:Address=127.0.0.1",
             $"--Broker:Listeners:0:Port={((IPEndPoint)held.LocalEndPoint!).Port}",

@@ -21,7 +21,7 @@ public sealed class BestEffortStreamTests
         output.Write("four\n"u8);
         output.Write("five\n"u8);
 
-        // The line that failed may be there in part, so the next one begins on a line of its own.
+        // The failed line may be partly written, so a newline precedes the next one.
         Assert.Equal("one\n\nfour\nfive\n", Encoding.UTF8.GetString(disk.ToArray()));
         Assert.Equal(["2: No space left on device"], told);
     }

@@ -12,7 +12,7 @@ namespace RaftLog.Broker.Tests;
 [Slow(SlowBecause.Processes)]
 public sealed class BrokerProcessTests : IDisposable
 {
-    /// <summary>Arguments of a broker that keeps nothing and takes any port.</summary>
+    /// <summary>Arguments for an in-memory broker on ephemeral ports.</summary>
     private static readonly string[] Anywhere =
     [
         "--set",
@@ -98,7 +98,7 @@ public sealed class BrokerProcessTests : IDisposable
     }
 
     /// <summary>
-    /// The stream that is left tells that the broker serves; the signal that ends it meets a living one.
+    /// The remaining stream shows that the broker is serving, and the broker is still alive when signalled.
     /// </summary>
     [Theory]
     [InlineData("> /dev/full", "stderr")]
@@ -120,7 +120,7 @@ public sealed class BrokerProcessTests : IDisposable
         }
 
         Assert.False(broker.HasExited);
-        Assert.Equal(0, Kill(broker.Id, signal: 1)); // a terminal that is gone
+        Assert.Equal(0, Kill(broker.Id, signal: 1)); // SIGHUP: the terminal closed
         Assert.Equal(0, Kill(broker.Id, signal: 15));
         await broker
             .WaitForExitAsync(TestContext.Current.CancellationToken)
@@ -129,8 +129,8 @@ public sealed class BrokerProcessTests : IDisposable
     }
 
     /// <summary>
-    /// systemd connects a service's output to a socket and says which; a script of the service may have sent it
-    /// elsewhere since.
+    /// systemd connects a service's output to a socket and identifies it in JOURNAL_STREAM, but a wrapper script may
+    /// have redirected the output since.
     /// </summary>
     [Theory]
     [InlineData("", "<6>")]
@@ -165,7 +165,7 @@ public sealed class BrokerProcessTests : IDisposable
         Assert.StartsWith(beginning, line, StringComparison.Ordinal);
     }
 
-    /// <summary>The unit that people copy.</summary>
+    /// <summary>Checks the sample systemd unit, which operators copy.</summary>
     [Fact]
     public void The_sample_unit_for_systemd_runs_this_program_as_it_wants_to_be_run()
     {
@@ -200,7 +200,7 @@ public sealed class BrokerProcessTests : IDisposable
             RedirectStandardError = true,
         };
 
-        // The test's own settings, and those of a service it may run under, are not the broker's.
+        // The broker must not inherit settings from the test process or from a service that runs it.
         foreach (var name in start.Environment.Keys.Where(IsForeign).ToArray())
             start.Environment.Remove(name);
         return Process.Start(start) ?? throw new InvalidOperationException("the broker did not start");

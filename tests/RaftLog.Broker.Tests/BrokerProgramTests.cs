@@ -9,7 +9,7 @@ using RaftLog.Server.Launcher;
 
 namespace RaftLog.Broker.Tests;
 
-/// <summary>The life of the process around a broker that does as it is told.</summary>
+/// <summary>The process lifecycle, with a fake broker.</summary>
 public sealed class BrokerProgramTests : IDisposable
 {
     private readonly StringWriter _stdout = new() { NewLine = "\n" };
@@ -80,7 +80,7 @@ public sealed class BrokerProgramTests : IDisposable
         Assert.Equal("raftlog-broker: cannot start: port 9092 on 127.0.0.1 is already in use\n", _stderr.ToString());
     }
 
-    /// <summary>Root may list it all the same; then this says nothing, and fails nothing.</summary>
+    /// <summary>Root can list the directory anyway. The test then passes without proving anything.</summary>
     [Fact]
     public async Task Data_directory_that_cannot_be_listed_is_refused_by_the_start_with_one_message()
     {
@@ -242,7 +242,7 @@ public sealed class BrokerProgramTests : IDisposable
         return _broker.StartFailure is null ? _broker : throw _broker.StartFailure;
     }
 
-    /// <summary>Keeps what it is told.</summary>
+    /// <summary>Records the notifications.</summary>
     private sealed class ScriptedManager : ISystemdNotifier
     {
         private readonly Channel<string> _words = Channel.CreateUnbounded<string>();
@@ -286,7 +286,7 @@ public sealed class BrokerProgramTests : IDisposable
         private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly TaskCompletionSource _announced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>What the start waits for; null for nothing.</summary>
+        /// <summary>Startup waits for this, unless it is null.</summary>
         public TaskCompletionSource? StartBegins { get; set; }
 
         public Exception? StartFailure { get; set; }
@@ -298,7 +298,7 @@ public sealed class BrokerProgramTests : IDisposable
         public TimeSpan DrainedFor { get; private set; }
 
         /// <summary>
-        /// Ends when the program begins to wait for the broker's end, which it does after the ready line.
+        /// Completes when the program has printed the ready line and starts waiting for the broker to stop.
         /// </summary>
         public Task Announced => _announced.Task;
 

@@ -1,6 +1,6 @@
 namespace RaftLog.Cli.Tests;
 
-/// <summary>What the scripts of <c>raftlog completion</c> are told.</summary>
+/// <summary>The candidates returned to the scripts of <c>raftlog completion</c>.</summary>
 public class CompletionTests(LiveCluster live)
 {
     [Theory]

@@ -3,8 +3,7 @@ using System.CommandLine;
 namespace RaftLog.Cli.Tests;
 
 /// <summary>
-/// What holds for every verb of the command tree, also for the next one that is added. They are driven by the examples
-/// of their help.
+/// Checks that apply to every verb, including future ones. They run the examples in each verb's help.
 /// </summary>
 public class EveryVerbTests(LiveCluster live)
 {
@@ -52,7 +51,7 @@ public class EveryVerbTests(LiveCluster live)
         Assert.NotEmpty(outcome.Out + outcome.Error);
         Assert.DoesNotContain(LiveCluster.Password, outcome.Out + outcome.Error, StringComparison.Ordinal);
         Assert.DoesNotMatch(@"\A(\{|\[|kind: )", outcome.Out); // JSON or YAML
-        Assert.DoesNotMatch(@"[\p{Cc}-[\n\t]]|[^\n]\z", outcome.Out); // colours in a pipe, or half a line
+        Assert.DoesNotMatch(@"[\p{Cc}-[\n\t]]|[^\n]\z", outcome.Out); // colour codes, or no final newline
         // the name of a type in place of a value
         Assert.DoesNotMatch(@"RaftLog\.Cli\.|System\.[\w.]+(`|\[\])", outcome.Out + outcome.Error);
         if (All[verb].Name is "list" or "nodes" or "lag" && outcome.Lines is [var headings, .. var rows])
@@ -147,7 +146,7 @@ public class EveryVerbTests(LiveCluster live)
         RunningCommand Start() => Example.Of(scene.Own(example)).Start(scene.Shell, [.. traits.More, .. more]);
         var command = Start();
 
-        // These refuse while a broker is behind or fenced, which a busy machine brings about for a moment.
+        // These commands fail while a broker is lagging or fenced, which happens briefly on a busy machine.
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         var deadline = DateTime.UtcNow + RunningCommand.WaitTimeout;
         while (

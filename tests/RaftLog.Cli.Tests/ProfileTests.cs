@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary><c>raftlog profile</c>, and which setting counts.</summary>
+/// <summary><c>raftlog profile</c>, and the precedence of settings.</summary>
 public class ProfileTests(LiveCluster live)
 {
     [Fact]

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>Reading the command line, asking before a change, and how a command ends.</summary>
+/// <summary>Argument parsing, confirmation prompts and exit codes.</summary>
 public class UseTests(LiveCluster live)
 {
     [Theory]

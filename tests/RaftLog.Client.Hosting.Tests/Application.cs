@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Hosting.Tests;
 
-/// <summary>An application with one handler, which does what the test says.</summary>
+/// <summary>An application with one handler, whose body the test supplies.</summary>
 internal sealed class Application : IAsyncDisposable
 {
     private readonly IHost _host;
@@ -14,12 +14,12 @@ internal sealed class Application : IAsyncDisposable
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    /// <param name="servers">The cluster.</param>
-    /// <param name="work">What the handler does.</param>
-    /// <param name="configure">Changes options that suit a test.</param>
-    /// <param name="shutdownTime">How long the application may take to end.</param>
+    /// <param name="servers">The bootstrap servers.</param>
+    /// <param name="work">The handler's body.</param>
+    /// <param name="configure">Overrides the test defaults.</param>
+    /// <param name="shutdownTime">The shutdown timeout.</param>
     /// <param name="next">Another service, which starts after the handler.</param>
-    /// <param name="log">Gets the application's log.</param>
+    /// <param name="log">Receives the application's log.</param>
     internal static Task<Application> StartAsync(
         string servers,
         Func<ConsumedRecord<string, string>, CancellationToken, ValueTask> work,
@@ -39,7 +39,7 @@ internal sealed class Application : IAsyncDisposable
         });
     }
 
-    /// <summary>The same with a handler that is exactly once.</summary>
+    /// <summary>Starts an application with an exactly-once handler.</summary>
     internal static Task<Application> StartExactlyOnceAsync(
         string servers,
         Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work,
@@ -52,7 +52,7 @@ internal sealed class Application : IAsyncDisposable
                 .Services.AddSingleton(work)
         );
 
-    /// <summary>The same with a batch handler. By default only a full batch is delivered.</summary>
+    /// <summary>Starts an application with a batch handler. By default only full batches are delivered.</summary>
     internal static Task<Application> StartBatchesAsync(
         string servers,
         int maxRecords,
@@ -106,7 +106,7 @@ internal sealed class Application : IAsyncDisposable
 
     internal Task StopAsync() => _host.StopAsync(Cancel);
 
-    /// <summary>Waits until handlers have heard that the application ends.</summary>
+    /// <summary>Waits until the handlers have been notified of shutdown.</summary>
     internal Task BeginsToStopAsync() =>
         Waiting.UntilAsync(() =>
             _host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested
@@ -137,7 +137,7 @@ internal sealed class Application : IAsyncDisposable
             work(records);
     }
 
-    /// <summary>The one that is exactly once.</summary>
+    /// <summary>The exactly-once handler.</summary>
     internal sealed class Transform(
         Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work
     ) : IExactlyOnceHandler<string, string>

@@ -5,7 +5,7 @@ using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests;
 
-/// <summary>Handlers while brokers, other members and the application itself come and go.</summary>
+/// <summary>Handlers during broker failures, rebalances, and application startup and shutdown.</summary>
 public sealed class HandlerFailureTests
 {
     private static readonly string[] Many = [.. Enumerable.Range(0, 200).Select(static i => $"record {i}")];
@@ -184,7 +184,7 @@ public sealed class HandlerFailureTests
         );
         await failed.Task.WaitAsync(Cancel);
 
-        broker.Faults.FailNext("Fetch", "TOPIC_AUTHORIZATION_FAILED"); // which ends the reading at once
+        broker.Faults.FailNext("Fetch", "TOPIC_AUTHORIZATION_FAILED"); // stops consumption at once
         await Waiting.UntilAsync(async () =>
             (await application.CheckHealthAsync()).Description!.Contains("consuming failed", StringComparison.Ordinal)
         );
@@ -205,7 +205,7 @@ public sealed class HandlerFailureTests
             journal.Write,
             next: new NextService(start: async () =>
             {
-                // As long as the handler would need.
+                // Wait for another group to handle the record, so the first handler has had enough time too.
                 await using (
                     await Application.StartAsync(broker.BootstrapServers, witness.Write, static o =>
                         o.GroupId = "witness"
@@ -272,7 +272,7 @@ public sealed class HandlerFailureTests
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await begun.Task.WaitAsync(Cancel);
 
-        // The same without a host, which shows that the time is over.
+        // Control: a plain consumer stalls too. Its removal from the group shows that the limit has passed.
         await using var consumer = client.CreateConsumer<string, string>(
             new()
             {

@@ -50,7 +50,7 @@ public sealed class HandlerTests
         await using var producer = client.CreateProducer<byte[], byte[]>();
         RecordHeader[] headers = [new("trace", [0, 255]), new("empty", []), new("none", null)];
         var time = DateTimeOffset.FromUnixTimeMilliseconds(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 1000);
-        // no UTF-8
+        // Invalid UTF-8.
         await producer.SendAsync(
             "orders",
             null!,
@@ -392,7 +392,7 @@ public sealed class HandlerTests
             await producer.SendAsync("forwarded", record.Key!, record.Value!, ct: ct);
     }
 
-    /// <summary>Needs something that cannot be reached at first.</summary>
+    /// <summary>A deserializer whose schema registry is unreachable at first.</summary>
     private sealed class Registry(int failures) : IDeserializer<string>
     {
         private int _left = failures;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace RaftLog.Client.Hosting.Tests;
 
-/// <summary>The values that a handler was done with, in that order.</summary>
+/// <summary>The values that a handler has processed, in order.</summary>
 internal sealed class Journal
 {
     private readonly ConcurrentQueue<string> _values = new();
@@ -11,18 +11,18 @@ internal sealed class Journal
 
     internal ValueTask Write(ConsumedRecord<string, string> record, CancellationToken ct)
     {
-        _values.Enqueue(record.Value!); // nobody sends tombstones
+        _values.Enqueue(record.Value!); // the tests send no tombstones
         return ValueTask.CompletedTask;
     }
 
     internal ValueTask WriteAll(IReadOnlyList<ConsumedRecord<string, string>> records)
     {
         foreach (var record in records)
-            _values.Enqueue(record.Value!); // likewise
+            _values.Enqueue(record.Value!); // the tests send no tombstones
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Waits until each of these is there, in whatever order, and maybe more than once.</summary>
+    /// <summary>Waits until all these values are processed, in any order and possibly more than once.</summary>
     internal Task HasAsync(params string[] values) =>
         Waiting.UntilAsync(() => values.All(_values.Contains), $"{string.Join(", ", values)} are handled");
 }

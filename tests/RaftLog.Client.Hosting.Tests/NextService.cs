@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 namespace RaftLog.Client.Hosting.Tests;
 
 /// <summary>Another service of an application, which starts after its handlers.</summary>
-/// <param name="start">What it does to start.</param>
-/// <param name="started">What it does when all services have started.</param>
+/// <param name="start">Runs when the service starts.</param>
+/// <param name="started">Runs when all services have started.</param>
 internal sealed class NextService(Func<Task>? start = null, Func<Task>? started = null) : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -7,7 +7,7 @@ using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests;
 
-/// <summary>The code of the package's README, line by line, as it is compiled and run here.</summary>
+/// <summary>Compiles and runs the code in the package's README, verbatim.</summary>
 public sealed class ReadmeTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests;
 
-/// <summary>Short ways to what a test wants to know of a topic.</summary>
+/// <summary>Helpers for writing and reading test topics.</summary>
 internal static class Records
 {
     /// <summary>
@@ -62,7 +62,7 @@ internal static class Records
 
     /// <summary>The values of all records that are there now.</summary>
     internal static async Task<List<string>> ReadAsync(this EmbeddedBroker broker, string topic) =>
-        [.. (await broker.ReadRecordsAsync(topic)).Select(static r => r.Value!)]; // nobody sends tombstones
+        [.. (await broker.ReadRecordsAsync(topic)).Select(static r => r.Value!)]; // the tests send no tombstones
 
     /// <summary>All records that are there now.</summary>
     internal static async Task<List<ConsumedRecord<string, string>>> ReadRecordsAsync(

@@ -7,8 +7,7 @@ using RaftLog.Testing;
 namespace RaftLog.Client.Hosting.Tests;
 
 /// <summary>
-/// What those who listen hear. They hear the whole process, and records get headers meanwhile, so no other test runs
-/// beside these.
+/// Traces and metrics. Listeners are process-wide and cause headers to be added to records, so these tests run alone.
 /// </summary>
 [Collection(nameof(Alone))]
 public sealed class TelemetryTests

@@ -4,18 +4,18 @@ using Microsoft.Extensions.Time.Testing;
 namespace RaftLog.Client.Tests;
 
 /// <summary>
-/// Time for a client that talks to a real broker: it passes only while a test waits, however slow the machine is.
+/// Drives the fake clock of a client that uses a real broker. Time advances only while a test waits, regardless of
+/// machine speed.
 /// </summary>
 internal static class ClockSteps
 {
     /// <summary>
-    /// Ends the client's pauses one after the other. In all the time that a test waits, these steps add up to six
-    /// seconds.
+    /// A step that expires the client's backoffs one at a time. Over the longest wait, the steps total six seconds.
     /// </summary>
     internal static readonly TimeSpan Small = TimeSpan.FromMilliseconds(1);
 
     /// <summary>
-    /// Moves the clock step by step until something holds: when the client sets a timer is not known here.
+    /// Advances the clock in steps until the condition holds, because the test cannot see when the client sets a timer.
     /// </summary>
     internal static Task AdvanceUntilAsync(
         this FakeTimeProvider clock,

@@ -2,7 +2,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests;
 
-/// <summary>What is told when several brokers or partitions have problems.</summary>
+/// <summary>The error reported when several brokers or partitions fail.</summary>
 public class ProblemTests
 {
     [Fact]

@@ -29,7 +29,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     public async Task An_address_where_no_broker_listens_is_named()
     {
         using var deaf = Deaf();
-        await using var client = new RaftLogClient(deaf.LocalEndPoint!.ToString()!); // bound
+        await using var client = new RaftLogClient(deaf.LocalEndPoint!.ToString()!); // the socket is bound
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
@@ -114,7 +114,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     {
         using var silent = Silent();
         var clock = new FakeTimeProvider();
-        // bound
+        // The socket is bound, so it has a local endpoint.
         await using var client = new RaftLogClient(
             new RaftLogClientOptions { BootstrapServers = silent.LocalEndpoint.ToString()!, TimeProvider = clock }
         );
@@ -187,7 +187,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
             StringComparison.Ordinal
         );
 
-    /// <summary>An address that takes connections, and never answers.</summary>
+    /// <summary>A listener that accepts connections and never responds.</summary>
     private static TcpListener Silent()
     {
         var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -195,7 +195,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         return listener;
     }
 
-    /// <summary>An address that is taken, and refuses connections.</summary>
+    /// <summary>A reserved port that refuses connections.</summary>
     private static Socket Deaf()
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);

@@ -3,7 +3,7 @@ using Confluent.Kafka.Admin;
 
 namespace RaftLog.Compatibility.Tests;
 
-/// <summary>What librdkafka's admin client can ask of a broker.</summary>
+/// <summary>Admin operations through librdkafka.</summary>
 public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker>
 {
     [Fact]
@@ -189,7 +189,7 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
     private static long TimeOf(int number) =>
         new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).AddSeconds(number).ToUnixTimeMilliseconds();
 
-    /// <summary>One record a second, which creates the topic when it is not there.</summary>
+    /// <summary>Produces records with timestamps one second apart, auto-creating the topic if needed.</summary>
     private async Task ProduceAsync(string topic, int count)
     {
         using var producer = Client.Producer(broker.Bootstrap);

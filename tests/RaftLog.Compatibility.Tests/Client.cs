@@ -3,7 +3,7 @@ using Confluent.Kafka.Admin;
 
 namespace RaftLog.Compatibility.Tests;
 
-/// <summary>librdkafka's clients, silent, and with waits that end.</summary>
+/// <summary>librdkafka clients with logging disabled and bounded waits.</summary>
 internal static class Client
 {
     internal static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
@@ -32,7 +32,7 @@ internal static class Client
     {
         var config = new ConsumerConfig
         {
-            // Assigned by hand: the group is a name that librdkafka insists on and never sends.
+            // Partitions are assigned manually. librdkafka requires a group id but never sends it.
             BootstrapServers = bootstrap,
             GroupId = "unused",
             EnableAutoCommit = false,
@@ -78,8 +78,8 @@ internal static class Client
     }
 
     /// <summary>
-    /// Everything in a partition from an offset to the end, which lies behind at least so many records: what was
-    /// acknowledged with acks=1 may be committed only later.
+    /// Reads a partition from an offset to its end, waiting for a minimum record count: records acknowledged with
+    /// acks=1 may be committed later.
     /// </summary>
     internal static List<ConsumeResult<byte[]?, byte[]?>> ReadToEnd(
         string bootstrap,

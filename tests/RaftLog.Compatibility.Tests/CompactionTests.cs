@@ -4,7 +4,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Compatibility.Tests;
 
-/// <summary>What librdkafka reads from a compacted topic.</summary>
+/// <summary>Reading a compacted topic with librdkafka.</summary>
 public sealed class CompactionTests
 {
     private const string Topic = "latest";
@@ -62,7 +62,9 @@ public sealed class CompactionTests
                 .ConvertAll(r => Describe(r.Offset.Value, r.Message));
     }
 
-    /// <summary>Four batches: nothing stays of the first three but their headers, and a part of the last.</summary>
+    /// <summary>
+    /// Writes four batches. Compaction leaves only the headers of the first three, and part of the last.
+    /// </summary>
     private static void Write(HostedBroker broker, CompressionType codec, List<Message<byte[]?, byte[]?>> written)
     {
         using var producer = Client.Producer(broker.Bootstrap, c =>

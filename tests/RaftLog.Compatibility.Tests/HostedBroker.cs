@@ -4,9 +4,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Compatibility.Tests;
 
-/// <summary>
-/// A broker in this process on ports it chose itself, with a data directory of its own that goes with it.
-/// </summary>
+/// <summary>An in-process broker on ephemeral ports, with a temporary data directory.</summary>
 public sealed class HostedBroker : IAsyncLifetime
 {
     private readonly DirectoryInfo _work = Directory.CreateTempSubdirectory("raftlog-compat-");
@@ -14,7 +12,7 @@ public sealed class HostedBroker : IAsyncLifetime
     private BrokerServer? _server;
     private int _port;
 
-    /// <summary>What a test class shares: all defaults.</summary>
+    /// <summary>Creates a class fixture with default settings.</summary>
     public HostedBroker()
         : this(_ => { }) { }
 

@@ -42,7 +42,7 @@ public sealed class LifecycleTests
         Send();
         for (var i = 0; i < Restarts; i++)
         {
-            // What was just sent is partly in flight, and goes on while there is no broker.
+            // Some of these records are still in flight, and are retried while the broker is down.
             Send();
             await broker.RestartAsync();
         }

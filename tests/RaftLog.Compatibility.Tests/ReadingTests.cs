@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Compatibility.Tests;
 
-/// <summary>Where a reader can start, and what it is told about a partition's ends.</summary>
+/// <summary>Start offsets and watermarks.</summary>
 public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBroker>
 {
     private const int Records = 1000;
@@ -35,7 +35,7 @@ public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBrok
         await ProduceSecondsAsync("watermarks");
         using var consumer = Client.Consumer(broker.Bootstrap);
 
-        // The library asks for both ends at once, and says the start twice when only that answer came.
+        // librdkafka requests both watermarks at once, and returns the low one twice if only that response arrived.
         await Groups.GroupClient.UntilAsync("both ends are told", () =>
         {
             var watermarks = consumer.QueryWatermarkOffsets(new TopicPartition("watermarks", 0), Client.WaitMax);

@@ -167,7 +167,7 @@ public sealed class RecordTests(HostedBroker broker) : IClassFixture<HostedBroke
             Assert.True(received > Count * Bytes, $"{received} bytes came for {Count * Bytes}");
     }
 
-    /// <summary>Reads a partition, and says how many bytes the sockets brought.</summary>
+    /// <summary>Reads a partition, and also returns the number of bytes received.</summary>
     private (List<ConsumeResult<byte[]?, byte[]?>> Records, long Received) ReadCounted(string topic)
     {
         var received = 0L;

@@ -17,7 +17,7 @@ public class KafkaUuidTests
         Assert.Equal(id, read);
     }
 
-    /// <summary>One random uuid in 64 does; of a thousand, all but surely some.</summary>
+    /// <summary>One random UUID in 64 starts with a dash, so a thousand almost certainly include one.</summary>
     [Fact]
     public void Uuids_never_start_with_a_dash() =>
         Assert.DoesNotContain(Enumerable.Range(0, 1000), static _ =>

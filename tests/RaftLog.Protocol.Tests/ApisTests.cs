@@ -4,9 +4,8 @@ namespace RaftLog.Protocol.Tests;
 
 public sealed class ApisTests
 {
-    // What clients see in ApiVersions once every API is served. Minimum versions are as load-bearing as maximum ones:
-    // old librdkafka enables features only if the exact ranges it knows overlap. A change here is a change of what we
-    // promise.
+    // The ApiVersions ranges when every API is served. Minimum versions matter as much as maximum ones: old librdkafka
+    // enables a feature only if the ranges it knows overlap. Changing this list changes our compatibility guarantee.
     private const string Offer = """
         0 Produce 0-13 flexible 9
         1 Fetch 4-16 flexible 12

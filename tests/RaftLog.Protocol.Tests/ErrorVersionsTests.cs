@@ -3,7 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Protocol.Tests;
 
-/// <summary>What clients of older versions are told, read back from what was written for them.</summary>
+/// <summary>The error codes that older clients get, checked by decoding the encoded responses.</summary>
 public class ErrorVersionsTests
 {
     [Theory]

@@ -131,7 +131,7 @@ public sealed class GeneratorTests
         );
     }
 
-    // Typing elsewhere must not regenerate a hundred messages.
+    // Editing unrelated code must not regenerate a hundred messages.
     [Fact]
     public void An_unrelated_edit_regenerates_nothing()
     {

@@ -54,7 +54,7 @@ public sealed class HostileInputTests
                 random.NextBytes(bytes);
                 AssertBounded(wire, bytes, version);
 
-                // Small numbers make plausible lengths and counts, and so get deeper.
+                // Small values make plausible lengths and counts, so decoding gets further.
                 for (var i = 0; i < length; i++)
                     bytes[i] = (byte)(bytes[i] & 3);
                 AssertBounded(wire, bytes, version);
@@ -64,7 +64,7 @@ public sealed class HostileInputTests
         }
     }
 
-    // The budget is only as good as its accounting: what is charged must cover what the heap really gave.
+    // The memory budget works only if the charged bytes cover the actual heap allocations.
     [Theory]
     [MemberData(nameof(Messages), DisableDiscoveryEnumeration = true)]
     public void Charged_memory_covers_allocated_memory(WireCase wire)
@@ -74,7 +74,7 @@ public sealed class HostileInputTests
             for (var seed = 0; seed < 8; seed++)
             {
                 var bytes = WireFormat.Encode(new RandomMessages(seed).Create(wire, version), version);
-                wire.ReadCharging(bytes, version, out _); // first calls allocate on behalf of the runtime
+                wire.ReadCharging(bytes, version, out _); // warm-up: the runtime allocates on first calls
                 var before = GC.GetAllocatedBytesForCurrentThread();
                 wire.ReadCharging(bytes, version, out var charged);
                 var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
@@ -193,7 +193,7 @@ public sealed class HostileInputTests
     [InlineData("0003 eda080")] // a lone surrogate
     public void Invalid_utf8_in_a_string_is_replaced(string text)
     {
-        // Clients take their names from wherever they run; Kafka reads them like this.
+        // Clients derive names from their environment, in any encoding. Kafka also replaces invalid bytes.
         Assert.True(WireFormat.TryDecode<TransactionLogKey>(Hex.Bytes(text), 0, out var read));
         Assert.Contains('\uFFFD', read.TransactionalId);
     }
@@ -254,7 +254,7 @@ public sealed class HostileInputTests
             }
             catch (MalformedMessageException)
             {
-                // The one way to refuse; anything else fails the test.
+                // The only allowed exception; any other fails the test.
             }
         });
         Assert.True(

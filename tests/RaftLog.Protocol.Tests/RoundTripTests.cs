@@ -57,7 +57,7 @@ public sealed class RoundTripTests
             if (!IsEncodable(message, version))
                 continue;
             var bytes = WireFormat.Encode(message, version);
-            // at their defaults no tagged fields travel, so the last byte is the empty section
+            // Tagged fields with default values are omitted, so the last byte is the empty tagged section.
             Assert.Equal(0, bytes[^1]);
 
             // Tag 100 with three bytes, tag 16,383 with none.

@@ -14,7 +14,7 @@ public sealed class SchemaTests
 {
     private const string Variable = "RAFTLOG_KAFKA_SCHEMAS";
 
-    /// <summary>Every message; one, so that one test shows as skipped, where there are no schemas.</summary>
+    /// <summary>All messages. Without schemas, only one, so that a single test shows as skipped.</summary>
     public static TheoryData<WireCase> Messages =>
         string.IsNullOrEmpty(Environment.GetEnvironmentVariable(Variable)) ? [WireCase.All[0]] : [.. WireCase.All];
 
@@ -146,9 +146,9 @@ public sealed class SchemaTests
             CompareDefault(schema, field, fresh, nullable == carried, path);
         }
 
-        // One departure, on purpose: an untagged field that may be null in all its versions and states no default
-        // starts as null here, as C# programmers expect, and as empty in Kafka. A tagged field's default decides
-        // whether it travels, so there the schema's word counts.
+        // One deliberate difference: an always-nullable untagged field without a declared default is null here, as C#
+        // programmers expect, and empty in Kafka. A tagged field's default decides whether it is serialized, so it must
+        // match the schema.
         private static void CompareDefault(
             JsonElement schema,
             DeclaredField field,

@@ -3,9 +3,7 @@ using static RaftLog.Records.Tests.Samples;
 
 namespace RaftLog.Records.Tests;
 
-/// <summary>
-/// One test for each refusal; each starts from a valid batch with one thing changed and the CRC made right again.
-/// </summary>
+/// <summary>One test per rejection reason. Each changes one thing in a valid batch and recomputes the CRC.</summary>
 public class BatchValidatorTests
 {
     private static readonly RecordBatchOptions Idempotent = new()

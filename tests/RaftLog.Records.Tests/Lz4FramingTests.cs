@@ -7,7 +7,7 @@ using static RaftLog.Records.Tests.Samples;
 namespace RaftLog.Records.Tests;
 
 /// <summary>
-/// What Kafka's Java client reads of the LZ4 frame format, each case tried against Kafka's own broker.
+/// The subset of the LZ4 frame format that Kafka's Java client reads. Each case was checked against Apache Kafka.
 /// </summary>
 public class Lz4FramingTests
 {
@@ -84,7 +84,7 @@ public class Lz4FramingTests
         }
     }
 
-    /// <summary>Earlier releases took such batches, and they are in logs.</summary>
+    /// <summary>Earlier releases accepted such batches, so existing logs contain them.</summary>
     [Fact]
     public void A_produced_batch_with_linked_blocks_is_refused_and_a_stored_one_is_read()
     {

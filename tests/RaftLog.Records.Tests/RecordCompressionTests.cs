@@ -229,7 +229,7 @@ public class RecordCompressionTests
             Assert.Equal(RecordFault.DecompressedTooLarge, RecordCompression.Decompress(codec, bomb, sink, MiB));
             Assert.True(sink.Bytes <= MiB, name);
 
-            // A block of zeros is records of length 0, so this one is refused at the first of them, whatever follows.
+            // Zeros parse as records of length 0, so the block is rejected at its first record.
             var rules = Rules with { DecompressedBytesMax = MiB, BatchBytesMax = int.MaxValue };
             var allocated = Allocated(() =>
                 Assert.NotEqual(BatchValidationResult.Valid, BatchValidator.Validate(batch, rules, out _))
@@ -410,7 +410,7 @@ public class RecordCompressionTests
         return Allocations.Of(action);
     }
 
-    /// <summary>Counts what it is given.</summary>
+    /// <summary>Counts the bytes written.</summary>
     private sealed class Sink : System.Buffers.IBufferWriter<byte>
     {
         private readonly byte[] _buffer = new byte[64 * 1024];

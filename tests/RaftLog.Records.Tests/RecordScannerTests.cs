@@ -5,8 +5,8 @@ using static RaftLog.Records.Tests.Samples;
 namespace RaftLog.Records.Tests;
 
 /// <summary>
-/// Two parsers read records: one in place, one streaming through a small buffer. Whatever the bytes, they must agree on
-/// what is well-formed and on what every record says.
+/// The in-place parser and the streaming parser, which uses a small buffer, must agree on validity and record contents
+/// for any input.
 /// </summary>
 public class RecordScannerTests
 {
@@ -34,7 +34,7 @@ public class RecordScannerTests
             Assert.Equal(InPlace(block, count), Streamed(Around(block, count, codec)));
         }
 
-        // The fields of the large records lie at its ends, where a mutation means something.
+        // The large records' fields are near the ends of the block, so mutations matter most there.
         static int Position(Random random, int length) =>
             random.Next(2) == 0
                 ? random.Next(length)

@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace RaftLog.Records.Tests;
 
-/// <summary>Batches to test with, and ways to spoil them.</summary>
+/// <summary>Sample batches, and helpers that corrupt them.</summary>
 internal static class Samples
 {
     public const long T = 1_700_000_000_000;
@@ -63,7 +63,7 @@ internal static class Samples
         return batch;
     }
 
-    /// <summary>Changes a batch and makes its CRC right again, so that only the change itself can be refused.</summary>
+    /// <summary>Modifies a batch and recomputes its CRC, so that only the modification can cause a rejection.</summary>
     public static byte[] Changed(byte[] batch, SpanAction<byte, int> change)
     {
         var changed = (byte[])batch.Clone();
@@ -120,7 +120,7 @@ internal static class Samples
     public static string Hex(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(bytes);
 }
 
-/// <summary>A record as tests state it.</summary>
+/// <summary>A test record.</summary>
 internal sealed record Row(long Timestamp, byte[]? Key, byte[]? Value, RecordHeader[] Headers, int OffsetDelta = -1)
 {
     public string Text =>

@@ -6,7 +6,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>The code of the client's README, line by line, as it is compiled and run here.</summary>
+/// <summary>Compiles and runs the code in the client's README, verbatim.</summary>
 public sealed class ClientReadmeTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class ClientReadmeTests
             }
         );
 
-#pragma warning disable xUnit1051 // Readers should see what matters.
+#pragma warning disable xUnit1051 // The code must match the docs, which pass no test cancellation token.
         for (var i = 0; i < 10_000; i++)
             await producer.EnqueueAsync("numbers", $"n-{i}", $"{i}"); // waits only while the client's memory is full
         await producer.FlushAsync(); // throws if one of them could not be delivered

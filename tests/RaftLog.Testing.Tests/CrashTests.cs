@@ -3,7 +3,7 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>What is left after a power cut.</summary>
+/// <summary>Durability after a power failure.</summary>
 public sealed class CrashTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

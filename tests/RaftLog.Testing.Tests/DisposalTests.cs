@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>Runs apart from all others, which have brokers too.</summary>
+/// <summary>Runs alone, because other tests also start brokers.</summary>
 [CollectionDefinition(nameof(DisposalTests), DisableParallelization = true)]
 [Collection(nameof(DisposalTests))]
 public sealed class DisposalTests
@@ -32,7 +32,7 @@ public sealed class DisposalTests
         return broker.BootstrapServers;
     }
 
-    /// <summary>The threads of brokers in this process, where the system tells their names.</summary>
+    /// <summary>The broker threads in this process, if the OS exposes thread names.</summary>
     private static List<string> OwnThreads()
     {
         const string Tasks = "/proc/self/task";
@@ -49,7 +49,7 @@ public sealed class DisposalTests
             }
             catch (IOException)
             {
-                // It ended while we looked.
+                // The thread exited during the listing.
             }
         }
 

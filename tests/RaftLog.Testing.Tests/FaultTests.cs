@@ -6,7 +6,7 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>What a client makes of a broker that fails.</summary>
+/// <summary>Client behaviour under injected broker faults.</summary>
 public sealed class FaultTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -204,7 +204,7 @@ public sealed class FaultTests
         Assert.Throws<ArgumentOutOfRangeException>(() => broker.Faults.LoseNextAnswer("Produce", times: 0));
     }
 
-    /// <summary>Sends an ApiVersions request without a client's name; returns the answer's error.</summary>
+    /// <summary>Sends an ApiVersions request without a client id, and returns the response's error code.</summary>
     private static async Task<short> AskVersionsAsync(Stream broker, byte version)
     {
         await broker.WriteAsync(new byte[] { 0, 0, 0, 10, 0, 18, 0, version, 0, 0, 0, 1, 255, 255 }, Cancel);

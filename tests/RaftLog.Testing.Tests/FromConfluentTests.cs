@@ -3,7 +3,7 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>The code of docs/clients/from-confluent-kafka.md, line by line, as it is compiled and run here.</summary>
+/// <summary>Compiles and runs the code in docs/clients/from-confluent-kafka.md, verbatim.</summary>
 public sealed class FromConfluentTests
 {
     [Fact]
@@ -13,7 +13,7 @@ public sealed class FromConfluentTests
             cancellationToken: TestContext.Current.CancellationToken
         );
         var servers = broker.BootstrapServers;
-#pragma warning disable xUnit1051 // Readers should see what matters.
+#pragma warning disable xUnit1051 // The code must match the docs, which pass no test cancellation token.
         {
             using var producer = new ProducerBuilder<string, string>(
                 new ProducerConfig { BootstrapServers = servers }
@@ -86,7 +86,7 @@ public sealed class FromConfluentTests
 
         Assert.Equal(["one coffee", "two teas"], billed);
 
-        // Ends the reading when one record is done.
+        // Stops consuming after one record is processed.
         async Task ThroughOneRecordAsync(Func<CancellationToken, Func<string?, Task>, Task> read)
         {
             using var end = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

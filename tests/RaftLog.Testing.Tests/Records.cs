@@ -2,7 +2,7 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>Short ways to what a test wants to know of a topic.</summary>
+/// <summary>Helpers for writing and reading test topics.</summary>
 internal static class Records
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -22,7 +22,7 @@ internal static class Records
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var reader = client.CreateReader<string, string>(topic);
         var values = new List<string>();
-        // nobody sends tombstones
+        // the tests send no tombstones
         await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel))
             values.Add(record.Value!);
         return values;

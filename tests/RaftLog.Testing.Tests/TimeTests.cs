@@ -3,7 +3,7 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>What takes days, without waiting for it.</summary>
+/// <summary>Retention and expiry, tested by advancing the broker's clock.</summary>
 public sealed class TimeTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -82,7 +82,7 @@ public sealed class TimeTests
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "one");
 
-        // Static membership: closing such a consumer leaves its place taken until the session timeout, as a crash does.
+        // A closed static member stays in the group until its session times out, like a crashed member.
         var first = Consumer(broker, "one");
         first.Subscribe("orders");
         Assert.Equal("one", first.Consume(Cancel).Message.Value);

@@ -2,7 +2,7 @@ using RaftLog.Client;
 
 namespace RaftLog.Testing.Tests;
 
-/// <summary>What time does to transactions and their records, as the client meets it.</summary>
+/// <summary>Transaction timeouts, id expiry and compaction, as seen by the client.</summary>
 public sealed class TransactionTimeTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

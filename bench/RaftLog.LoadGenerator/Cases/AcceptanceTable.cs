@@ -18,8 +18,8 @@ internal static class AcceptanceTable
     private static readonly SystemSpec RaftLayer3 = new(SystemKind.RaftLayer, 3);
     private static readonly SystemSpec SofaJRaft3 = new(SystemKind.SofaJRaft, 3);
 
-    /// <param name="duration">Of each measured part.</param>
-    /// <param name="warmUp">Of the same work before it.</param>
+    /// <param name="duration">The duration of each measured phase.</param>
+    /// <param name="warmUp">The duration of the warm-up, which runs the same workload.</param>
     internal static IReadOnlyList<AcceptanceCase> Cases(TimeSpan duration, TimeSpan warmUp)
     {
         var bulk = new Workload
@@ -160,7 +160,9 @@ internal static class AcceptanceTable
         ];
     }
 
-    /// <summary>Acknowledged when a majority has synced: our default, said so that the table says it.</summary>
+    /// <summary>
+    /// Acknowledges after a majority has fsynced. This is the default, set explicitly so the table shows it.
+    /// </summary>
     internal static Workload Fsynced(Workload workload) =>
         workload with
         {
@@ -168,7 +170,7 @@ internal static class AcceptanceTable
             Configs = Config("raftlog.durability", "quorum-fsync"),
         };
 
-    /// <summary>Acknowledged when a majority has it in memory: what Kafka does as shipped.</summary>
+    /// <summary>Acknowledges once a majority has the batch in memory, matching Kafka's default of no fsync.</summary>
     internal static Workload InMemory(Workload workload) =>
         workload with
         {
@@ -176,7 +178,7 @@ internal static class AcceptanceTable
             Configs = Config("raftlog.durability", "quorum-memory"),
         };
 
-    /// <summary>Kafka syncing after each batch.</summary>
+    /// <summary>Kafka with an fsync after each batch.</summary>
     internal static Workload Flushing(Workload workload) =>
         workload with
         {

@@ -4,10 +4,10 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Cases;
 
 /// <summary>
-/// How near the broker comes to what the machine allows: a prototype that receives, compares CRCs, appends to growing
-/// files, replicates and acknowledges, and nothing else. Batches of 16 KiB, 8 connections with 4 requests under way.
+/// Compares the broker with the machine's limit: a prototype that only receives, checks CRCs, appends to growing files,
+/// replicates and acknowledges. Uses 16 KiB batches and 8 connections with 4 requests in flight.
 /// </summary>
-/// <param name="Title">What both do.</param>
+/// <param name="Title">The name of the shared workload.</param>
 /// <param name="Ours">The broker.</param>
 /// <param name="Prototype">The prototype in the same round.</param>
 internal sealed record Ceiling(string Title, Contender Ours, Contender Prototype)

@@ -4,9 +4,9 @@ using RaftLog.LoadGenerator.Systems;
 
 namespace RaftLog.LoadGenerator.Cases;
 
-/// <summary>A system and what is done to it.</summary>
-/// <param name="System">Which.</param>
-/// <param name="Workload">What.</param>
+/// <summary>A system and its workload.</summary>
+/// <param name="System">The system under test.</param>
+/// <param name="Workload">The workload to run.</param>
 internal sealed record Contender(SystemSpec System, Workload Workload)
 {
     internal bool Made(Measurement measurement) =>

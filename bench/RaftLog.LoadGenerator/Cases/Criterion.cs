@@ -3,11 +3,11 @@ using RaftLog.LoadGenerator.Transactions;
 
 namespace RaftLog.LoadGenerator.Cases;
 
-/// <summary>One figure of a case: ours divided by theirs, beside what it must be and where it should go.</summary>
-/// <param name="Name">What is compared.</param>
-/// <param name="Value">Takes it from a run.</param>
-/// <param name="Must">The bound that decides.</param>
-/// <param name="Aim">Where it is going.</param>
+/// <summary>One metric of a case: the ratio of RaftLog to the rival, with its required bound and its goal.</summary>
+/// <param name="Name">The metric's name.</param>
+/// <param name="Value">Extracts the metric from a run.</param>
+/// <param name="Must">The pass/fail bound.</param>
+/// <param name="Aim">The goal.</param>
 /// <param name="IsMoreBetter">True for rates, false for costs.</param>
 internal sealed record Criterion(
     string Name,

@@ -3,7 +3,9 @@ using RaftLog.LoadGenerator.Systems;
 
 namespace RaftLog.LoadGenerator.Cases;
 
-/// <summary>Everything that is worth seeing once beside the acceptance table: no bounds, all systems.</summary>
+/// <summary>
+/// Informational workloads outside the acceptance table. They run once on all systems, without bounds.
+/// </summary>
 internal static class Matrix
 {
     private static readonly int[] RecordSizes = [100, 1024];

@@ -6,7 +6,8 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Clients;
 
 /// <summary>
-/// RaftLog.Client beside Confluent.Kafka: the same loads in turn, with the same settings, at one broker of ours.
+/// Compares RaftLog.Client with Confluent.Kafka: alternating runs with the same loads and settings against one RaftLog
+/// broker.
 /// </summary>
 internal static class ClientProgram
 {
@@ -53,7 +54,7 @@ internal static class ClientProgram
                 var runs = Clients.ToDictionary(static client => client, static _ => new List<ClientRun>());
                 for (var round = 0; round < rounds; round++)
                 {
-                    // Each goes first as often as the other.
+                    // Alternate which client runs first.
                     foreach (var client in round % 2 == 0 ? Clients : Clients.Reverse())
                         runs[client].Add(await RunAsync(load, client));
                 }

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Clients;
 
-/// <summary>What one load cost one client.</summary>
+/// <summary>The measured cost of one load for one client.</summary>
 internal sealed record ClientRun(
     double RecordsPerSecond,
     double CpuMicrosecondsPerRecord,

@@ -13,12 +13,12 @@ using KafkaPartition = Confluent.Kafka.TopicPartition;
 namespace RaftLog.LoadGenerator.Compaction;
 
 /// <summary>
-/// Fills one partition, has it compacted, and reads back what is left. Asks nothing of a system but Kafka's protocol.
+/// Fills one partition, triggers compaction, and reads the remaining records. Uses only the Kafka protocol.
 /// </summary>
 /// <remarks>
-/// Three records follow the load. The first two have one key and a later timestamp than the load; the third is later by
-/// more than <c>segment.ms</c>, and so closes their segment. Cleaners work from the oldest record on: when the first of
-/// the three is gone, all is done.
+/// Three sentinel records follow the load. The first two share a key and have a later timestamp than the load. The
+/// third is later by more than <c>segment.ms</c>, which rolls their segment. Cleaners start at the oldest record, so
+/// compaction is complete when the first sentinel is gone.
 /// </remarks>
 internal sealed class CompactionRun(ISystemUnderTest system, int records, int keys, CompressionCodec codec)
 {
@@ -81,7 +81,9 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
             }
         );
 
-    /// <summary>Cheap to ask: timestamps rise through the load, so time indexes lead close to its end.</summary>
+    /// <summary>
+    /// The lookup is cheap: timestamps increase through the load, so the time index points near its end.
+    /// </summary>
     private async Task<bool> IsCompactedAsync(IAdminClient admin, KafkaPartition partition)
     {
         var spec = OffsetSpec.ForTimestamp(TimestampMs(minutes: 30));
@@ -99,7 +101,7 @@ internal sealed class CompactionRun(ISystemUnderTest system, int records, int ke
         {
             while (Send(batch) is not ErrorCode.None and var error)
             {
-                // A broker may name itself as the leader of a new partition before it leads.
+                // A broker may advertise itself as a new partition's leader before it is ready to lead.
                 var isEarly =
                     error is ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition
                     && clock.Elapsed < WaitMax;

@@ -6,12 +6,12 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Fairness;
 
 /// <summary>
-/// Whether a greedy client spoils a modest one: the time from producer to consumer of a client that sends little, in
-/// turn alone and beside a client that takes all it can get.
+/// Noisy-neighbour benchmark: the end-to-end latency of a low-rate client, alternately alone and next to a client that
+/// saturates the broker.
 /// </summary>
 internal static class FairnessProgram
 {
-    /// <summary>What a greedy neighbour may do to the 99th percentile.</summary>
+    /// <summary>The maximum factor by which a greedy client may raise p99 latency.</summary>
     private const double RatioMax = 2;
 
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4);
@@ -23,7 +23,7 @@ internal static class FairnessProgram
         Partitions = 4,
     };
 
-    /// <summary>The producer comes last: a disk may be busy with what that has written for long afterwards.</summary>
+    /// <summary>The producer runs last, because its writes may keep the disk busy long afterwards.</summary>
     private static readonly (string Name, string Kind)[] Neighbours =
     [
         ("a greedy consumer", GreedyClient.Consumes),

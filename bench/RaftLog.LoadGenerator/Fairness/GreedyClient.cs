@@ -8,9 +8,8 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Fairness;
 
 /// <summary>
-/// A client that takes all it can get, in a process of its own and with the lowest priority: it has only the processors
-/// that the broker and the modest client leave, so that it is the broker's work for it that gets in the way, and not
-/// its own.
+/// A client that saturates the broker. It runs in a separate process at the lowest priority and gets only idle CPU
+/// time, so any interference comes from the broker's work and not from this client's CPU use.
 /// </summary>
 internal sealed class GreedyClient : IAsyncDisposable
 {
@@ -24,27 +23,27 @@ internal sealed class GreedyClient : IAsyncDisposable
 
     private GreedyClient(ServerProcess process) => _process = process;
 
-    /// <summary>Starts one, and returns when it is at work.</summary>
+    /// <summary>Starts the client and waits until it generates load.</summary>
     internal static async Task<GreedyClient> StartAsync(string kind, string bootstrap)
     {
-        // a process has a path
+        // ProcessPath is not null for an executable.
         string[] arguments = ["--idle", "0", Environment.ProcessPath!, "greedy", kind, bootstrap];
         var client = new GreedyClient(ServerProcess.Start("chrt", arguments, Ready));
         await client._process.WaitUntilReadyAsync(ReadyMax);
         return client;
     }
 
-    /// <summary>Megabytes in its last second at work.</summary>
+    /// <summary>Throughput in the client's last active second.</summary>
     internal double MegaBytesPerSecond =>
         double.Parse(_process.LastLines().Split('\n')[^1].Split(' ')[^1], CultureInfo.InvariantCulture);
 
-    /// <summary>Has it stand still with its connections open, or go on.</summary>
+    /// <summary>Suspends or resumes the process. Its connections stay open.</summary>
     internal void Freeze(bool isFrozen) => Native.Freeze(_process.Id, isFrozen);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    /// <summary>What the process does: works until it is killed.</summary>
+    /// <summary>The child process's entry point. Generates load until killed.</summary>
     internal static async Task<int> RunAsync(string kind, string bootstrap)
     {
         var workload = new Workload
@@ -57,7 +56,7 @@ internal sealed class GreedyClient : IAsyncDisposable
         await using ILoad load = kind == Produces ? new RawProduce(workload, topic) : new CatchUp(workload, topic);
         await load.DriveAsync(TimeSpan.Zero);
 
-        // In one go: between two the broker would run dry.
+        // Use one long call, because the broker would be idle between calls.
         var driving = load.DriveAsync(TimeSpan.FromDays(1));
         var (clock, before) = (Stopwatch.StartNew(), 0L);
         using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));

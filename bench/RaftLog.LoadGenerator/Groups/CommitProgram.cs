@@ -9,9 +9,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.LoadGenerator.Groups;
 
 /// <summary>
-/// Many groups that commit the offsets of ten partitions each, as fast as their coordinators let them: connections with
-/// one commit under way on each, which is how consumers commit. Afterwards every group's offsets are read back and
-/// compared with its last commit.
+/// Offset commit throughput: many groups commit ten partitions each, as fast as possible. Each connection has one
+/// commit in flight, like a consumer. Afterwards each group's offsets are fetched and compared with its last commit.
 /// </summary>
 internal static class CommitProgram
 {
@@ -76,7 +75,7 @@ internal static class CommitProgram
     private static Task DriveAsync(IEnumerable<Committer> committers, TimeSpan duration) =>
         Task.WhenAll(committers.Select(committer => KafkaConnection.RunAsync(() => committer.Drive(duration))));
 
-    /// <summary>Deals the groups of each coordinator to connections to it.</summary>
+    /// <summary>Distributes each coordinator's groups over the connections to that coordinator.</summary>
     private static async Task<List<Committer>> OpenAsync(string bootstrap, string topic, int groups, int connections)
     {
         var names = Enumerable

@@ -3,7 +3,7 @@ using RaftLog.LoadGenerator.Systems;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>How Confluent.Kafka gets to a system's brokers.</summary>
+/// <summary>Confluent.Kafka connection settings for a system's brokers.</summary>
 internal static class Brokers
 {
     internal static ClientConfig Of(ISystemUnderTest system)

@@ -5,7 +5,7 @@ using RaftLog.Records;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>Fills a topic, and reads it from its start as often as there is time.</summary>
+/// <summary>Fills a topic, then reads it from the beginning repeatedly until the run ends.</summary>
 internal sealed class CatchUp : ILoad
 {
     private static readonly TimeSpan FillMax = TimeSpan.FromSeconds(60);

@@ -6,12 +6,12 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Produces with Confluent.Kafka as fast as it goes: one producer, idempotent unless acks say otherwise.
+/// Produces at full speed with one Confluent.Kafka producer, idempotent if the acks setting allows it.
 /// </summary>
 internal sealed class ClientProduce : ILoad
 {
     /// <summary>
-    /// Every how many records one is timed: a report on each would cost the client more than the send.
+    /// Latency sampling interval, in records. A delivery report per record would cost more than the send.
     /// </summary>
     private const int TimedEvery = 64;
 
@@ -77,7 +77,7 @@ internal sealed class ClientProduce : ILoad
         var message = new Message<Null, byte[]> { Value = _values.NewBuffer() };
         for (long i = 0; i < recordsMax && _fatal is null; i++)
         {
-            // Asking for the time costs as much as a tenth of a send.
+            // Reading the clock costs about a tenth of a send.
             if (i % 16 == 0 && Stopwatch.GetTimestamp() >= until)
                 break;
             Send(message, (int)(i % _topic.Partitions), isTimed: i % TimedEvery == 0);
@@ -102,7 +102,7 @@ internal sealed class ClientProduce : ILoad
             }
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
             {
-                // The client's queue is as long as it may be; it drains while others run.
+                // The producer queue is full. Sleep so that it can drain.
                 Thread.Sleep(1);
             }
         }

@@ -5,9 +5,7 @@ using RaftLog.Records;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>
-/// Batches at a fixed rate and several consumers at their heels; records count once for each consumer that got them.
-/// </summary>
+/// <summary>Produces batches at a fixed rate to several tailing consumers. A record counts once per consumer.</summary>
 internal sealed class FanOut : ILoad
 {
     private const int StepMs = 20;

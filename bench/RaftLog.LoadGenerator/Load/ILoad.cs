@@ -8,15 +8,13 @@ internal interface ILoad : IAsyncDisposable
     /// <summary>Records that are acknowledged, or read, by the last <see cref="DriveAsync"/>.</summary>
     long Records { get; }
 
-    /// <summary>Of the last <see cref="DriveAsync"/>.</summary>
+    /// <summary>The latencies of the last <see cref="DriveAsync"/>.</summary>
     Latencies Latencies { get; }
 
-    /// <summary>Works until the time is over and everything that was sent is acknowledged.</summary>
+    /// <summary>Runs the load for the duration, then waits for outstanding acknowledgements.</summary>
     Task DriveAsync(TimeSpan duration);
 
-    /// <summary>
-    /// Checks that everything that was ever acknowledged is there, as it was sent; how many records that were.
-    /// </summary>
-    /// <exception cref="IOException">It is not.</exception>
+    /// <summary>Verifies that every acknowledged record is stored unchanged, and returns their count.</summary>
+    /// <exception cref="IOException">A record is missing or differs.</exception>
     Task<long> VerifyAsync();
 }

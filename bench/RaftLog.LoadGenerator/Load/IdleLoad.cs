@@ -2,7 +2,7 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>Waits.</summary>
+/// <summary>Generates no load.</summary>
 internal sealed class IdleLoad : ILoad
 {
     public long Records => 0;

@@ -8,15 +8,13 @@ using RaftLog.LoadGenerator.Wire;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>
-/// One run: the disk is looked at, the same work warms the system up, memory is warmed, then it counts.
-/// </summary>
+/// <summary>One run: checks disk latency, warms up with the same workload, pre-faults memory, then measures.</summary>
 internal static class LoadRun
 {
-    /// <summary>What replicas of the largest run keep in the page cache.</summary>
+    /// <summary>The page cache used by the replicas of the largest run.</summary>
     private const long WarmBytes = 4L << 30;
 
-    /// <summary>Deleted files are gone by then, in all systems.</summary>
+    /// <summary>Long enough for every system to remove its deleted files.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1.2);
 
     private static readonly TimeSpan ConnectTime = TimeSpan.FromSeconds(1);
@@ -58,8 +56,8 @@ internal static class LoadRun
                 : Create(workload, system, topic);
             await work.DriveAsync(workload.WarmUp);
 
-            // Last of all: the host takes free memory back within seconds, and then most of a run's CPU is the first
-            // touch of the page cache.
+            // Do this last: the VM host reclaims free memory within seconds, and page faults in the page cache would
+            // then dominate the run's CPU time.
             if (workload.Driver is Driver.Client or Driver.Raw)
                 Native.WarmMemory(WarmBytes);
             await probe.BeginAsync();
@@ -93,7 +91,7 @@ internal static class LoadRun
         return measurement with { ControlMs = Math.Max(control, DiskControl.MedianMs(controlDirectory)) };
     }
 
-    /// <summary>It ends by itself, with the measured part or soon after.</summary>
+    /// <summary>Starts the profiler, which exits at or soon after the end of the measured phase.</summary>
     private static Process StartProfile(ISystemUnderTest system, SystemSpec spec, Workload workload, string folder)
     {
         var file = Path.Combine(

@@ -6,9 +6,9 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Produces single records at fixed times, whatever became of those before, and consumes them: the latency is from the
-/// time at which a record should have been sent to the time at which a consumer has it. Clients are Confluent.Kafka;
-/// without a linger, each record is a request.
+/// Produces single records on a fixed schedule without waiting for acknowledgements, and consumes them. Latency runs
+/// from the scheduled send time until the record is consumed. Uses Confluent.Kafka; without linger, each record is one
+/// request.
 /// </summary>
 internal sealed class OpenLoop : ILoad
 {

@@ -8,8 +8,8 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Sends batches that were made before the run over many connections, so that the client takes as little of the machine
-/// as it can. A batch that a broker refuses because it does not lead is sent to the one that does.
+/// Sends prebuilt batches over many connections, to minimize the client's CPU use. A batch rejected by a non-leader is
+/// resent to the leader.
 /// </summary>
 internal sealed class RawProduce : ILoad
 {
@@ -31,7 +31,7 @@ internal sealed class RawProduce : ILoad
 
     public Latencies Latencies { get; private set; } = new();
 
-    /// <summary>A batch that a broker said it has.</summary>
+    /// <summary>An acknowledged batch.</summary>
     private readonly record struct Acknowledged(int Partition, int Variant, long BaseOffset);
 
     private readonly record struct Sent(int Partition, int Variant, long At);
@@ -60,7 +60,7 @@ internal sealed class RawProduce : ILoad
         var expected = new Dictionary<(int Partition, long BaseOffset), int>();
         foreach (var batch in _acknowledged)
         {
-            // With acks=1 that is allowed, and says that the system did not stand the load.
+            // acks=1 allows two batches at one offset, but it shows that the system failed under the load.
             if (!expected.TryAdd((batch.Partition, batch.BaseOffset), batch.Variant))
                 throw new IOException(
                     $"Partition {batch.Partition} acknowledged two batches at offset {batch.BaseOffset}: it had another leader in between."
@@ -87,7 +87,7 @@ internal sealed class RawProduce : ILoad
             : throw new IOException($"{expected.Count} batches acknowledged, {found} read back.");
     }
 
-    /// <summary>Where each partition ends as far as has been acknowledged, exclusive.</summary>
+    /// <summary>The acknowledged end offset of each partition, exclusive.</summary>
     internal long[] Ends()
     {
         var ends = new long[_topic.Partitions];
@@ -102,8 +102,7 @@ internal sealed class RawProduce : ILoad
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>
-    /// One connection to one leader, over all of its partitions in turn. Ends early when it finds that leaders have
-    /// changed.
+    /// Produces round-robin to one leader's partitions over one connection. Returns early on a leader change.
     /// </summary>
     private Latencies Work(BrokerAddress leader, int turn, long until)
     {

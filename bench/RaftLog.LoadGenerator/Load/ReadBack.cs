@@ -3,16 +3,14 @@ using RaftLog.Records;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>
-/// Reads partitions from their start and compares every record with the one that was sent at its place.
-/// </summary>
+/// <summary>Reads partitions from the beginning and compares each record with the one sent for that position.</summary>
 internal static class ReadBack
 {
     private const int DecompressedBytesMax = 64 << 20;
 
-    /// <param name="topic">What was written.</param>
-    /// <param name="values">What its values are.</param>
-    /// <param name="counts">How many records each partition has; they were sent in order, and once.</param>
+    /// <param name="topic">The topic to verify.</param>
+    /// <param name="values">The expected values.</param>
+    /// <param name="counts">The record count per partition. Records were sent once and in order.</param>
     internal static async Task<long> RunAsync(Topic topic, RecordValues values, IReadOnlyList<long> counts)
     {
         var read = new long[topic.Partitions];

@@ -3,8 +3,7 @@ using System.Buffers.Binary;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Values that say where in their partition they belong, so that what is read back proves that nothing is lost, doubled
-/// or swapped.
+/// Values that contain their position in the partition, so a reader can detect loss, duplicates and reordering.
 /// </summary>
 internal sealed class RecordValues
 {
@@ -23,10 +22,10 @@ internal sealed class RecordValues
     /// <summary>A buffer that <see cref="Number"/> may be used on.</summary>
     internal byte[] NewBuffer() => [.. _filler];
 
-    /// <summary>Makes it the value of a record.</summary>
+    /// <summary>Writes a record's sequence number and send time into a buffer.</summary>
     /// <param name="value">A buffer.</param>
-    /// <param name="number">Which of its partition.</param>
-    /// <param name="intended">When it should be sent, as a Stopwatch timestamp.</param>
+    /// <param name="number">The record's sequence number in its partition.</param>
+    /// <param name="intended">The scheduled send time, as a Stopwatch timestamp.</param>
     internal static void Number(byte[] value, long number, long intended)
     {
         BinaryPrimitives.WriteInt64LittleEndian(value, number);
@@ -38,7 +37,7 @@ internal sealed class RecordValues
     internal static long IntendedOf(ReadOnlySpan<byte> value) =>
         BinaryPrimitives.ReadInt64LittleEndian(value[sizeof(long)..]);
 
-    /// <summary>Whether it is that value.</summary>
+    /// <summary>Checks that the value is the one expected for this sequence number.</summary>
     internal bool Is(ReadOnlySpan<byte> value, long number) =>
         value.Length == Bytes
         && NumberOf(value) == number

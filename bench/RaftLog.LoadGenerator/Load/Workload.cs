@@ -3,10 +3,10 @@ using RaftLog.LoadGenerator.Transactions;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>What drives a run.</summary>
+/// <summary>The kind of load.</summary>
 internal enum Driver
 {
-    /// <summary>Confluent.Kafka, as many records as the system takes.</summary>
+    /// <summary>Confluent.Kafka at maximum throughput.</summary>
     Client,
 
     /// <summary>
@@ -17,7 +17,7 @@ internal enum Driver
     /// <summary>Like <see cref="OpenLoop"/>, with batching, while one broker is killed.</summary>
     Failover,
 
-    /// <summary>Batches made before the run, over plain sockets, as many as the system takes.</summary>
+    /// <summary>Prebuilt batches over plain sockets, at maximum throughput.</summary>
     Raw,
 
     /// <summary>One record, over a plain socket, then the next when it is acknowledged.</summary>
@@ -26,7 +26,7 @@ internal enum Driver
     /// <summary>One transaction after the other, over plain sockets.</summary>
     Transactions,
 
-    /// <summary>Reads what has been written, again and again.</summary>
+    /// <summary>Repeatedly reads existing records.</summary>
     CatchUp,
 
     /// <summary>Batches at a fixed rate, and several consumers that each read all of them.</summary>
@@ -35,11 +35,11 @@ internal enum Driver
     /// <summary>Entries of one record, proposed to a Raft group inside its process.</summary>
     Entries,
 
-    /// <summary>Nothing at all: what partitions cost by being there.</summary>
+    /// <summary>No load: measures the cost of idle partitions.</summary>
     Idle,
 }
 
-/// <summary>What a run does to a system.</summary>
+/// <summary>The load parameters of a run.</summary>
 internal sealed record Workload
 {
     internal required Driver Driver { get; init; }
@@ -52,34 +52,34 @@ internal sealed record Workload
     /// <summary>1, or -1 for all.</summary>
     internal short Acks { get; init; } = -1;
 
-    /// <summary>Topic configs beside the system's defaults: what the run says about durability.</summary>
+    /// <summary>Topic config overrides, which set the run's durability.</summary>
     internal IReadOnlyDictionary<string, string> Configs { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>How the tables call that durability.</summary>
+    /// <summary>The label of that durability level in the tables.</summary>
     internal string Level { get; init; } = "as shipped";
 
-    /// <summary>Of <see cref="Driver.Client"/> and <see cref="Driver.Failover"/>.</summary>
+    /// <summary>The linger time for <see cref="Driver.Client"/> and <see cref="Driver.Failover"/>.</summary>
     internal int LingerMs { get; init; } = 2;
 
     /// <summary>The largest batch.</summary>
     internal int BatchBytes { get; init; } = 1 << 20;
 
-    /// <summary>Of <see cref="Driver.Raw"/>: over all brokers.</summary>
+    /// <summary>Connections across all brokers, for <see cref="Driver.Raw"/>.</summary>
     internal int Connections { get; init; } = 8;
 
-    /// <summary>Of <see cref="Driver.Raw"/>: requests under way on each connection.</summary>
+    /// <summary>In-flight requests per connection, for <see cref="Driver.Raw"/>.</summary>
     internal int InFlight { get; init; } = 4;
 
     /// <summary>Records per second at fixed intervals.</summary>
     internal int RatePerSecond { get; init; } = 1000;
 
-    /// <summary>Of <see cref="Driver.FanOut"/>.</summary>
+    /// <summary>The consumer count for <see cref="Driver.FanOut"/>.</summary>
     internal int Consumers { get; init; } = 1;
 
-    /// <summary>Of <see cref="Driver.Transactions"/>.</summary>
+    /// <summary>The producer count for <see cref="Driver.Transactions"/>.</summary>
     internal int Producers { get; init; } = 1;
 
-    /// <summary>Likewise: 2 as Kafka's Java client speaks it (KIP-890), 1 as librdkafka does.</summary>
+    /// <summary>The transaction protocol version: 2 like Kafka's Java client (KIP-890), 1 like librdkafka.</summary>
     internal int TransactionProtocol { get; init; } = 2;
 
     /// <summary>How long the measured part lasts, unless <see cref="BytesMax"/> ends it before.</summary>
@@ -87,12 +87,10 @@ internal sealed record Workload
 
     internal TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>Of values in the measured part: more than this and memory, not the system, is measured.</summary>
+    /// <summary>The limit on value bytes in the measured phase. Above it, memory would be the bottleneck.</summary>
     internal long BytesMax { get; init; } = 1L << 30;
 
-    /// <summary>
-    /// What is done, whatever the system promises for it: runs of one family stand in one table and one picture.
-    /// </summary>
+    /// <summary>The workload's name without its durability. Runs of one family share a table and a chart.</summary>
     internal string Family
     {
         get
@@ -118,9 +116,9 @@ internal sealed record Workload
         }
     }
 
-    /// <summary>What the system promises: acknowledgements and their durability.</summary>
+    /// <summary>The label for the acks setting and durability level.</summary>
     internal string Promise => Acks == -1 ? Level : string.Create(CultureInfo.InvariantCulture, $"acks={Acks}");
 
-    /// <summary>Runs of one name against one system are rounds of one thing.</summary>
+    /// <summary>Runs with the same name and system are rounds of one measurement.</summary>
     internal string Name => $"{Family}, {Promise}";
 }

@@ -1,7 +1,7 @@
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>What our brokers count themselves, all of them together.</summary>
-/// <param name="Syncs">Syncs of files.</param>
+/// <summary>Metrics summed over all RaftLog brokers.</summary>
+/// <param name="Syncs">The number of fsyncs.</param>
 /// <param name="FullCollections">Garbage collections of generation 2.</param>
 /// <param name="AllocatedBytes">Bytes allocated on the managed heap.</param>
 internal sealed record BrokerCounters(long Syncs, long FullCollections, long AllocatedBytes)

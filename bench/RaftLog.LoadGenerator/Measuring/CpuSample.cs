@@ -17,7 +17,7 @@ internal sealed record CpuSample(double Seconds, double Bytes, double CpuSeconds
 
     public double? JitShare => JitSeconds / CpuSeconds;
 
-    /// <summary>The intervals as one.</summary>
+    /// <summary>Combines the intervals into one sample.</summary>
     internal static CpuSample Sum(IEnumerable<CpuSample> samples) =>
         samples.Aggregate(
             static (a, b) =>

@@ -3,10 +3,10 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>How the disk is at the moment: appends of 4 KiB, each made durable.</summary>
+/// <summary>Control measurement of current disk latency: 4 KiB appends, each fsynced.</summary>
 internal static class DiskControl
 {
-    /// <summary>A run beside which the control is slower says more of the disk than of the system.</summary>
+    /// <summary>Above this control latency, a run measures the disk more than the system.</summary>
     internal const double GoodMsMax = 1;
 
     internal static double MedianMs(string directory, int appends = 200)

@@ -2,10 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>
-/// How many flushes the machine's disks have completed, from /proc/diskstats: what became of everybody's syncs, ours
-/// and others'.
-/// </summary>
+/// <summary>Counts completed disk flushes from /proc/diskstats, including those caused by other processes.</summary>
 internal static class DiskFlushes
 {
     private const int NameField = 2;

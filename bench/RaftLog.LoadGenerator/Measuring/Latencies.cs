@@ -3,7 +3,9 @@ using HdrHistogram;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>Latencies in microseconds, up to a minute, three digits. Recorded by one thread.</summary>
+/// <summary>
+/// A latency histogram in microseconds, up to a minute, with three significant digits. Not thread-safe.
+/// </summary>
 internal sealed class Latencies
 {
     private const long MicrosecondsMax = 60_000_000;

@@ -2,12 +2,12 @@ using HdrHistogram;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>A distribution of latencies: its percentiles, as many as a picture needs. Milliseconds.</summary>
+/// <summary>A latency distribution in milliseconds, with enough percentiles for a chart.</summary>
 /// <param name="P50Ms">The median.</param>
-/// <param name="P99Ms">99 %.</param>
-/// <param name="P999Ms">99.9 %; 0 when it is not known.</param>
-/// <param name="MaxMs">The largest; 0 when it is not known.</param>
-/// <param name="Percentiles">Rising pairs of percentile and value.</param>
+/// <param name="P99Ms">The 99th percentile.</param>
+/// <param name="P999Ms">The 99.9th percentile; 0 if unknown.</param>
+/// <param name="MaxMs">The maximum; 0 if unknown.</param>
+/// <param name="Percentiles">Pairs of percentile and value, ascending.</param>
 internal sealed record LatencySummary(
     double P50Ms,
     double P99Ms,

@@ -3,7 +3,7 @@ using RaftLog.LoadGenerator.Systems;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>What one run against one system gave.</summary>
+/// <summary>The result of one run against one system.</summary>
 internal sealed record Measurement
 {
     public required int Round { get; init; }
@@ -15,10 +15,10 @@ internal sealed record Measurement
     /// </summary>
     public string Matchup { get; init; } = "";
 
-    /// <summary>What was done; see <c>Workload.Family</c>.</summary>
+    /// <summary>The workload family; see <c>Workload.Family</c>.</summary>
     public required string Family { get; init; }
 
-    /// <summary>What the system promised for it.</summary>
+    /// <summary>The durability guarantee.</summary>
     public required string Promise { get; init; }
 
     /// <summary>Acknowledged, or read, in the measured part.</summary>
@@ -26,7 +26,7 @@ internal sealed record Measurement
 
     public required double Seconds { get; init; }
 
-    /// <summary>Of a record's value.</summary>
+    /// <summary>The size of a record's value.</summary>
     public required int RecordBytes { get; init; }
 
     /// <summary>
@@ -38,33 +38,30 @@ internal sealed record Measurement
     /// <summary>Resident memory at its peak in the run, over all processes.</summary>
     public long PeakBytes { get; init; }
 
-    /// <summary>That of the largest process.</summary>
+    /// <summary>The peak resident memory of the largest process.</summary>
     public long PeakBytesMax { get; init; }
 
-    /// <summary>What the workload calls a latency, over the run; null where it has none.</summary>
+    /// <summary>Latency as defined by the workload; null if it measures none.</summary>
     public LatencySummary? Latency { get; init; }
 
     /// <summary>Flushes the machine's disks completed.</summary>
     public long DiskFlushes { get; init; }
 
-    /// <summary>What the system counted itself in the measured part; null when it does not tell.</summary>
+    /// <summary>The system's own metrics for the measured phase; null if it exposes none.</summary>
     public BrokerCounters? Counters { get; init; }
 
     /// <summary>
-    /// Records read back and found to be what was sent, warm-up included: every acknowledged one, or the run does not
-    /// count.
+    /// Records read and verified, including the warm-up. A run is valid only if all acknowledged records are verified.
     /// </summary>
     public long RecordsVerified { get; init; }
 
-    /// <summary>From the request for the topic until it was led and in sync everywhere.</summary>
+    /// <summary>The time from the create request until every partition had a leader and a full ISR.</summary>
     public double TopicReadySeconds { get; init; }
 
-    /// <summary>The worse of the median fdatasyncs before and after.</summary>
+    /// <summary>The higher of the median fdatasync latencies before and after the run.</summary>
     public double ControlMs { get; init; }
 
-    /// <summary>
-    /// How many other processes wanted a processor: the load average of the last minute before the run.
-    /// </summary>
+    /// <summary>The one-minute load average before the run, which shows CPU contention.</summary>
     public double LoadAverage { get; init; }
 
     [JsonIgnore]

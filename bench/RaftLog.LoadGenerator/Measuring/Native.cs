@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>What the base library has no call for.</summary>
+/// <summary>System calls that .NET does not expose.</summary>
 internal static partial class Native
 {
     private const int ClockMonotonic = 1;
@@ -17,8 +17,8 @@ internal static partial class Native
     internal static void SyncAll() => sync();
 
     /// <summary>
-    /// Sleeps until a Stopwatch timestamp. .NET's timers step by 4 ms and a spinning thread would take half of a
-    /// machine with two processors from the system under test.
+    /// Sleeps until a Stopwatch timestamp. .NET timers have 4 ms resolution, and spinning would take half of a two-CPU
+    /// machine from the system under test.
     /// </summary>
     internal static void SleepUntil(long timestamp)
     {
@@ -34,16 +34,16 @@ internal static partial class Native
         }
     }
 
-    /// <summary>Makes this thread's sleeps end within a microsecond instead of 50.</summary>
+    /// <summary>Reduces this thread's timer slack from 50 microseconds to 1.</summary>
     internal static void SleepPrecisely() => _ = prctl(SetTimerSlack, 1000, 0, 0, 0);
 
-    /// <summary>Has a process stand still, or go on.</summary>
+    /// <summary>Suspends or resumes a process.</summary>
     internal static void Freeze(int process, bool isFrozen) =>
         _ = kill(process, isFrozen ? StopSignal : ContinueSignal);
 
     /// <summary>
-    /// Touches as much memory as a run will fill with pages of files. Where the host takes free memory back after
-    /// seconds, the first touch costs more than all that is to be measured.
+    /// Pre-faults as much memory as a run will use for page cache. If the VM host reclaims free memory within seconds,
+    /// first-touch page faults cost more than the measured work.
     /// </summary>
     internal static unsafe void WarmMemory(long bytes)
     {

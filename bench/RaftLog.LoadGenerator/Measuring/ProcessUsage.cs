@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Measuring;
 
-/// <summary>What a set of processes used so far, from /proc.</summary>
+/// <summary>The resource usage of a set of processes, from /proc.</summary>
 /// <param name="CpuSeconds">User and system time, summed.</param>
 /// <param name="PeakBytes">Resident memory at its peak since <see cref="ForgetPeaks"/>, summed.</param>
-/// <param name="PeakBytesMax">The largest of them.</param>
+/// <param name="PeakBytesMax">The highest peak of a single process.</param>
 internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, long PeakBytesMax)
 {
     private const double ClockTicksPerSecond = 100;
@@ -37,7 +37,7 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, 
             .Where(static stat => stat.Contains(" CompilerThre", StringComparison.Ordinal))
             .Sum(CpuSecondsOf);
 
-    /// <summary>Makes the peaks those of what comes now.</summary>
+    /// <summary>Resets the peak resident memory counters.</summary>
     internal static void ForgetPeaks(IReadOnlyList<int> processIds)
     {
         foreach (var id in processIds)

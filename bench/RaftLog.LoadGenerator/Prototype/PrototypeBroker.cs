@@ -6,9 +6,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.LoadGenerator.Prototype;
 
 /// <summary>
-/// The least that a replicated log has to do, as a measure of what the machine allows: receive batches, compare their
-/// CRCs, append each to its partition's file, have two others do the same, and answer when a majority has. Nothing is
-/// elected, read or recovered, and no protocol is parsed.
+/// A minimal replicated log that measures the machine's limit. It receives batches, checks CRCs, appends to partition
+/// files, replicates to two peers, and responds once a majority has the batch. It has no elections, reads, recovery or
+/// protocol parsing.
 /// </summary>
 internal sealed class PrototypeBroker(string directory, bool syncs, IReadOnlyList<int> peers)
 {
@@ -20,11 +20,11 @@ internal sealed class PrototypeBroker(string directory, bool syncs, IReadOnlyLis
     /// <summary>The other brokers' ports; none when the broker is alone.</summary>
     internal IReadOnlyList<int> Peers => peers;
 
-    /// <summary>Whether a batch counts only once it is on the disk.</summary>
+    /// <summary>Whether a batch must be fsynced before it is acknowledged.</summary>
     internal bool Syncs => syncs;
 
     /// <summary>Serves until the process is killed.</summary>
-    /// <param name="args">Where files go, whether they are synced (0 or 1), the port, and those of the others.</param>
+    /// <param name="args">The data directory, the fsync flag (0 or 1), the port, and the peers' ports.</param>
     internal static int Run(ReadOnlySpan<string> args)
     {
         int[] ports = [.. args[2..].ToArray().Select(static port => int.Parse(port, CultureInfo.InvariantCulture))];

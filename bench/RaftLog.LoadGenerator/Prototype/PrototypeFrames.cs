@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace RaftLog.LoadGenerator.Prototype;
 
 /// <summary>
-/// What goes over the prototype's connections: the size of the rest, a partition, one batch. Each is answered by an
-/// empty frame, in order. A leader complements the partition of what it passes on: that goes no further.
+/// The prototype's wire format: length prefix, partition, one batch. Each frame gets an empty response frame, in order.
+/// A leader forwards the bitwise complement of the partition, so followers do not forward the frame again.
 /// </summary>
 internal static class PrototypeFrames
 {

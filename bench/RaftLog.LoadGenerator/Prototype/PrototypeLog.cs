@@ -2,9 +2,7 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.LoadGenerator.Prototype;
 
-/// <summary>
-/// A growing file with one batch after the other. Any thread; no batch waits for another to be written.
-/// </summary>
+/// <summary>An append-only file of batches. Thread-safe; appends do not block each other.</summary>
 internal sealed class PrototypeLog(IDiskFile file) : IDisposable
 {
     private readonly Lock _syncing = new();
@@ -12,14 +10,14 @@ internal sealed class PrototypeLog(IDiskFile file) : IDisposable
     private long _written;
     private long _synced;
 
-    /// <returns>What <see cref="Sync"/> takes.</returns>
+    /// <returns>The value to pass to <see cref="Sync"/>.</returns>
     internal long Append(ReadOnlySpan<byte> batch)
     {
         file.Write(batch, Interlocked.Add(ref _end, batch.Length) - batch.Length);
         return Interlocked.Increment(ref _written);
     }
 
-    /// <summary>Returns when an append is on the disk: one sync serves all that were written before it began.</summary>
+    /// <summary>Blocks until an append is durable. One fsync covers all appends written before it began.</summary>
     internal void Sync(long append)
     {
         lock (_syncing)

@@ -8,7 +8,7 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Prototype;
 
 /// <summary>
-/// What <see cref="RawProduce"/> does to a broker, done to the prototype: the same batches over as many connections.
+/// The equivalent of <see cref="RawProduce"/> for the prototype, with the same batches and connection count.
 /// </summary>
 internal sealed class PrototypeProduce : ILoad
 {
@@ -56,7 +56,7 @@ internal sealed class PrototypeProduce : ILoad
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>One connection to one broker, over all partitions that it leads in turn.</summary>
+    /// <summary>Produces round-robin to the partitions that one broker leads, over one connection.</summary>
     private Latencies Work(int turn, long until)
     {
         var latencies = new Latencies();

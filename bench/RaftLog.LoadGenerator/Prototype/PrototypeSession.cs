@@ -6,8 +6,8 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Prototype;
 
 /// <summary>
-/// A connection to a <see cref="PrototypeBroker"/>, from a client or from a leader, on a thread of its own. What one
-/// receive brought is passed on in one send, written, and then synced.
+/// A connection from a client or leader to a <see cref="PrototypeBroker"/>, on a dedicated thread. The data of each
+/// receive is forwarded in one send, written, and then fsynced.
 /// </summary>
 internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
 {
@@ -19,7 +19,7 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
     private readonly byte[] _answers = new byte[ReceiveBytes / 16];
     private Socket[] _peers = [];
 
-    /// <summary>How many batches this broker and each other one have, counted from the connection's first.</summary>
+    /// <summary>The number of this connection's batches stored by this broker and by each peer.</summary>
     private long[] _have = [0];
     private long _answered;
     private int _end;
@@ -36,7 +36,7 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // The other side has ended.
+            // The peer has disconnected.
         }
         finally
         {
@@ -72,7 +72,7 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
         _end -= whole;
     }
 
-    /// <summary>Looks at every whole frame, and marks those of a client as passed on.</summary>
+    /// <summary>Validates each complete frame, and marks client frames as forwarded.</summary>
     private (int Bytes, bool AreFromClient) CheckFrames()
     {
         var (at, areFromClient) = (0, false);
@@ -135,7 +135,7 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
         }
     }
 
-    /// <summary>One broker has so many batches more; the client is answered for what a majority has.</summary>
+    /// <summary>Advances one broker's batch count, and acknowledges the batches that a majority has.</summary>
     private void Has(int place, int batches)
     {
         lock (_answering)

@@ -5,8 +5,8 @@ using RaftLog.Raft;
 namespace RaftLog.LoadGenerator.RaftLayer;
 
 /// <summary>
-/// A transport wants its receiver first, and the receiver its transport. Nothing arrives before <see cref="Set"/>:
-/// nobody is dialled.
+/// Breaks the construction cycle between a transport and its receiver. No message arrives before <see cref="Set"/>,
+/// because no peer is connected yet.
 /// </summary>
 internal sealed class LateReceiver : IPeerReceiver
 {

@@ -7,9 +7,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.LoadGenerator.RaftLayer;
 
 /// <summary>
-/// Three replicas of one Raft group in this process, with a disk and connections of their own, and one thread that
-/// proposes entries and keeps a number of them outstanding. Each is committed, so synced by two, before it counts. What
-/// it prints has the form that SOFAJRaft's bench prints.
+/// Runs three replicas of one Raft group in this process, each with its own storage and connections. One thread keeps a
+/// number of proposals outstanding. An entry counts once committed, that is, fsynced by two replicas. The output format
+/// matches SOFAJRaft's benchmark.
 /// </summary>
 internal static class LayerProgram
 {
@@ -56,8 +56,8 @@ internal static class LayerProgram
     }
 
     /// <summary>
-    /// Proposes from one thread; hears of commits on others. It is woken when an eighth of what may be outstanding has
-    /// been committed, not for each entry: what is measured is the layer.
+    /// Proposes on one thread; commit callbacks run on others. To keep wake-ups out of the measurement, the thread
+    /// wakes only after an eighth of the outstanding limit has committed.
     /// </summary>
     private sealed class Proposer(LayerReplica leader, byte[] batch, int outstanding) : IProduceObserver, IDisposable
     {

@@ -19,8 +19,7 @@ using RaftLog.Storage.Node;
 namespace RaftLog.LoadGenerator.RaftLayer;
 
 /// <summary>
-/// One broker's replication layer without a broker around it: real files, real flushes, real connections, the settings
-/// of a broker as shipped.
+/// A standalone replication layer with real files, fsyncs and connections, and default broker settings.
 /// </summary>
 internal sealed class LayerReplica : IAsyncDisposable
 {
@@ -97,7 +96,7 @@ internal sealed class LayerReplica : IAsyncDisposable
 
     internal Partition Partition { get; private set; } = null!;
 
-    /// <summary>Opens the disk and the listener of node <paramref name="node"/>; nobody is dialled yet.</summary>
+    /// <summary>Opens the disk and listener of node <paramref name="node"/>, without connecting to peers.</summary>
     internal static async Task<LayerReplica> StartAsync(int node, string root)
     {
         Func<ConnectionContext, Task>? serve = null;
@@ -118,7 +117,7 @@ internal sealed class LayerReplica : IAsyncDisposable
         return replica;
     }
 
-    /// <summary>Gets to know the others and opens the group's replica.</summary>
+    /// <summary>Registers the peers and opens the group's replica.</summary>
     internal void Join(IReadOnlyList<LayerReplica> all)
     {
         _transport.SetPeers(

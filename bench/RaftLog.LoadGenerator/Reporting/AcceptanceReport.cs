@@ -6,8 +6,8 @@ using RaftLog.LoadGenerator.Measuring;
 namespace RaftLog.LoadGenerator.Reporting;
 
 /// <summary>
-/// The acceptance table: the ratio of each round, then their median and range, beside the bounds. Rounds beside which
-/// the disk was slow do not count as long as enough others are left.
+/// The acceptance table: each round's ratio, their median and range, and the bounds. Rounds with a slow disk are
+/// excluded if enough others remain.
 /// </summary>
 internal static class AcceptanceReport
 {

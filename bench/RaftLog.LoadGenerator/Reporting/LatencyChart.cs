@@ -5,8 +5,8 @@ using RaftLog.LoadGenerator.Measuring;
 namespace RaftLog.LoadGenerator.Reporting;
 
 /// <summary>
-/// Draws the latencies of one workload as SVG: percentiles from left to right, spread out towards 100 %, milliseconds
-/// upwards by powers of ten; a line for each round of each system.
+/// Draws one workload's latencies as SVG, with one line per round and system. The x axis is the percentile, stretched
+/// towards 100 %; the y axis is milliseconds on a log scale.
 /// </summary>
 internal static class LatencyChart
 {
@@ -79,7 +79,7 @@ internal static class LatencyChart
         double Y(double decade) => Height - Bottom - ((decade - low) / (high - low) * (Height - Top - Bottom));
     }
 
-    /// <summary>Each nine takes the same room.</summary>
+    /// <summary>Spaces 90, 99, 99.9 and so on evenly.</summary>
     private static double X(double percentile)
     {
         var nines = -Math.Log10(1 - (Math.Min(percentile, PercentileMax) / 100));

@@ -3,7 +3,7 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Reporting;
 
-/// <summary>What was measured, a row for each system and workload: medians over rounds and their range.</summary>
+/// <summary>The results table: one row per system and workload, with the median and range over rounds.</summary>
 internal static class MeasurementTable
 {
     private static readonly (string Name, Func<Measurement, double> Value)[] Columns =

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Reporting;
 
-/// <summary>What several runs of one thing gave.</summary>
+/// <summary>The median and range of a metric over several runs.</summary>
 internal readonly record struct Spread(double Median, double Min, double Max, int Count)
 {
-    /// <summary>NaN when there is nothing.</summary>
+    /// <summary>Yields NaN if there are no values.</summary>
     internal static Spread Of(IEnumerable<double> values)
     {
         var sorted = values.Where(static v => !double.IsNaN(v) && !double.IsInfinity(v)).Order().ToArray();

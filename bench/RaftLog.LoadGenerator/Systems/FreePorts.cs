@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>Ports that nobody listened on a moment ago.</summary>
+/// <summary>Finds ports that are currently free, without reserving them.</summary>
 internal static class FreePorts
 {
     internal static IReadOnlyList<int> Take(int count)

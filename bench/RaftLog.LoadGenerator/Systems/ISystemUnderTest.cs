@@ -2,21 +2,21 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>A system that is up: its processes are counted, and its end is the end of everything it wrote.</summary>
+/// <summary>A running system whose processes are measured. Disposing it deletes its data.</summary>
 internal interface ISystemUnderTest : IAsyncDisposable
 {
-    /// <summary>What the tables call it.</summary>
+    /// <summary>The name in the tables.</summary>
     string Name { get; }
 
-    /// <summary>Where clients connect; several are parted by commas.</summary>
+    /// <summary>The comma-separated bootstrap servers.</summary>
     string Bootstrap { get; }
 
-    /// <summary>The file with the certificate that its brokers show; null where clients connect without TLS.</summary>
+    /// <summary>The brokers' certificate file; null without TLS.</summary>
     string? Certificate { get; }
 
     /// <summary>The processes whose CPU and memory are counted.</summary>
     IReadOnlyList<int> ProcessIds { get; }
 
-    /// <summary>What the system itself has counted so far; null when it does not tell.</summary>
+    /// <summary>Reads the system's own metrics; null if it exposes none.</summary>
     Task<BrokerCounters?> ReadCountersAsync();
 }

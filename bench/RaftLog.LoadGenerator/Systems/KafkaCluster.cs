@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace RaftLog.LoadGenerator.Systems;
 
 /// <summary>
-/// One or three Apache Kafka brokers that are controllers too, as shipped, with the heap and collector of Kafka's own
-/// start script. The only setting that is not a default of a cluster of this size: deleted logs go after 1 s instead of
-/// 60, so that one run does not pay for another.
+/// One or three Apache Kafka nodes in combined mode, with the heap and GC settings of Kafka's start script. All
+/// settings are defaults for this cluster size, except that deleted logs are removed after 1 s instead of 60, so one
+/// run does not slow the next.
 /// </summary>
 internal sealed class KafkaCluster : ServerCluster
 {

@@ -12,7 +12,7 @@ namespace RaftLog.LoadGenerator.Systems;
 /// </summary>
 internal static partial class NatsBench
 {
-    /// <summary>Of the asynchronous part before, which warms the servers up.</summary>
+    /// <summary>The message count of the asynchronous warm-up phase.</summary>
     private const string WarmUpMessages = "20000";
 
     internal static async Task<Measurement> RunAsync(SystemSpec spec, SystemPaths paths, Workload workload, int round)
@@ -65,7 +65,7 @@ internal static partial class NatsBench
             );
     }
 
-    /// <summary>The servers may still be at their end.</summary>
+    /// <summary>The servers may still be shutting down.</summary>
     private static async Task DeleteAsync(string directory)
     {
         for (var attempt = 1; ; attempt++)
@@ -84,7 +84,7 @@ internal static partial class NatsBench
 
     private static async Task<string> RunScriptAsync(string script, IEnumerable<string> arguments)
     {
-        // The servers that "up" leaves behind inherit its output: reading it to its end would wait for them.
+        // The servers started by "up" inherit its stdout, so reading a pipe to EOF would block until they exit.
         var output = Path.GetTempFileName();
         try
         {

@@ -3,7 +3,7 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>One or three of our brokers, as shipped.</summary>
+/// <summary>One or three RaftLog brokers with default settings.</summary>
 internal sealed class RaftLogCluster : ServerCluster
 {
     private const string SyncsTotal = "raftlog_storage_fsyncs_total";

@@ -4,11 +4,11 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>What brokers on this machine show to clients that connect by TLS.</summary>
+/// <summary>The TLS server certificate for local brokers.</summary>
 internal static class ServerCertificate
 {
-    /// <summary>Writes a certificate that its owner has issued, and its key, to one file.</summary>
-    /// <returns>The file.</returns>
+    /// <summary>Writes a self-signed certificate and its key to one file.</summary>
+    /// <returns>The file's path.</returns>
     internal static string Write(string folder)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

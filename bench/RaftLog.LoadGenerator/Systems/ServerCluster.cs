@@ -2,7 +2,7 @@ using RaftLog.LoadGenerator.Measuring;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>Servers on this machine that keep their files in one folder, which goes when they do.</summary>
+/// <summary>Local servers that share one data folder, which is deleted on disposal.</summary>
 internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumerable<int> ports) : ISystemUnderTest
 {
     public string Name { get; } = spec.ToString();

@@ -2,9 +2,7 @@ using System.Diagnostics;
 
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>
-/// A server's process. Its complaints are shown, and its last lines are kept for when it ends too early.
-/// </summary>
+/// <summary>A server process. Prints its errors, and keeps its last output lines in case it exits early.</summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
     private const int KeptLinesMax = 20;
@@ -30,7 +28,9 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     internal bool HasExited => _process.HasExited;
 
-    /// <summary>Starts it. With a prefix, <see cref="WaitUntilReadyAsync"/> waits for a line that begins so.</summary>
+    /// <summary>
+    /// Starts the process. <see cref="WaitUntilReadyAsync"/> waits for a line with the prefix, if one is given.
+    /// </summary>
     internal static ServerProcess Start(string fileName, IEnumerable<string> arguments, string? readyPrefix = null) =>
         new(new ProcessStartInfo(fileName, arguments), readyPrefix);
 
@@ -38,7 +38,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     internal ServerProcess StartAgain() =>
         Start(_process.StartInfo.FileName, _process.StartInfo.ArgumentList, _readyPrefix);
 
-    /// <summary>The line that said so.</summary>
+    /// <summary>Waits for the ready line and returns it.</summary>
     internal async Task<string> WaitUntilReadyAsync(TimeSpan timeout)
     {
         var ended = _process.WaitForExitAsync();

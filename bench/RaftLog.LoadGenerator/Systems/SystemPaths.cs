@@ -1,14 +1,14 @@
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>Where the systems lie on this machine. Says how to get one that is missing.</summary>
+/// <summary>The local paths of the systems, with instructions for installing a missing one.</summary>
 /// <param name="RaftLog">Our broker's executable.</param>
 /// <param name="Kafka">An unpacked Apache Kafka 4.x.</param>
 /// <param name="Nats">A script <c>nats3</c> (see bench/README.md).</param>
 /// <param name="JRaft">A script that runs SOFAJRaft (see bench/README.md).</param>
-/// <param name="Work">Where data go while a system runs.</param>
+/// <param name="Work">The folder for a running system's data.</param>
 internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats, string? JRaft, string Work)
 {
-    /// <summary>Whether there is a path for it; <paramref name="help"/> says what to do otherwise.</summary>
+    /// <summary>Checks that the system's path is set. If not, <paramref name="help"/> has instructions.</summary>
     internal bool Has(SystemKind kind, out string help)
     {
         help = "";

@@ -1,12 +1,12 @@
 namespace RaftLog.LoadGenerator.Systems;
 
-/// <summary>What kind of system a run is against.</summary>
+/// <summary>The kind of system under test.</summary>
 internal enum SystemKind
 {
     RaftLog,
     Kafka,
 
-    /// <summary>NATS JetStream as shipped: its servers sync every two minutes.</summary>
+    /// <summary>NATS JetStream with defaults: fsync every two minutes.</summary>
     Nats,
 
     /// <summary>NATS JetStream that syncs before each acknowledgement.</summary>
@@ -18,17 +18,17 @@ internal enum SystemKind
     /// <summary>SOFAJRaft: three replicas in one process.</summary>
     SofaJRaft,
 
-    /// <summary>The least that a replicated log has to do, in the page cache.</summary>
+    /// <summary>A minimal replicated log, without fsync.</summary>
     Prototype,
 
-    /// <summary>The same, synced.</summary>
+    /// <summary>A minimal replicated log, with fsync.</summary>
     PrototypeSynced,
 }
 
 /// <summary>A system to be started.</summary>
-/// <param name="Kind">Which.</param>
+/// <param name="Kind">The kind of system.</param>
 /// <param name="Brokers">One or three.</param>
-/// <param name="IsTls">Whether clients connect by TLS; between themselves brokers speak plainly.</param>
+/// <param name="IsTls">Whether clients use TLS. Inter-broker traffic is always plaintext.</param>
 internal readonly record struct SystemSpec(SystemKind Kind, int Brokers, bool IsTls = false)
 {
     internal string Name =>

@@ -7,8 +7,8 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Transactions;
 
 /// <summary>
-/// Producers that each commit one transaction after the other. A latency is from a transaction's first request to the
-/// answer to its commit.
+/// Producers that each commit transactions sequentially. Latency runs from a transaction's first request to its commit
+/// response.
 /// </summary>
 internal sealed class TransactionLoad(Workload workload, Topic topic) : ILoad
 {
@@ -58,7 +58,7 @@ internal sealed class TransactionLoad(Workload workload, Topic topic) : ILoad
     }
 
     /// <summary>
-    /// Every partition has every producer's records once and in order, and a commit marker behind those of each
+    /// Verifies that each partition has every producer's records once and in order, with a commit marker after each
     /// transaction.
     /// </summary>
     public async Task<long> VerifyAsync()

@@ -17,7 +17,7 @@ internal sealed class TransactionalProducer(string transactionalId, Topic topic,
     private const int TimeoutMs = 60_000;
 
     /// <summary>
-    /// Without it, twenty producers that ask again would take the processors from the markers that they wait for.
+    /// Without this backoff, twenty retrying producers would starve the marker writes they wait for of CPU.
     /// </summary>
     private const int BusyPauseMs = 1;
 
@@ -33,12 +33,12 @@ internal sealed class TransactionalProducer(string transactionalId, Topic topic,
 
     internal long Commits { get; private set; }
 
-    /// <summary>More than one when it has used up the epochs of the first.</summary>
+    /// <summary>Has several entries if the producer exhausted the epochs of its first id.</summary>
     internal HashSet<long> ProducerIds { get; } = [];
 
     /// <summary>
-    /// KIP-890: partitions join by being written to, and each commit brings a new epoch. Brokers tell by the versions
-    /// of the requests.
+    /// KIP-890: a produce adds its partition implicitly, and each commit bumps the epoch. Brokers detect this from the
+    /// request versions.
     /// </summary>
     private bool IsSecondProtocol => workload.TransactionProtocol == 2;
 
@@ -125,7 +125,9 @@ internal sealed class TransactionalProducer(string transactionalId, Topic topic,
         return new WireRecords(_builder.ToArray());
     }
 
-    /// <summary>Partitions that take the batch are pending no more; returns the error of one that does not.</summary>
+    /// <summary>
+    /// Removes partitions that accept the batch from the pending set. Returns the error of one that rejects it.
+    /// </summary>
     private ErrorCode Produce(WireRecords batch, HashSet<int> pending)
     {
         var version = (short)(IsSecondProtocol ? 12 : 10);
@@ -178,7 +180,7 @@ internal sealed class TransactionalProducer(string transactionalId, Topic topic,
                 ? errorOf(response = To(coordinator).Call<TResponse>(api, version, request))
                 : ErrorCode.CoordinatorNotAvailable
         );
-        return response!; // one without an error ends the retries
+        return response!; // retries end only on a successful response
     }
 
     private BrokerAddress? FindCoordinator()

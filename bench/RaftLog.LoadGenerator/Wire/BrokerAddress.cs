@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Wire;
 
-/// <summary>Where a broker is reached, and how.</summary>
+/// <summary>A broker's endpoint.</summary>
 internal readonly record struct BrokerAddress(string Host, int Port, bool IsTls)
 {
     /// <summary>The first of a system's brokers.</summary>

@@ -5,8 +5,8 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Wire;
 
 /// <summary>
-/// Reads partitions as a consumer does that has no session: one connection to each leader, one request under way on
-/// each, with the limits that Kafka's Java consumer has as shipped. Every batch's CRC is checked.
+/// Fetches like a consumer without a fetch session: one connection per leader, one request in flight on each, and the
+/// Java consumer's default limits. Checks every batch's CRC.
 /// </summary>
 internal sealed class FetchLoop(Topic topic, FetchLoop.Visitor visit)
 {
@@ -17,12 +17,10 @@ internal sealed class FetchLoop(Topic topic, FetchLoop.Visitor visit)
 
     private readonly long[] _next = new long[topic.Partitions];
 
-    /// <summary>Takes a batch; called by one thread at a time for a partition, several for all.</summary>
+    /// <summary>Receives a batch. Calls are sequential within a partition and concurrent across partitions.</summary>
     internal delegate void Visitor(int partition, ReadOnlySpan<byte> batch);
 
-    /// <summary>
-    /// Reads from the given offsets until each partition's end, exclusive, has been reached, or the token says so.
-    /// </summary>
+    /// <summary>Reads from the given offsets to each partition's end offset (exclusive), or until cancelled.</summary>
     internal async Task RunAsync(IReadOnlyList<long>? from, IReadOnlyList<long> ends, CancellationToken stop = default)
     {
         for (var i = 0; i < _next.Length; i++)
@@ -48,7 +46,7 @@ internal sealed class FetchLoop(Topic topic, FetchLoop.Visitor visit)
         var first = 0;
         while (!stop.IsCancellationRequested)
         {
-            // As consumers do: who was served last comes last, so that a full response starves nobody.
+            // Rotate the partitions as consumers do, so that full responses starve no partition.
             var wanted = Enumerable
                 .Range(0, partitions.Length)
                 .Select(i => partitions[(first + i) % partitions.Length])

@@ -8,8 +8,8 @@ using RaftLog.Protocol;
 namespace RaftLog.LoadGenerator.Wire;
 
 /// <summary>
-/// A connection to a broker over which frames go as they are. Calls block: a thread that waits in the system for its
-/// own response wakes more cheaply than one that another thread has to wake. One user at a time.
+/// A raw frame connection to a broker. Calls block, because waking from a socket read is cheaper than a handoff between
+/// threads. Not thread-safe.
 /// </summary>
 internal sealed class KafkaConnection : IDisposable
 {
@@ -40,11 +40,11 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <summary>Runs a user of connections on a thread of its own.</summary>
+    /// <summary>Runs blocking connection code on a dedicated thread.</summary>
     internal static Task<T> RunAsync<T>(Func<T> user) =>
         Task.Factory.StartNew(user, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Likewise.</summary>
+    /// <summary>Runs blocking connection code on a dedicated thread.</summary>
     internal static Task RunAsync(Action user) =>
         Task.Factory.StartNew(user, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -66,7 +66,7 @@ internal sealed class KafkaConnection : IDisposable
         Send(frame.WrittenMemory);
     }
 
-    /// <summary>Sends several frames in one call, and forgets them.</summary>
+    /// <summary>Sends several frames in one call, and clears the list.</summary>
     internal void SendAll(List<ArraySegment<byte>> frames)
     {
         if (_secured is not null)
@@ -88,7 +88,7 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <summary>True when <see cref="Receive"/> has a frame without asking the system.</summary>
+    /// <summary>True if <see cref="Receive"/> can return a buffered frame without a system call.</summary>
     internal bool HasFrame =>
         _end - _start >= SizeBytes
         && _end - _start >= SizeBytes + BinaryPrimitives.ReadInt32BigEndian(_received.AsSpan(_start));
@@ -106,7 +106,7 @@ internal sealed class KafkaConnection : IDisposable
         return frame;
     }
 
-    /// <summary>One request and its response, with nothing else under way.</summary>
+    /// <summary>Sends a request and reads its response. No other request may be in flight.</summary>
     internal TResponse Call<TResponse>(ApiKey api, short version, IWireMessage request)
         where TResponse : class, IWireMessage
     {

@@ -7,9 +7,8 @@ using RaftLog.Records;
 namespace RaftLog.LoadGenerator.Wire;
 
 /// <summary>
-/// Produce requests of one batch each, made before the run: sending one costs no more than the system call. A request
-/// carries no sequence number, so what is measured has no idempotence; the batches of one partition differ from those
-/// of another.
+/// Prebuilt single-batch produce requests, so sending one costs only the system call. They have no sequence numbers, so
+/// the load is not idempotent. Each partition has different batches.
 /// </summary>
 internal sealed class ProduceFrames
 {
@@ -21,9 +20,9 @@ internal sealed class ProduceFrames
 
     private readonly Frame[][] _frames;
 
-    /// <param name="topic">Where they go.</param>
+    /// <param name="topic">The target topic.</param>
     /// <param name="acks">1, or -1 for all.</param>
-    /// <param name="recordBytes">Of each record's value.</param>
+    /// <param name="recordBytes">The size of each record's value.</param>
     /// <param name="batchBytes">A batch holds as many records as fit, and at least one.</param>
     internal ProduceFrames(Topic topic, short acks, int recordBytes, int batchBytes)
     {
@@ -63,21 +62,19 @@ internal sealed class ProduceFrames
     }
 
     /// <summary>One request.</summary>
-    /// <param name="Bytes">All of it, size included.</param>
-    /// <param name="Records">In its batch.</param>
-    /// <param name="Crc">The batch's own.</param>
+    /// <param name="Bytes">The whole frame, including the length prefix.</param>
+    /// <param name="Records">The batch's record count.</param>
+    /// <param name="Crc">The batch's CRC.</param>
     internal sealed record Frame(ArraySegment<byte> Bytes, int Records, uint Crc);
 
     internal int Variants => _frames[0].Length;
 
     internal Frame this[int partition, int variant] => _frames[partition][variant];
 
-    /// <summary>
-    /// What counts in the response, read where it lies: to decode all of it takes the client longer than to receive it.
-    /// </summary>
+    /// <summary>Reads the needed response fields in place, because full decoding takes longer than receiving.</summary>
     internal static (ErrorCode Error, long BaseOffset) ReadAnswer(ReadOnlySpan<byte> response)
     {
-        // Before them: correlation id, one topic, its name, one partition, its number.
+        // Skip the correlation id, topic count, topic name, partition count and partition index.
         const int NameAt = sizeof(int) + sizeof(int);
         var errorAt =
             NameAt

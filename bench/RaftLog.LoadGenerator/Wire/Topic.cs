@@ -6,7 +6,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.LoadGenerator.Wire;
 
-/// <summary>A topic made for one run, and who leads its partitions. Any thread.</summary>
+/// <summary>A topic created for one run, and its partition leaders. Thread-safe.</summary>
 internal sealed class Topic : IDisposable
 {
     private const short MetadataVersion = 9;
@@ -28,10 +28,10 @@ internal sealed class Topic : IDisposable
 
     internal int Partitions { get; }
 
-    /// <summary>Who led each partition when it was last looked.</summary>
+    /// <summary>Each partition's leader at the last metadata refresh.</summary>
     internal IReadOnlyList<BrokerAddress> Leaders => _leaders;
 
-    /// <summary>How long it took from the request until every partition was led and every replica in sync.</summary>
+    /// <summary>The time from the create request until every partition had a leader and a full ISR.</summary>
     internal TimeSpan ReadyAfter { get; private set; }
 
     /// <summary>

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Witness;
 
-/// <summary>What one broker did while a load ran.</summary>
+/// <summary>One broker's resource usage during a load.</summary>
 /// <param name="CpuSeconds">User and system time.</param>
 /// <param name="BytesWritten">Bytes that it caused to be written to the disk.</param>
-/// <param name="Syncs">Syncs of files.</param>
+/// <param name="Syncs">The number of fsyncs.</param>
 /// <param name="NetworkBytes">Bytes over the loopback device, of all processes.</param>
 internal readonly record struct ThirdBrokerCost(double CpuSeconds, long BytesWritten, long Syncs, long NetworkBytes)
 {

@@ -8,8 +8,8 @@ using RaftLog.LoadGenerator.Wire;
 namespace RaftLog.LoadGenerator.Witness;
 
 /// <summary>
-/// What the third broker of a partition costs: as a witness, and as a full replica under the same load. Both once while
-/// all brokers are there, and once after one of the others has gone, when a witness has to acknowledge every entry.
+/// Compares the cost of a partition's third broker as a witness and as a full replica. Measures both with all brokers
+/// up, and with another broker down, when the witness must acknowledge every entry.
 /// </summary>
 internal static class WitnessProgram
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Cli.Tests.Explaining;
 
-/// <summary>A program that runs beside a test until it is disposed.</summary>
+/// <summary>A program that runs in the background of a test until disposed.</summary>
 internal sealed class BackgroundProgram : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
@@ -8,7 +8,7 @@ internal sealed class BackgroundProgram : IAsyncDisposable
 
     private BackgroundProgram(Func<CancellationToken, Task> run) => _running = Task.Run(() => run(_end.Token));
 
-    /// <summary>Sends a record to each partition of a topic at every tick, whatever becomes of them.</summary>
+    /// <summary>Sends a record to each partition of a topic on every tick, ignoring the results.</summary>
     internal static BackgroundProgram Producer(
         CliScenario scene,
         string topic,
@@ -68,7 +68,7 @@ internal sealed class BackgroundProgram : IAsyncDisposable
             await read(consumer, end);
         });
 
-    /// <summary>Reads what is written from now on, without a group. All have the same client id.</summary>
+    /// <summary>Tails a topic without a group. All such readers share one client id.</summary>
     internal static BackgroundProgram Follower(CliScenario scene, string topic) =>
         new(async end =>
         {
@@ -77,7 +77,7 @@ internal sealed class BackgroundProgram : IAsyncDisposable
             await reader.ReadAsync(Position.End, ct: end).CountAsync(end);
         });
 
-    /// <summary>Takes records as they come, or one at each tick.</summary>
+    /// <summary>Consumes at full speed, or one record per tick.</summary>
     internal static Func<Consumer<string, byte[]>, CancellationToken, Task> Reads(TimeSpan? each = null) =>
         async (consumer, end) =>
         {
@@ -98,7 +98,7 @@ internal sealed class BackgroundProgram : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or RaftLogException)
         {
-            // What was planted may have cost it records.
+            // The injected fault may have failed some records.
         }
 
         _end.Dispose();

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RaftLog.Cli.Tests.Explaining;
 
-/// <summary>What <c>raftlog explain</c> has said.</summary>
+/// <summary>The parsed output of <c>raftlog explain</c>.</summary>
 internal sealed record ExplainOutput(Outcome Outcome)
 {
     internal string Answer => Outcome.Item.GetProperty("answer").GetString()!;
@@ -13,11 +13,11 @@ internal sealed record ExplainOutput(Outcome Outcome)
 
     internal JsonElement[] Figures => [.. Outcome.Item.GetProperty("figures").EnumerateArray()];
 
-    /// <summary>False when a broker that runs was too late, as on a machine that stalls.</summary>
+    /// <summary>False if a running broker did not respond in time, for example on a stalled machine.</summary>
     private bool IsWhole =>
         Outcome.Item.GetProperty("missing").GetArrayLength() == 0 && !Codes.Contains("brokerSilent");
 
-    /// <summary>Of the first cause, as all that follow.</summary>
+    /// <summary>This property and the following ones describe the first cause.</summary>
     internal string Problem => Causes[0].GetProperty("problem").GetString()!;
 
     internal string Evidence =>
@@ -30,14 +30,14 @@ internal sealed record ExplainOutput(Outcome Outcome)
 
     internal int Broker => Causes[0].GetProperty("broker").GetInt32();
 
-    /// <summary>The words behind <c>raftlog</c>.</summary>
+    /// <summary>The command's arguments after <c>raftlog</c>.</summary>
     internal string Command => Causes[0].GetProperty("command").GetString()!["raftlog ".Length..];
 
-    /// <summary>The same of the command that the advice ends with.</summary>
+    /// <summary>The arguments of the command at the end of the advice.</summary>
     internal string AdvisedCommand => Advice.Split("raftlog ")[1];
 
     /// <summary>
-    /// Asks until this cause comes first: a fault takes a moment to show, and a busy machine adds some of its own.
+    /// Polls until this cause is listed first. A fault takes time to show, and a busy machine adds other causes.
     /// </summary>
     internal static Task<ExplainOutput> ByAsync(
         Shell shell,
@@ -49,7 +49,7 @@ internal sealed record ExplainOutput(Outcome Outcome)
             explained.Codes.FirstOrDefault() == code && holds?.Invoke(explained) != false
         );
 
-    /// <summary>Asks until there is nothing to explain, and the answer has these words.</summary>
+    /// <summary>Polls until no cause is reported and the output contains the given text.</summary>
     internal static Task<ExplainOutput> WellAsync(Shell shell, string question, string words) =>
         UntilAsync(shell, question, explained =>
             explained.Causes.Length == 0 && explained.Answer.Contains(words, StringComparison.Ordinal)

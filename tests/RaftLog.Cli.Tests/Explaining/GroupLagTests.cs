@@ -4,7 +4,7 @@ using RaftLog.Server.AdminApi.Health;
 
 namespace RaftLog.Cli.Tests.Explaining;
 
-/// <summary>Each test has a group lag for a reason of its own.</summary>
+/// <summary>Each test makes a group lag for a different reason.</summary>
 [Slow(SlowBecause.RealTime)]
 public class GroupLagTests(LiveCluster live)
 {
@@ -102,7 +102,7 @@ public class GroupLagTests(LiveCluster live)
             other.Problem == seen.Problem
         );
 
-        // Who has read past it does not wait for it.
+        // A group whose offset is past the open transaction is not blocked by it.
         await scene.DoAsync("produce orders -p 0", "later\nstill later\n");
         await live.Client.Admin.AlterGroupOffsetsAsync(
             scene.Payments,
@@ -120,7 +120,7 @@ public class GroupLagTests(LiveCluster live)
             Ct
         );
 
-        // Its marker is a lag that nobody need look into.
+        // The transaction marker leaves a harmless lag of 1.
         await ExplainOutput.WellAsync(
             scene.Shell,
             $"group {scene.Billing}",

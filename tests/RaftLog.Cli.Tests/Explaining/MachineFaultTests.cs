@@ -99,7 +99,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
     {
         private readonly MemoryDisk _disk = new();
 
-        /// <summary>Keeps the port from others. On Linux the broker may listen there all the same.</summary>
+        /// <summary>Reserves the port. On Linux the broker can still listen on it.</summary>
         private readonly Socket _held = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         private readonly int _port;
 

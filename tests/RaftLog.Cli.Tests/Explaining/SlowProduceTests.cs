@@ -2,7 +2,7 @@ using RaftLog.Cli.Tests.Operating;
 
 namespace RaftLog.Cli.Tests.Explaining;
 
-/// <summary>Each test makes produces slow in a cluster of its own.</summary>
+/// <summary>Each test slows down produce requests in its own cluster.</summary>
 [Slow(SlowBecause.RealTime)]
 public class SlowProduceTests
 {
@@ -44,7 +44,7 @@ public class SlowProduceTests
         foreach (var follower in followers)
             live.Cluster[follower].Faults.DiskDelay = Sync;
 
-        // The time is booked where it went.
+        // The latency is attributed to a follower's disk.
         var slow = await ExplainOutput.ByAsync(scene.Shell, "slow --for 1s", "slowDisk", seen =>
             followers.Contains(seen.Broker)
             && seen.Figures[leader - 1].GetProperty("batches").GetInt32() > 0
@@ -60,7 +60,7 @@ public class SlowProduceTests
         foreach (var follower in followers)
             live.Cluster[follower].Faults.DiskDelay = TimeSpan.FromHours(1);
 
-        // No sync ends, so there is no mean to go by.
+        // No fsync completes, so there is no mean fsync latency.
         var hung = await ExplainOutput.ByAsync(scene.Shell, "slow", "slowDisk", seen =>
             followers.Contains(seen.Broker)
             && seen.Answer.StartsWith("No batch was accepted", StringComparison.Ordinal)

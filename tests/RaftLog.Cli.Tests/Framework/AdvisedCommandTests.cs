@@ -2,7 +2,7 @@ using RaftLog.Cli.Tests.Operating;
 
 namespace RaftLog.Cli.Tests.Framework;
 
-/// <summary>The commands that a verb offers for pasting go to the cluster that it was asked about.</summary>
+/// <summary>Suggested commands target the same cluster as the original command.</summary>
 public class AdvisedCommandTests(LiveCluster live)
 {
     [Fact]

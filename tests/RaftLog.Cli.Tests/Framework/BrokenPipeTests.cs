@@ -1,6 +1,6 @@
 namespace RaftLog.Cli.Tests.Framework;
 
-/// <summary>Commands before <c>| head -1</c> or <c>| grep -q</c>.</summary>
+/// <summary>Commands piped into <c>| head -1</c> or <c>| grep -q</c>.</summary>
 public class BrokenPipeTests(LiveCluster live)
 {
     [Theory]

@@ -5,7 +5,8 @@ using System.Net.Sockets;
 namespace RaftLog.Cli.Tests.Framework;
 
 /// <summary>
-/// Without <c>--admin-url</c>, the usual port of the brokers' machine is asked, and any cluster may answer there.
+/// Without <c>--admin-url</c>, the CLI tries the default admin port on the broker's host, which may belong to another
+/// cluster.
 /// </summary>
 public class GuessedEndpointTests(LiveCluster live)
 {

@@ -4,7 +4,7 @@ using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests.Framework;
 
-/// <summary>The options of TLS, against a broker whose certificate is for another name than its address.</summary>
+/// <summary>TLS options, against a broker whose certificate name does not match its address.</summary>
 public class TlsTests(LiveCluster live)
 {
     [Fact]

@@ -4,14 +4,14 @@ using RaftLog.Primitives;
 namespace RaftLog.Cli.Tests;
 
 /// <summary>
-/// What the examples of the help speak of, under names that no other test has. The topic <c>orders</c> has three
+/// The resources used by the help examples, under names unique to one test. The topic <c>orders</c> has three
 /// partitions with two records each: keys <c>k0</c> to <c>k5</c>, values <c>order 0</c> to <c>order 5</c>, an hour
-/// apart from <see cref="Dawn"/> on. The group <c>billing</c> has no members, and has read one record of each
+/// apart starting at <see cref="Dawn"/>. The group <c>billing</c> has no members, and has read one record of each
 /// partition. The topic <c>payments</c> and the user <c>alice</c> do not exist.
 /// </summary>
 internal sealed partial class CliScenario(LiveCluster live)
 {
-    /// <summary>Not so long ago that retention takes the records.</summary>
+    /// <summary>The first record's timestamp, recent enough to be within retention.</summary>
     internal static readonly DateTimeOffset Dawn = new(DateTime.UtcNow.Date.AddDays(-1));
 
     private static int _last;
@@ -20,7 +20,7 @@ internal sealed partial class CliScenario(LiveCluster live)
 
     internal LiveCluster Live => live;
 
-    /// <summary>The administrator's.</summary>
+    /// <summary>The administrator's shell.</summary>
     internal Shell Shell { get; } = live.Administrator();
 
     internal string Orders => Own("orders");
@@ -64,7 +64,7 @@ internal sealed partial class CliScenario(LiveCluster live)
         await SettleAsync();
     }
 
-    /// <summary>Waits until all brokers that run know what one of them knows.</summary>
+    /// <summary>Waits until metadata has propagated to all running brokers.</summary>
     internal Task SettleAsync()
     {
         var states = live
@@ -76,14 +76,14 @@ internal sealed partial class CliScenario(LiveCluster live)
             .WaitAsync(RunningCommand.WaitTimeout, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>A text with this scene's names in place of those of the examples.</summary>
+    /// <summary>Replaces the example names in a text with this scenario's unique names.</summary>
     internal string Own(string text) => Names().Replace(text, name => name.Value + _suffix);
 
-    /// <summary>Runs a command with this scene's names.</summary>
+    /// <summary>Runs a command with this scenario's names.</summary>
     internal Task<Outcome> RunAsync(string line, string input = "") => Shell.RunAsync(Own(line), input);
 
     /// <summary>
-    /// Runs a command with this scene's names that has to succeed, and waits until all brokers know what it has done.
+    /// Runs a command with this scenario's names, asserts success, and waits for metadata to propagate.
     /// </summary>
     internal async Task<Outcome> DoAsync(string line, string input = "")
     {

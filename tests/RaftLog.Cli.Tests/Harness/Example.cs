@@ -4,11 +4,11 @@ using System.Text.RegularExpressions;
 namespace RaftLog.Cli.Tests;
 
 /// <summary>
-/// An example of the help, as a shell would read it: perhaps <c>echo TEXT |</c>, the command, and perhaps a pipe or a
-/// file that its output goes to.
+/// A help example, parsed as a shell would: an optional <c>echo TEXT |</c>, the command, and an optional output pipe or
+/// redirection.
 /// </summary>
-/// <param name="Words">Those behind <c>raftlog</c>.</param>
-/// <param name="Input">What is echoed; null when nothing is.</param>
+/// <param name="Words">The arguments after <c>raftlog</c>.</param>
+/// <param name="Input">The echoed text; null if there is none.</param>
 internal sealed partial record Example(string[] Words, string? Input)
 {
     internal static Example Of(string line)

@@ -9,9 +9,9 @@ using RaftLog.Testing;
 namespace RaftLog.Cli.Tests;
 
 /// <summary>
-/// Real brokers with logins and permissions. The first listener of each is open, and who comes there may do nothing; at
-/// the second the administrator logs in. All tests share one of three brokers, and use names of their own in it. A test
-/// that stops brokers starts another.
+/// Real brokers with SASL and ACLs. Each broker's first listener is unauthenticated, and its clients are denied all
+/// operations; the administrator authenticates on the second. Tests share one three-broker cluster and use unique
+/// names. A test that stops brokers starts its own cluster.
 /// </summary>
 public sealed class LiveCluster : IAsyncLifetime
 {
@@ -20,22 +20,23 @@ public sealed class LiveCluster : IAsyncLifetime
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-cli-");
 
-    /// <summary>Bound and not listening: connections are refused, and nobody else gets the port.</summary>
+    /// <summary>Bound but not listening, so the port is reserved and refuses connections.</summary>
     private readonly Socket _nobody = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
     private int _nodes = 3;
 
     /// <summary>
-    /// No broker ever stops, as in the shared cluster, so a machine that stalls must not look like that.
+    /// True if no broker is ever stopped, as in the shared cluster. A machine stall must then not look like a broker
+    /// failure.
     /// </summary>
     private bool _isSteady = true;
 
     internal TestCluster Cluster { get; private set; } = null!;
 
-    /// <summary>The administrator's.</summary>
+    /// <summary>The administrator's client.</summary>
     internal RaftLogClient Client { get; private set; } = null!;
 
-    /// <summary>Where users log in.</summary>
+    /// <summary>The bootstrap servers of the SASL listeners.</summary>
     internal string LoginServers { get; private set; } = "";
 
     internal string AdminUrl { get; private set; } = "";

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>How a command has ended, and what it wrote.</summary>
+/// <summary>A command's exit code and output.</summary>
 internal sealed partial record Outcome(string Line, ExitCode ExitCode, byte[] Bytes, string Error)
 {
     internal string Out => Encoding.UTF8.GetString(Bytes);
@@ -28,7 +28,7 @@ internal sealed partial record Outcome(string Line, ExitCode ExitCode, byte[] By
     }
 
     /// <summary>
-    /// Asserts the exit code, that stderr ends with the three lines of an error, and that it has some texts.
+    /// Asserts the exit code, and that stderr ends with a three-line error and contains the given texts.
     /// </summary>
     internal Outcome Fails(ExitCode exitCode, params string[] texts)
     {

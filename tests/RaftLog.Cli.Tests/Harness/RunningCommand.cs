@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Tests;
 /// <summary>A command that was started, and that a test can watch and interrupt.</summary>
 internal sealed class RunningCommand
 {
-    /// <summary>Only a command that hangs takes as long.</summary>
+    /// <summary>A command that takes longer is considered hung.</summary>
     internal static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
     private readonly TaskCompletionSource _interrupt = new(TaskCreationOptions.RunContinuationsAsynchronously);

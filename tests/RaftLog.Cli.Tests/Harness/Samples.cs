@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>What some examples and tests need beside a <see cref="CliScenario"/>.</summary>
+/// <summary>Fixtures that some examples and tests need in addition to a <see cref="CliScenario"/>.</summary>
 internal static class Samples
 {
     internal static readonly string[] FreePorts = ["--port", "0", "--admin-port", "0"];
@@ -14,7 +14,7 @@ internal static class Samples
     }
 
     /// <summary>
-    /// A member of <c>billing</c> that is gone, and whose session goes on: one with an instance id does not leave.
+    /// Creates a stopped static member of <c>billing</c>. Static members do not leave, so its session stays active.
     /// </summary>
     internal static async Task<IAsyncDisposable?> WorkerAsync(CliScenario scene)
     {
@@ -61,7 +61,9 @@ internal static class Samples
         return null;
     }
 
-    /// <summary>Starts <c>raftlog dev</c> in a shell; returns it, and another shell whose commands go there.</summary>
+    /// <summary>
+    /// Starts <c>raftlog dev</c>. Returns the running command and a second shell that targets its cluster.
+    /// </summary>
     internal static async Task<(RunningCommand Dev, Shell Client)> StartDevAsync(
         LiveCluster live,
         Shell shell,

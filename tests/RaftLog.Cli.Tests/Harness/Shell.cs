@@ -16,7 +16,7 @@ internal sealed class Shell(string folder)
     /// <summary>True if all three standard streams are a terminal; the input then simulates typing.</summary>
     internal bool IsTerminal { get; set; }
 
-    /// <summary>True when stdout leads to a pipe all the same.</summary>
+    /// <summary>True if stdout is a pipe, even when the other streams are a terminal.</summary>
     internal bool IsPiped { get; set; }
 
     /// <summary>
@@ -25,7 +25,7 @@ internal sealed class Shell(string folder)
     /// </summary>
     internal int UsualAdminPort { get; set; } = 9644;
 
-    /// <param name="line">The words behind <c>raftlog</c>; double quotes keep some together.</param>
+    /// <param name="line">The arguments after <c>raftlog</c>. Double quotes group words.</param>
     /// <param name="input">Stdin.</param>
     internal Task<Outcome> RunAsync(string line, string input = "") => Start(line, input).Ended;
 
@@ -37,7 +37,7 @@ internal sealed class Shell(string folder)
         (await RunAsync(line, input)).Expect(ExitCode.Success);
 
     /// <summary>
-    /// Repeats a command until its outcome is the expected one: brokers learn of a change one after the other.
+    /// Repeats a command until it has the expected outcome, because metadata propagates asynchronously.
     /// </summary>
     internal async Task<Outcome> UntilAsync(string line, Func<Outcome, bool> isThere)
     {

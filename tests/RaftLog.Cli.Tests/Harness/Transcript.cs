@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>What a command has written so far to one of its streams. Any thread.</summary>
+/// <summary>Captures one output stream of a command. Thread-safe.</summary>
 internal sealed class Transcript : MemoryStream
 {
     private readonly Lock _gate = new();
@@ -19,7 +19,7 @@ internal sealed class Transcript : MemoryStream
             return base.ToArray();
     }
 
-    /// <summary>All other ways to write to a class that is derived from a memory stream end here.</summary>
+    /// <summary>In a MemoryStream subclass, the other write methods all call this overload.</summary>
     public override void Write(byte[] buffer, int offset, int count)
     {
         lock (_gate)

@@ -44,29 +44,25 @@ internal sealed record VerbTraits
     internal bool IsLocal { get; init; }
 
     /// <summary>
-    /// True when brokers answer it without a refusal: they leave out what the user may not see, or it takes no
-    /// permission.
+    /// True if brokers return no authorization error: they omit unauthorized resources, or no ACL is needed.
     /// </summary>
     internal bool HidesWhatIsForbidden { get; init; }
 
     /// <summary>False when what it prints is the same in every format.</summary>
     internal bool HasFormats { get; init; } = true;
 
-    /// <summary>For examples that run until Ctrl-C: what they have said by the time it is pressed.</summary>
+    /// <summary>For examples that run until Ctrl-C: the output to wait for before interrupting.</summary>
     internal string? RunsUntilItSays { get; init; }
 
-    /// <summary>Words that are added to each example: free ports, a shorter run.</summary>
+    /// <summary>Extra arguments for each example, such as free ports or a shorter run.</summary>
     internal string[] More { get; init; } = [];
 
     /// <summary>
-    /// Makes what the examples need beside the <see cref="CliScenario"/>. What it returns is disposed after the
-    /// example.
+    /// Sets up fixtures in addition to the <see cref="CliScenario"/>. The result is disposed after the example.
     /// </summary>
     internal Func<CliScenario, Task<IAsyncDisposable?>>? Prepare { get; init; }
 
-    /// <summary>
-    /// Brokers of a cluster for each example, when it would disturb the shared one; 0 for the shared one.
-    /// </summary>
+    /// <summary>The size of a dedicated cluster, for examples that would disturb the shared one; 0 to share.</summary>
     internal int OwnBrokers { get; init; }
 
     internal static IEnumerable<string> Verbs => ByVerb.Keys;

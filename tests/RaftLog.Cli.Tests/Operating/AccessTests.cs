@@ -2,7 +2,7 @@ using System.Text;
 
 namespace RaftLog.Cli.Tests.Operating;
 
-/// <summary>Users, their rules and their quotas.</summary>
+/// <summary>Users, ACLs and quotas.</summary>
 public class AccessTests(LiveCluster live)
 {
     [Fact]

@@ -63,7 +63,7 @@ public class ClusterTests(LiveCluster live)
         outcome.Fails(ExitCode.NotAuthorized, "that you are not authorized to describe");
     }
 
-    /// <summary>Only the brokers' disks give away the topics that a user may not see.</summary>
+    /// <summary>Only DescribeLogDirs reveals topics that the user is not authorized to see.</summary>
     [Fact]
     public async Task No_broker_is_drained_while_one_that_runs_does_not_say_what_it_holds()
     {
@@ -73,7 +73,7 @@ public class ClusterTests(LiveCluster live)
         var before = await ReplicasAsync(scene);
         own.Cluster[2].Faults.LoseNextAnswer("DescribeLogDirs", times: int.MaxValue);
 
-        // An election is another reason to refuse, and is told first.
+        // An election also blocks the drain, and is reported first.
         var rejection = await scene.Shell.UntilAsync("cluster node drain 3 --yes", static outcome =>
             outcome.ExitCode != ExitCode.Conflict
             || outcome.Error.Contains("Broker 2 did not report", StringComparison.Ordinal)

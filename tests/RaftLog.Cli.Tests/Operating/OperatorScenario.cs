@@ -1,8 +1,6 @@
 namespace RaftLog.Cli.Tests.Operating;
 
-/// <summary>
-/// What the examples of the operators' verbs, and their tests, need beside a <see cref="CliScenario"/>.
-/// </summary>
+/// <summary>Fixtures for the operator verbs' examples and tests, in addition to a <see cref="CliScenario"/>.</summary>
 internal static class OperatorScenario
 {
     internal static IReadOnlyDictionary<string, VerbTraits> Traits { get; } =
@@ -73,7 +71,7 @@ internal static class OperatorScenario
         await scene.SettleAsync();
     }
 
-    /// <summary>The shell of a new user <c>alice</c>, who has no permissions yet.</summary>
+    /// <summary>Creates the user <c>alice</c> without ACLs, and returns her shell.</summary>
     internal static async Task<Shell> AliceAsync(CliScenario scene, string password = "open sesame")
     {
         await scene.DoAsync("user add alice", password + "\n");

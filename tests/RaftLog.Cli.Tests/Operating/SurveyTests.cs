@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests.Operating;
 
-/// <summary>What is concluded from clusters in states that take long to bring about.</summary>
+/// <summary>Analysis of cluster states that would be slow to reproduce on real brokers.</summary>
 public class SurveyTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
@@ -160,7 +160,7 @@ public class SurveyTests
             LastCaughtUpAt = Now,
         };
 
-    /// <summary>Four brokers that run, and a topic.</summary>
+    /// <summary>A snapshot with four running brokers and one topic.</summary>
     private static ClusterStateSnapshot Survey(int[] voters, params PartitionDescription[] partitions)
     {
         int[] brokers = [1, 2, 3, 4];

@@ -95,7 +95,7 @@ public class TransactionTests(LiveCluster live)
     }
 
     /// <summary>
-    /// To a user who may not see its id, a transaction looks as one does that its coordinator has lost.
+    /// To a user who cannot describe its transactional id, a transaction looks unknown to its coordinator.
     /// </summary>
     [Fact]
     public async Task One_that_no_coordinator_admits_to_hangs_only_after_a_silence()
@@ -144,7 +144,7 @@ public class TransactionTests(LiveCluster live)
         );
     }
 
-    /// <summary>Leaves the partition that coordinates <c>payments</c> one replica.</summary>
+    /// <summary>Reduces the coordinator partition of <c>payments</c> to one replica.</summary>
     private static async Task CoordinateOnlyAtAsync(CliScenario scene, int broker)
     {
         var admin = scene.Live.Client.Admin;

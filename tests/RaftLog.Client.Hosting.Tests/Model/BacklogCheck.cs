@@ -9,9 +9,7 @@ namespace RaftLog.Client.Hosting.Tests.Model;
 /// </summary>
 internal static class BacklogCheck
 {
-    /// <summary>
-    /// A partition may also be left behind because its broker had an error for it alone. That does not repeat.
-    /// </summary>
+    /// <summary>A partition-level error can also delay a partition, but not on every attempt.</summary>
     private const int Attempts = 3;
 
     internal static async Task RunAsync(ModelRunState scene, bool usesReader, CancellationToken stop)

@@ -30,7 +30,7 @@ internal sealed class History(VirtualClock clock)
     internal void Fail(Check check, string detail) =>
         Interlocked.CompareExchange(ref _violation, $"{check}: {detail}", null);
 
-    /// <summary>Runs work on the thread pool, as a caller of its own. Any exception is a violation.</summary>
+    /// <summary>Runs work on the thread pool as an independent caller. Any exception is a violation.</summary>
     internal Task Start(string source, Func<Task> work) =>
         Task.Run(async () =>
         {

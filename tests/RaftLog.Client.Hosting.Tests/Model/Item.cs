@@ -2,7 +2,7 @@ namespace RaftLog.Client.Hosting.Tests.Model;
 
 /// <summary>A record of the input topic. Its value starts with its id.</summary>
 /// <param name="id">Counts from 0, in the order of creation.</param>
-/// <param name="kind">The trouble that it causes.</param>
+/// <param name="kind">The failure or delay that the record causes.</param>
 /// <param name="epoch">The <see cref="Ledger.Epoch"/> before it was sent.</param>
 internal sealed class Item(int id, ItemKind kind, int epoch)
 {

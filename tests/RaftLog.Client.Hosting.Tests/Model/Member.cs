@@ -12,7 +12,7 @@ internal abstract class Member(ModelRunState scene, string name)
     /// <summary>Consumes until <paramref name="stop"/> is cancelled, and then shuts down.</summary>
     internal abstract Task RunAsync(CancellationToken stop);
 
-    /// <summary>Makes the coming shutdown one that the coordinator does not hear of.</summary>
+    /// <summary>Makes the next shutdown look like a crash: the coordinator is not notified.</summary>
     internal abstract void PrepareCrash();
 
     /// <summary>A classic leader sees added partitions only when it refreshes its metadata.</summary>

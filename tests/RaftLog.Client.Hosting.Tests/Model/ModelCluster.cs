@@ -197,7 +197,7 @@ internal sealed class ModelCluster : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // A fault has struck. The log shows whether the record was written.
+            // An injected fault hit the request. The log shows whether the record was written.
         }
     }
 
@@ -207,7 +207,7 @@ internal sealed class ModelCluster : IAsyncDisposable
         await _cluster.DisposeAsync();
     }
 
-    // it was created
+    // The topic exists, so the result is not null.
     private TopicImage FindTopic(string topic) =>
         TopicOnEachBroker(topic).OfType<TopicImage>().MaxBy(static t => t.Partitions.Length)!;
 
@@ -254,7 +254,7 @@ internal sealed class ModelCluster : IAsyncDisposable
                         }
                         catch (RaftLogException)
                         {
-                            // A request fault of the current run has struck.
+                            // An injected fault of the current run hit the request.
                         }
                     }
                 })

@@ -5,7 +5,7 @@ namespace RaftLog.Client.Hosting.Tests.Model;
 /// <summary>Runs the operations of one <see cref="Plan"/>, heals everything, and makes the final checks.</summary>
 internal sealed class ModelRun : IDisposable
 {
-    /// <summary>The ticks before the first look for a member that is gone. The interval doubles.</summary>
+    /// <summary>The ticks before the first check for a dead member. The interval doubles.</summary>
     private const int StallTicks = 50;
 
     /// <summary>The ticks that an expired member gets to show that it still reads.</summary>
@@ -257,7 +257,7 @@ internal sealed class ModelRun : IDisposable
             _scene.Ledger.NextEpoch();
         });
 
-        // Old offsets do the most harm when the new topic has them too.
+        // Stale offsets do the most harm when they are also valid in the new topic.
         await FillAsync(
             _senders[^1],
             records: (int)Math.Min(30, log.Select(static e => e.Offset).DefaultIfEmpty().Max() + 3)

@@ -1,8 +1,6 @@
 namespace RaftLog.Client.Hosting.Tests.Model;
 
-/// <summary>
-/// Looks at the cluster with a client that is never cut off: at committed offsets, the group, and whole topics.
-/// </summary>
+/// <summary>Reads committed offsets, group state and whole topics with a client that is never disconnected.</summary>
 internal sealed class Observer(ModelRunState scene)
 {
     private const int PollTicks = 5;
@@ -75,7 +73,7 @@ internal sealed class Observer(ModelRunState scene)
         }
     }
 
-    /// <summary>The committed records of a topic; null if a fault has struck or a leader is changing.</summary>
+    /// <summary>Reads a topic's committed records; null after an injected fault or during a leader change.</summary>
     internal async Task<List<Entry>?> TryReadAsync(string topic, CancellationToken ct)
     {
         var options = new ReaderOptions<string, Item>

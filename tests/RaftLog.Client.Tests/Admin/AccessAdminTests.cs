@@ -4,7 +4,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Client.Tests.Admin;
 
-/// <summary>Users and rules where they are in force.</summary>
+/// <summary>Users and ACLs, on a broker that enforces them.</summary>
 public class AccessAdminTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Admin;
 
-/// <summary>What one broker says of itself and its cluster.</summary>
+/// <summary>Broker and cluster admin calls against a single broker.</summary>
 public abstract class ClusterAdminTests(BrokerUnderTest broker)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -95,7 +95,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     public async Task A_group_created_during_a_lookup_is_found()
     {
         await using var client = broker.Connect();
-        await using var others = broker.Connect(); // their answers do not wait behind one that is held
+        await using var others = broker.Connect(); // not blocked by the held response
         var (topic, group) = (await CreateTopicAsync(others), BrokerUnderTest.NewTopic());
         await client.Admin.ListGroupOffsetsAsync(group, Ct); // waits for the coordinator
         var before = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe);
@@ -124,7 +124,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         return topic;
     }
 
-    /// <summary>Joins as a classic consumer that gives itself the second partition.</summary>
+    /// <summary>Joins as a classic consumer and assigns itself the second partition.</summary>
     private static async Task<string> JoinAsync(RaftLogClient client, string group, string topic)
     {
         await client.Admin.ListGroupOffsetsAsync(group, Ct); // waits for the coordinator

@@ -199,8 +199,7 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     }
 
     /// <summary>
-    /// Timers run, but no time passes between two looks at it: however slow the machine is, a call has time for another
-    /// attempt.
+    /// Timers fire but timestamps never advance, so a call always has time to retry, even on a slow machine.
     /// </summary>
     private sealed class StoppedClock : TimeProvider
     {

@@ -1,12 +1,12 @@
 namespace RaftLog.Client.Tests.Brokers;
 
 /// <summary>
-/// A broker that a collection of tests shares, behind a <see cref="FaultProxy"/>. The same tests run against RaftLog's
-/// and against Apache Kafka. Those of one broker take turns: a fault that one plans would hit another's requests.
+/// A broker shared by a test collection, behind a <see cref="FaultProxy"/>. The same tests run against RaftLog and
+/// Apache Kafka. Tests on one broker run serially, because one test's faults would hit another's requests.
 /// </summary>
 public abstract class BrokerUnderTest : IAsyncLifetime
 {
-    /// <summary>Members hear of changes soon, and a dead one is noticed within seconds.</summary>
+    /// <summary>Short heartbeat intervals and session timeouts, so rebalances and failure detection are fast.</summary>
     internal static readonly Dictionary<string, string> GroupConfigs = new()
     {
         ["group.initial.rebalance.delay.ms"] = "0",
@@ -22,7 +22,7 @@ public abstract class BrokerUnderTest : IAsyncLifetime
     /// <summary>Why its tests cannot run here; null when they can.</summary>
     internal virtual string? SkipReason => null;
 
-    /// <summary>A client with short pauses.</summary>
+    /// <summary>Creates a client with short backoffs.</summary>
     internal RaftLogClient Connect(Action<RaftLogClientOptions>? alter = null)
     {
         Assert.SkipWhen(SkipReason is not null, SkipReason ?? "");

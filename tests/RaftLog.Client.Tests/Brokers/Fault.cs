@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Tests.Brokers;
 
-/// <summary>What a <see cref="FaultProxy"/> does to a request.</summary>
+/// <summary>The fault that a <see cref="FaultProxy"/> injects into a request.</summary>
 internal enum Fault
 {
     /// <summary>Nothing.</summary>
@@ -13,26 +13,23 @@ internal enum Fault
     CutBeforeAnswer,
 
     /// <summary>
-    /// The broker serves the request; its answer waits for <see cref="FaultProxy.ReleaseHeldResponses"/>.
+    /// The broker serves the request; the response is held until <see cref="FaultProxy.ReleaseHeldResponses"/>.
     /// </summary>
     HoldAnswer,
 
     /// <summary>
-    /// The broker serves the produce request; the client is told that the time for it was over, and that leaves open
-    /// whether it was.
+    /// The broker serves the produce request; the client gets REQUEST_TIMED_OUT, so the outcome is unknown to it.
     /// </summary>
     AnswerTimedOut,
 
-    /// <summary>The broker never sees the request; the client is told that another one leads.</summary>
+    /// <summary>The broker never sees the request; the client gets NOT_LEADER_OR_FOLLOWER.</summary>
     AnswerNotLeader,
 
-    /// <summary>
-    /// The broker never sees the request for metadata; the client is told that there is no such topic.
-    /// </summary>
+    /// <summary>The broker never sees the metadata request; the client gets UNKNOWN_TOPIC_OR_PARTITION.</summary>
     AnswerUnknownTopic,
 
     /// <summary>
-    /// The broker serves the request for metadata; the client is told that each topic's last partition has no leader.
+    /// The broker serves the metadata request; the response shows no leader for each topic's last partition.
     /// </summary>
     HideLastLeader,
 }

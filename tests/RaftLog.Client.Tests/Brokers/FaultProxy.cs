@@ -28,17 +28,15 @@ internal sealed class FaultProxy : IAsyncDisposable
         _accepting = AcceptAllAsync();
     }
 
-    internal string Address => _listener.LocalEndpoint.ToString()!; // bound
+    internal string Address => _listener.LocalEndpoint.ToString()!; // the socket is bound
 
-    /// <summary>The broker behind it.</summary>
+    /// <summary>The upstream broker.</summary>
     internal IPEndPoint? Broker { get; set; }
 
-    /// <summary>
-    /// True while the broker is as if frozen: it takes connections and requests, and no answer comes.
-    /// </summary>
+    /// <summary>Simulates a frozen broker: connections and requests are accepted, but get no response.</summary>
     internal bool IsFrozen { get; set; }
 
-    /// <summary>How many requests of an API have come.</summary>
+    /// <summary>The number of requests received per API.</summary>
     internal ConcurrentDictionary<ApiKey, int> Requests { get; } = new();
 
     /// <summary>Called with each request's API and frame.</summary>
@@ -52,7 +50,7 @@ internal sealed class FaultProxy : IAsyncDisposable
             planned.Enqueue((fault, _heldResponseGate.Task));
     }
 
-    /// <summary>Drops what is planned and has not happened.</summary>
+    /// <summary>Drops an API's unused faults.</summary>
     internal void ClearFaults(ApiKey api) => _faults.TryRemove(api, out _);
 
     /// <summary>Releases held responses, including those that have not arrived yet.</summary>
@@ -133,7 +131,7 @@ internal sealed class FaultProxy : IAsyncDisposable
         catch (Exception e)
             when (e is IOException or SocketException or ObjectDisposedException or InvalidOperationException)
         {
-            // Cut, by a fault or by one of the ends.
+            // The connection was closed by a fault, the client or the broker.
         }
         finally
         {
@@ -260,7 +258,7 @@ internal sealed class FaultProxy : IAsyncDisposable
             DecodeStatus.Done,
             ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body)
         );
-        // decoded; none is empty
+        // The body was decoded, and every topic has partitions.
         foreach (var topic in ((MetadataResponse)body!).Topics)
             topic.Partitions.MaxBy(static p => p.PartitionIndex)!.LeaderId = -1;
         return Encode(api, version, header.CorrelationId, body);
@@ -272,7 +270,7 @@ internal sealed class FaultProxy : IAsyncDisposable
             DecodeStatus.Done,
             ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body)
         );
-        // decoded
+        // not null after decoding
         foreach (var partition in ((ProduceResponse)body!).Responses.SelectMany(static t => t.PartitionResponses))
             (partition.ErrorCode, partition.BaseOffset) = (ErrorCode.RequestTimedOut, -1);
         return Encode(api, version, header.CorrelationId, body);

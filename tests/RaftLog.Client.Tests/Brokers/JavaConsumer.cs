@@ -13,7 +13,7 @@ internal sealed class JavaConsumer : IAsyncDisposable
 
     private JavaConsumer(ProcessStartInfo start)
     {
-        _process = Process.Start(start)!; // not a shell's
+        _process = Process.Start(start)!; // not null without UseShellExecute
         _process.OutputDataReceived += (_, line) =>
         {
             if (line.Data is { } text)
@@ -28,7 +28,7 @@ internal sealed class JavaConsumer : IAsyncDisposable
     /// <summary>The values that it reads.</summary>
     internal ChannelReader<string> Values => _lines.Reader;
 
-    /// <summary>Starts one in the classic protocol; skips the test where there is no Kafka.</summary>
+    /// <summary>Starts a consumer with the classic protocol. Skips the test if Kafka is not installed.</summary>
     internal static JavaConsumer Start(string servers, string group, string topic, string assignor)
     {
         var kafka = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA");

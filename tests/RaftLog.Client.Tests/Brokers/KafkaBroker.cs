@@ -17,7 +17,7 @@ public sealed class KafkaBroker : BrokerUnderTest
         ? new(folder)
         : null;
 
-    /// <summary>Its ports with TLS and logins.</summary>
+    /// <summary>The TLS and SASL listeners.</summary>
     internal KafkaSecurity Security { get; } =
         new()
         {
@@ -29,7 +29,7 @@ public sealed class KafkaBroker : BrokerUnderTest
     internal override string? SkipReason =>
         _kafka is null ? "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA" : null;
 
-    /// <summary>Starts it, and waits until it answers.</summary>
+    /// <summary>Starts the broker and waits until it responds.</summary>
     public override async ValueTask InitializeAsync()
     {
         if (_kafka is null)
@@ -46,7 +46,7 @@ public sealed class KafkaBroker : BrokerUnderTest
         ];
         await _kafka.StartAsync($"PLAINTEXT://{Proxy.Broker}{Security.Listeners}", properties, KafkaSecurity.Users);
 
-        // This is tried again until it works.
+        // The client retries this call until the broker is ready.
         await using var client = Connect(static o => o.CallTimeout = StartMax);
         await client.Admin.CreateTopicAsync(new(NewTopic()));
     }

@@ -6,8 +6,8 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Client.Tests.Clusters;
 
 /// <summary>
-/// A group of two on three real brokers in this process, each of which dies in turn: leaders of partitions, and the
-/// group's coordinator.
+/// A two-member group on three in-process brokers. Each broker crashes in turn, so partition leaders and the group
+/// coordinator fail over.
 /// </summary>
 [Slow(SlowBecause.RealTime)]
 public class ConsumerFailoverTests

@@ -3,7 +3,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Clusters;
 
-/// <summary>Three real brokers in this process, and their deaths.</summary>
+/// <summary>Leader failover on three in-process brokers.</summary>
 public class LeaderChangeTests
 {
     private const int Partitions = 3;

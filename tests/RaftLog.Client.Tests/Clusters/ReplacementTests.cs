@@ -3,7 +3,7 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Clusters;
 
-/// <summary>An admin moves replicas, leaders and votes between real brokers in this process.</summary>
+/// <summary>Reassignments, leader changes and voter changes on in-process brokers.</summary>
 public class ReplacementTests
 {
     private static readonly TopicPartition Partition = new("t", 0);

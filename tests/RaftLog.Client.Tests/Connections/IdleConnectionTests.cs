@@ -35,7 +35,7 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         _clock.Advance(Second);
         Assert.False(connection.IsOpen);
 
-        // The clock stands still, so a backoff would never end.
+        // The clock is stopped, so a backoff would never end.
         Assert.Equal(2, (await producer.SendAsync(topic, "k", 2, ct: Ct)).Offset);
         await client.ConnectAsync(Ct);
     }

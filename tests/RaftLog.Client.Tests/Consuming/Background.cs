@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Tests.Consuming;
 
-/// <summary>Work beside a test, which ends with it.</summary>
+/// <summary>A background task that stops when the test ends.</summary>
 internal sealed class Background : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(

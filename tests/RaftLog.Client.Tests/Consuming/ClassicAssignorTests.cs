@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Client.Tests.Consuming;
 
-/// <summary>What the leader of a classic group decides.</summary>
+/// <summary>The assignments computed by a classic group's leader.</summary>
 public class ClassicAssignorTests
 {
     private const int Rounds = 300;
@@ -57,7 +57,7 @@ public class ClassicAssignorTests
             static _ => 2
         );
 
-        // One of the two has to move; what the older one claims does not count.
+        // One of the two partitions must move. The claim from the older generation is ignored.
         Assert.Empty(assignment["a"]);
         Assert.Single(assignment["b"]);
     }
@@ -80,7 +80,7 @@ public class ClassicAssignorTests
                 .SelectMany(t => Partitions(t, [.. Enumerable.Range(0, sizes[t])]))
                 .ToHashSet();
 
-            // Twice: what moves is nobody's in between.
+            // Rebalance repeatedly: a moving partition is unassigned for one generation.
             for (var generation = 0; generation < 3; generation++)
             {
                 var assignment = StickyAssignor.Assign(members, t => sizes[t]);

@@ -7,7 +7,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Client.Tests.Consuming;
 
-/// <summary>What a member says to its coordinator in the classic protocol, answer by answer.</summary>
+/// <summary>A member's requests to its coordinator in the classic protocol, one response at a time.</summary>
 public class ClassicProtocolMemberTests
 {
     private static readonly GroupSettings Settings = new("g", ["t"], null, TimeSpan.FromMinutes(1));
@@ -163,7 +163,7 @@ public class ClassicProtocolMemberTests
             member.Receive(new SyncGroupResponse { Assignment = GroupAssignment.Encode(Partitions(partitions)) })
         );
 
-    /// <summary>The consumer does what the newest target wants.</summary>
+    /// <summary>Simulates the consumer applying the latest target assignment.</summary>
     private static void Reach(ClassicProtocolMember member)
     {
         var target = member.BeginReconciliation();

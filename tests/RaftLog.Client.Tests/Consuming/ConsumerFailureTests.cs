@@ -269,7 +269,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
 
         await Assert.ThrowsAsync<TimeoutException>(() => client.DisposeAsync().AsTask());
 
-        var address = new BrokerAddress(IPAddress.Loopback.ToString(), broker.Proxy.Broker!.Port); // it has answered
+        var address = new BrokerAddress(IPAddress.Loopback.ToString(), broker.Proxy.Broker!.Port); // set at startup
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.ProduceConnections.GetAsync(address, Ct));
     }
 
@@ -329,7 +329,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         ValueTask DisposeAsync()
         {
             calls++;
-            return consumer!.DisposeAsync(); // made before it calls back
+            return consumer!.DisposeAsync(); // assigned before any callback
         }
     }
 
@@ -437,7 +437,9 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         Assert.Equal(1, (await reading).Offset);
     }
 
-    /// <summary>Has a consumer begin behind the end, and holds what it asks then.</summary>
+    /// <summary>
+    /// Starts a consumer beyond the log end, and holds the response to the resulting ListOffsets request.
+    /// </summary>
     private ConsumerOptions<string, int> StartTooFar(string topic) =>
         Options(topic) with
         {

@@ -5,7 +5,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Client.Tests.Consuming;
 
-/// <summary>What a member says to its coordinator (KIP-848), answer by answer.</summary>
+/// <summary>A member's requests to its coordinator (KIP-848), one response at a time.</summary>
 public class ConsumerProtocolMemberTests
 {
     private static readonly Guid TopicId = Guid.NewGuid();
@@ -244,7 +244,7 @@ public class ConsumerProtocolMemberTests
         Answer(epoch: 1, partitions);
     }
 
-    /// <summary>The consumer does what the newest target wants.</summary>
+    /// <summary>Simulates the consumer applying the latest target assignment.</summary>
     private void Reach()
     {
         var target = _member.BeginReconciliation();

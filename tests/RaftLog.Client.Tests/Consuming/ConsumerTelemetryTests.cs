@@ -7,8 +7,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Client.Tests.Consuming;
 
 /// <summary>
-/// Runs alone: a listener makes all consumers of the process look up offsets, which would meet the faults that other
-/// tests plan.
+/// Runs alone: a metrics listener makes all consumers in the process look up offsets, and those requests would hit
+/// other tests' faults.
 /// </summary>
 [CollectionDefinition(nameof(ConsumerTelemetryTests), DisableParallelization = true)]
 [Collection(nameof(ConsumerTelemetryTests))]

@@ -25,7 +25,8 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await using var second = client.CreateConsumer(Options(topic));
         var rest = await second.ReadAsync(Ct).Take(Records - 37).ToListAsync(Ct);
 
-        // Nobody asked for the record behind the 38th, which may have failed. The batch began long before it.
+        // The 38th record is redelivered: the program never requested the next one, so processing may have failed. The
+        // earlier records of its batch are not redelivered.
         Assert.Equal(Enumerable.Range(37, Records - 37), rest.Select(static r => r.Value));
     }
 
@@ -454,7 +455,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     public async Task Reading_does_not_run_ahead_of_an_unfinished_record_without_limit()
     {
         const int Sent = OffsetTracker.UnfinishedMax + 5000;
-        // without the one that is stuck, and eight that stand in its lane
+        // Excludes the stuck record and the eight queued in its lane.
         const int Ahead = OffsetTracker.UnfinishedMax - 9;
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();

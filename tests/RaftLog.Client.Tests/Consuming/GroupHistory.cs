@@ -3,10 +3,10 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Client.Tests.Consuming;
 
-/// <summary>What the members of a group got, and whether two had the same partition at once.</summary>
+/// <summary>Tracks the records that a group's members received, and any overlap in partition ownership.</summary>
 internal sealed class GroupHistory
 {
-    /// <summary>Longer than any session lasts.</summary>
+    /// <summary>Longer than any session timeout.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<TopicPartition, int> _owners = new();
@@ -15,24 +15,25 @@ internal sealed class GroupHistory
     private int _changes;
     private int _members;
 
-    /// <summary>Values that came at least once.</summary>
+    /// <summary>Values delivered at least once.</summary>
     internal ConcurrentDictionary<int, bool> Values { get; } = new();
 
-    /// <summary>How many records came, with repetitions.</summary>
+    /// <summary>The number of deliveries, including duplicates.</summary>
     internal int Deliveries => _deliveries;
 
-    /// <summary>How often partitions were given to members or taken from them.</summary>
+    /// <summary>The number of assignments and revocations.</summary>
     internal int Changes => _changes;
 
     /// <summary>
-    /// How many partitions members were told that they have. A consumer names a partition as its own before it tells.
+    /// The number of owned partitions according to the callbacks. A consumer updates its assignment before it invokes
+    /// the callback.
     /// </summary>
     internal int Owned => _owners.Count;
 
     /// <summary>Partitions that a member got while another one had them.</summary>
     internal ConcurrentQueue<TopicPartition> Overlaps { get; } = new();
 
-    /// <summary>Has a member tell what it gets and gives up.</summary>
+    /// <summary>Adds callbacks that track a member's assignments and revocations.</summary>
     internal ConsumerOptions<string, int> Follow(ConsumerOptions<string, int> options)
     {
         var member = Interlocked.Increment(ref _members);
@@ -62,7 +63,7 @@ internal sealed class GroupHistory
         {
             await foreach (var record in consumer.ReadAsync(ct))
             {
-                // Counted first: tests wait for the values, and then take the count.
+                // Increment first: tests wait for the values and then read the count.
                 Interlocked.Increment(ref _deliveries);
                 Values[record.Value] = true;
                 await Tell();
@@ -70,13 +71,11 @@ internal sealed class GroupHistory
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
-            // As planned.
+            // Expected when the test stops the consumer.
         }
     }
 
-    /// <summary>
-    /// Waits until something holds, and looks whenever something happens to a member that is followed.
-    /// </summary>
+    /// <summary>Waits for a condition, rechecking it after each event of a tracked member.</summary>
     internal async Task UntilAsync(Func<bool> holds, CancellationToken ct)
     {
         while (true)

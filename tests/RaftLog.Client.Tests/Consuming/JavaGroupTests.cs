@@ -43,7 +43,7 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
-                // At the end.
+                // Expected when the test stops the consumer.
             }
         });
 

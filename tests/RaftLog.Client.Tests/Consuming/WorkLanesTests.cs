@@ -3,7 +3,7 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client.Tests.Consuming;
 
-/// <summary>The silence that ProcessingTimeMax limits, while handlers run with Ordering.PerPartition.</summary>
+/// <summary>The time without progress that ProcessingTimeMax limits, with Ordering.PerPartition.</summary>
 public class WorkLanesTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

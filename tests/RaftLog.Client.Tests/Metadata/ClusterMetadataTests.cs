@@ -82,7 +82,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         }
     }
 
-    /// <summary>A clock that a test puts forward.</summary>
+    /// <summary>A clock that a test can advance.</summary>
     private sealed class ClockAhead : TimeProvider
     {
         internal TimeSpan Ahead { get; set; }

@@ -5,11 +5,11 @@ namespace RaftLog.Client.Tests.Metadata;
 public class TopicViewTests
 {
     [Theory]
-    [InlineData(-1, -1, 2)] // it has not heard of any leader
-    [InlineData(1, 4, 2)] // it has not heard of the last election
+    [InlineData(-1, -1, 2)] // the broker knows no leader
+    [InlineData(1, 4, 2)] // the broker missed the last election
     [InlineData(-1, 6, -1)]
     [InlineData(3, 6, 3)]
-    [InlineData(3, -1, 3)] // it does not say when that was
+    [InlineData(3, -1, 3)] // the broker reports no leader epoch
     public void A_broker_that_lags_behind_does_not_hide_the_leader_that_is_known(int leader, int epoch, int expected)
     {
         var known = View(leader: 2, epoch: 5);

@@ -7,8 +7,8 @@ using RaftLog.Records;
 namespace RaftLog.Client.Tests.Producing;
 
 /// <summary>
-/// A line's life with a partition behind connections that break. What was sent over a broken one may still arrive, at
-/// any later time but in order. The sender hears answers in any order, since several threads bring them.
+/// Simulates a batch queue sending to a partition over failing connections. Requests on a broken connection may still
+/// arrive at any later time, in order. The sender gets responses in any order, because several threads deliver them.
 /// </summary>
 internal sealed class BatchQueueHistory
 {
@@ -140,8 +140,8 @@ internal sealed class BatchQueueHistory
     }
 
     /// <summary>
-    /// What is said of a batch that the partition may have: a leader that steps down knows no more of those it
-    /// appended.
+    /// An error for a batch that may have been written. A leader that steps down does not know the outcome of its
+    /// appends.
     /// </summary>
     private ErrorCode LostAnswer() => _random.Next(2) == 0 ? ErrorCode.RequestTimedOut : ErrorCode.NotLeaderOrFollower;
 
@@ -166,7 +166,9 @@ internal sealed class BatchQueueHistory
             Answer(batch, ErrorCode.NetworkException, -1);
     }
 
-    /// <summary>A leader that steps down says so for what it has appended and not yet acknowledged, too.</summary>
+    /// <summary>
+    /// Changes the leader. The old leader also returns an error for appended but unacknowledged batches.
+    /// </summary>
     private void Elect()
     {
         _isLed = _random.Next(3) > 0;

@@ -4,7 +4,7 @@ using RaftLog.Records;
 namespace RaftLog.Client.Tests.Producing;
 
 /// <summary>
-/// A partition's rules for idempotent producers (KIP-98), and its log: the number that each record has for its value.
+/// Models a partition's idempotent producer checks (KIP-98). Its log holds each record's integer value.
 /// </summary>
 internal sealed class ModelPartition
 {
@@ -13,7 +13,7 @@ internal sealed class ModelPartition
 
     internal List<int> Log { get; } = [];
 
-    /// <summary>What it does with a batch: as a leader does, but for records below 0, which it refuses.</summary>
+    /// <summary>Appends a batch as a leader would, but rejects records with negative values.</summary>
     internal (ErrorCode Code, long BaseOffset) Append(ReadOnlySpan<byte> batch)
     {
         using var reader = new RecordBatchReader(batch, int.MaxValue);

@@ -107,7 +107,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var topic = await CreateTopicAsync(client);
         broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerTimedOut, Fault.None, Fault.AnswerTimedOut, Fault.AnswerTimedOut);
 
-        // Under new numbers the partition would have them twice.
+        // A retry with new sequence numbers would write duplicates.
         await SendNumbersAsync(client, topic, 1000);
     }
 
@@ -193,7 +193,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
 
         var rejected = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests >= before + 2);
-        // no attempt is under way
+        // Also wait until no attempt is in flight.
         await clock.AdvanceUntilAsync(limit, () => rejected.IsCompleted && client.Memory.HeldBytes == 0);
         broker.Proxy.ClearFaults(ApiKey.Produce);
         var next = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
@@ -284,7 +284,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
         var deliveries = new List<Delivery>();
 
-        // One batch under way, some that wait for it, and one that is open.
+        // One batch in flight, several queued, and one open.
         for (var i = 0; i < 10; i++)
             deliveries.Add(await producer.EnqueueAsync(topic, "k", new byte[400], ct: Ct));
         await producer.DisposeAsync();
@@ -335,12 +335,12 @@ public abstract class ProducerTests(BrokerUnderTest broker)
                 Assert.True(IsIn(producer.EnqueueAsync(topic, "key", value)));
         });
 
-        // Each batch of 64 KiB has some objects.
+        // Each 64 KiB batch allocates a few objects.
         Assert.InRange(bytes / Records, 0, 8);
         await producer.FlushAsync(Ct);
     }
 
-    /// <summary>Includes the request, which the caller's thread writes: nobody else is at work.</summary>
+    /// <summary>Includes the request, which the caller's thread writes when the producer is otherwise idle.</summary>
     [Fact]
     public async Task A_record_that_is_sent_alone_allocates_next_to_nothing_on_its_callers_thread()
     {
@@ -371,7 +371,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
 
-        // Without a context, the program goes on where the answer was read.
+        // Without a synchronization context, the continuation runs on the thread that read the response.
         await Task.Run(
             async () =>
             {
@@ -435,15 +435,15 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         Block(sending);
     }
 
-#pragma warning disable CA2012 // Programs do that.
+#pragma warning disable CA2012 // Applications use ValueTask this way too.
     private static RecordMetadata Block(ValueTask<RecordMetadata> sending) => sending.GetAwaiter().GetResult();
 #pragma warning restore CA2012
 
-    /// <summary>True when there was nothing to wait for.</summary>
+    /// <summary>True if the enqueue completed synchronously.</summary>
     private static bool IsIn(ValueTask<Delivery> adding) => adding.IsCompletedSuccessfully;
 
     /// <summary>
-    /// Enqueues numbers and checks that the topic has each of them once, in order, where its delivery says.
+    /// Enqueues numbers and checks that each is written once, in order, at the offset its delivery reports.
     /// </summary>
     private static async Task SendNumbersAsync(RaftLogClient client, string topic, int count)
     {

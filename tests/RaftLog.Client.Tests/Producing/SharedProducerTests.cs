@@ -97,7 +97,7 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var admin = broker.Connect();
         var topic = await CreateTopicAsync(admin);
 
-        // The lookup pauses on a clock that stands still, while another request makes the topic known.
+        // The lookup backs off on a stopped clock, while another request loads the topic's metadata.
         var clock = new FakeTimeProvider();
         await using var paused = broker.Connect(o => o.TimeProvider = clock);
         await using var sender = paused.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });

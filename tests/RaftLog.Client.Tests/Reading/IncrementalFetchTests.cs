@@ -185,7 +185,7 @@ public abstract class IncrementalFetchTests : IDisposable
         await producer.SendAsync(topic, "k", "small", new() { Partition = 2 }, Ct);
         Assert.True(await first);
 
-        // The reader rests while the backlog builds up.
+        // The reader is idle while the backlog builds up.
         foreach (var partition in (int[])[2, 0])
         {
             for (var i = 0; i < Backlog; i++)

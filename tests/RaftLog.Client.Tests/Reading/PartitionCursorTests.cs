@@ -8,7 +8,7 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Tests.Reading;
 
-/// <summary>What a reader makes of logs that transactions and compaction have shaped.</summary>
+/// <summary>Reading logs that contain transactions and compaction gaps.</summary>
 public class PartitionCursorTests
 {
     private const int CrcAt = 17;

@@ -10,8 +10,7 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Client.Tests.Security;
 
 /// <summary>
-/// Stands before a broker, speaks TLS if it is told to, and lets nobody through who has not logged in. Answers one
-/// request at a time.
+/// A broker proxy with optional TLS that forwards requests only after authentication. Handles one request at a time.
 /// </summary>
 internal sealed class AuthenticatingProxy : IAsyncDisposable
 {
@@ -36,15 +35,15 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
 
     internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>By name: clients are sent back to the same.</summary>
+    /// <summary>Uses the host name, which is also advertised to clients.</summary>
     internal string Address => $"localhost:{Port}";
 
-    /// <summary>What it asks for; null for no login.</summary>
+    /// <summary>The required SASL mechanism; null for no authentication.</summary>
     internal string? Mechanism { get; init; }
 
     /// <summary>
-    /// How long it says that a login is good for; zero for ever. Late ones are let through: only the client's haste is
-    /// to be seen.
+    /// The advertised session lifetime; zero for unlimited. It is not enforced, because tests only check that the
+    /// client reauthenticates.
     /// </summary>
     internal TimeSpan SessionLifetime { get; init; }
 
@@ -93,7 +92,7 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
         }
         catch (Exception)
         {
-            // One of the ends is gone, or does not speak as it should.
+            // The client or broker disconnected or violated the protocol.
         }
     }
 
@@ -149,7 +148,7 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>The broker's answer, as if it were this door's.</summary>
+    /// <summary>Rewrites the broker's response so that it describes this proxy.</summary>
     private IWireMessage Alter(byte[] frame, ApiKey api, short version)
     {
         Assert.Equal(
@@ -163,7 +162,7 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
         }
         else if (Mechanism is not null)
         {
-            var versions = (ApiVersionsResponse)body!; // decoded
+            var versions = (ApiVersionsResponse)body!; // not null after decoding
             versions.ApiKeys.RemoveAll(static a =>
                 a.ApiKey is (short)ApiKey.SaslHandshake or (short)ApiKey.SaslAuthenticate
             );
@@ -175,7 +174,7 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
             );
         }
 
-        return body!; // decoded
+        return body!; // not null after decoding
     }
 
     private SaslAuthenticateResponse Judge(byte[] token)
@@ -189,7 +188,7 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
             return new SaslAuthenticateResponse { SessionLifetimeMs = (long)SessionLifetime.TotalMilliseconds };
         }
 
-        // A wrong token is told first in the mechanism's own words.
+        // OAUTHBEARER first reports an invalid token in an error challenge.
         if (text.StartsWith("n,,", StringComparison.Ordinal))
             return new SaslAuthenticateResponse { AuthBytes = "{\"status\":\"invalid_token\"}"u8.ToArray() };
         Interlocked.Increment(ref _refusals);

@@ -1,8 +1,6 @@
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>
-/// What an Apache Kafka broker is told so that it has ports with TLS, with certificates for clients, and with logins.
-/// </summary>
+/// <summary>Apache Kafka configuration for TLS, mutual TLS and SASL listeners.</summary>
 internal sealed class KafkaSecurity : IDisposable
 {
     internal const string Username = "alice";
@@ -17,20 +15,20 @@ internal sealed class KafkaSecurity : IDisposable
     /// <summary>A port with TLS.</summary>
     internal int TlsPort { get; init; }
 
-    /// <summary>A port with TLS that asks for a certificate.</summary>
+    /// <summary>A port with mutual TLS.</summary>
     internal int MutualPort { get; init; }
 
     /// <summary>A port with TLS and SASL.</summary>
     internal int SaslPort { get; init; }
 
-    /// <summary>For <c>listeners</c> and <c>advertised.listeners</c>, after others.</summary>
+    /// <summary>The suffix for <c>listeners</c> and <c>advertised.listeners</c>.</summary>
     internal string Listeners =>
         $",TLS://localhost:{TlsPort},MUTUAL://localhost:{MutualPort},LOGIN://localhost:{SaslPort}";
 
-    /// <summary>For <c>listener.security.protocol.map</c>, after others.</summary>
+    /// <summary>The suffix for <c>listener.security.protocol.map</c>.</summary>
     internal static string Protocols => ",TLS:SSL,MUTUAL:SSL,LOGIN:SASL_SSL";
 
-    /// <summary>For the tool that formats the folder.</summary>
+    /// <summary>Arguments that make Kafka's storage format tool create the users.</summary>
     internal static string[] Users =>
         [
             "--add-scram",

@@ -65,8 +65,8 @@ public class KafkaSecurityTests(KafkaBroker broker)
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.FromMilliseconds(20) });
 
-        // On a machine that stands still for a moment a login may come too late. Then the next connection has its
-        // chance, and no record is lost.
+        // If the machine stalls, reauthentication may be too late. The test then retries on the next connection, and no
+        // record is lost.
         var sent = 0;
         for (var attempt = 0; attempt < 5; attempt++)
         {
@@ -111,7 +111,7 @@ public class KafkaSecurityTests(KafkaBroker broker)
         Assert.Contains("et Tls in the client's options", tooLittle.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Without a signature, as Kafka takes it when no keys are configured.</summary>
+    /// <summary>An unsigned token, which Kafka accepts when no keys are configured.</summary>
     private static ValueTask<string> TokenAsync(CancellationToken ct)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();

@@ -5,7 +5,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>The client at a listener of RaftLog's own that asks for a login.</summary>
+/// <summary>The client against a RaftLog SASL listener.</summary>
 public sealed class SaslListenerTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -83,7 +83,7 @@ public sealed class SaslListenerTests
         await using var client = new RaftLogClient(
             Options(broker, SaslMechanism.ScramSha256, "first-secret") with
             {
-                // The clock jumps: nothing but the login may become due by that.
+                // The clock jumps must trigger only reauthentication, and no timeouts.
                 TimeProvider = clock,
                 RequestTimeout = TimeSpan.FromHours(1),
                 CallTimeout = TimeSpan.FromHours(1),

@@ -4,7 +4,7 @@ using RaftLog.Client.Connections.Security;
 
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>The exchange that RFC 7677 §3 prints.</summary>
+/// <summary>The example exchange of RFC 7677 §3.</summary>
 public class ScramConversationTests
 {
     private const string ServerFirst =

@@ -3,7 +3,7 @@ using RaftLog.Server.Configuration;
 
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>The client at a listener of RaftLog's own that speaks TLS.</summary>
+/// <summary>The client against a RaftLog TLS listener.</summary>
 public sealed class TlsListenerTests : IDisposable
 {
     private readonly CertificateFolder _files = new();

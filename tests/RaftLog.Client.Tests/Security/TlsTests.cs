@@ -195,7 +195,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         );
     }
 
-    /// <summary>Does something when a pause of a certain length begins.</summary>
+    /// <summary>Runs an action when a delay of the given length starts.</summary>
     private sealed class ClockWithPauses(TimeSpan pause, Action act) : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)

@@ -176,7 +176,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         return batches.Current;
     }
 
-    /// <summary>The older protocol of groups goes with the older one of transactions.</summary>
+    /// <summary>Uses the classic group protocol with transaction protocol v1.</summary>
     private Consumer<string, string> NewConsumer(AckMode mode = AckMode.Transactional) =>
         Client.CreateConsumer<string, string>(
             new()

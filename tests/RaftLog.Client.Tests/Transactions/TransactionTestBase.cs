@@ -3,8 +3,8 @@ using RaftLog.Client.Tests.Brokers;
 namespace RaftLog.Client.Tests.Transactions;
 
 /// <summary>A client, and a name that is one test's topic, transactional id and group.</summary>
-/// <param name="broker">Whose client.</param>
-/// <param name="isV2">Which protocol of transactions its producers speak.</param>
+/// <param name="broker">The broker to connect to.</param>
+/// <param name="isV2">Whether producers use transaction protocol v2.</param>
 public abstract class TransactionTestBase(BrokerUnderTest broker, bool isV2) : IAsyncLifetime
 {
     private protected const int RecordBytesMax = 10_000;
@@ -72,7 +72,7 @@ public abstract class TransactionTestBase(BrokerUnderTest broker, bool isV2) : I
         );
     }
 
-    /// <summary>What is committed, once all partitions have the marker of the last transaction.</summary>
+    /// <summary>Reads the committed values once all partitions have the last transaction's marker.</summary>
     private protected async Task<string> ReadSettledAsync()
     {
         await Waiting.UntilAsync(async () =>

@@ -3,7 +3,7 @@ using Confluent.Kafka.Admin;
 
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>A broker whose members of consumer groups come often, and are given up soon.</summary>
+/// <summary>A broker with a short heartbeat interval and session timeout for consumer groups.</summary>
 public sealed class ConsumerGroupsBroker : IAsyncLifetime
 {
     private HostedBroker? _broker;
@@ -113,7 +113,7 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
     [Fact]
     public async Task A_regular_expression_that_is_none_is_refused()
     {
-        // The client's own engine knows back references, and RE2 has none.
+        // The client's regex engine supports backreferences, but RE2 does not.
         using var member = Start(@"^kip848-(a)\1", group: "kip848-no-regex");
 
         await GroupClient.UntilAsync("it is told", () =>

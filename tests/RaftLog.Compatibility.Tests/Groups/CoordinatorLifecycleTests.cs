@@ -5,7 +5,7 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>What coordinators keep over restarts, and what their topic holds.</summary>
+/// <summary>Coordinator state across restarts, and the contents of the offsets topic.</summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class CoordinatorLifecycleTests
 {
@@ -32,7 +32,7 @@ public sealed class CoordinatorLifecycleTests
         Assert.Null(member.Failure);
         foreach (var partition in member.Read.GroupBy(static row => row.At.TopicPartition))
         {
-            // Commits never go back, so nothing is read twice but what the restart kept from being committed.
+            // Committed offsets never decrease, so only records whose commit the restart prevented are read twice.
             var offsets = partition.Select(static row => row.At.Offset.Value).ToList();
             Assert.Equal(offsets.Order(), offsets);
         }
@@ -74,7 +74,7 @@ public sealed class CoordinatorLifecycleTests
 
         for (var round = 1; round <= Rounds; round++)
         {
-            // One group only commits once: its records are the first in line to go.
+            // One group commits only once, so its records are the oldest and most at risk of removal.
             foreach (var group in round == 1 ? groups : groups[1..])
                 await CommitAsync(admin, group, round);
         }
@@ -84,7 +84,7 @@ public sealed class CoordinatorLifecycleTests
             (records = OffsetRecords(broker.Bootstrap)).Count < 8 * Rounds
         );
         var found = new Dictionary<(string, int), long>();
-        // nothing was deleted
+        // No offsets were deleted, so there are no tombstones.
         foreach (var offset in records)
             found[(offset.GroupId, offset.Partition)] = offset.Committed!.Position;
         foreach (var group in groups)

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>What people try first: one consumer in a group, against a broker as it comes.</summary>
+/// <summary>A typical first program: one consumer in a group, against a broker with default settings.</summary>
 public sealed class FirstProgramTests(HostedBroker broker) : IClassFixture<HostedBroker>
 {
     [Theory]
@@ -21,8 +21,7 @@ public sealed class FirstProgramTests(HostedBroker broker) : IClassFixture<Hoste
         using var consumer = new ConsumerBuilder<Ignore, string>(config).SetLogHandler(static (_, _) => { }).Build();
         consumer.Subscribe(topic);
 
-        // A classic client says that it has looked in vain; one of the consumer protocol is a member without
-        // partitions.
+        // A classic consumer reports the missing topic. A KIP-848 consumer joins without partitions.
         var hasLooked = false;
         await GroupClient.UntilAsync("the consumer has looked for its topic", () =>
             Consume() is null && (hasLooked || consumer.MemberId is { Length: > 0 })

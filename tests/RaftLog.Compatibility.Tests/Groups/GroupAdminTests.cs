@@ -3,7 +3,7 @@ using Confluent.Kafka.Admin;
 
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>What librdkafka's AdminClient sees of groups and does to them.</summary>
+/// <summary>Group administration through librdkafka's AdminClient.</summary>
 public sealed class GroupAdminTests(QuickGroupsBroker quick) : IClassFixture<QuickGroupsBroker>
 {
     private string Bootstrap => quick.Broker.Bootstrap;

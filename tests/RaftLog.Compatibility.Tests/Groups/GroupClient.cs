@@ -6,9 +6,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>
-/// A member of a group: consumes on a thread of its own, commits what it has read, and writes down what happens.
-/// </summary>
+/// <summary>A group member that consumes on a dedicated thread, commits its offsets, and records events.</summary>
 internal sealed class GroupClient : IDisposable
 {
     private readonly IConsumer<byte[]?, byte[]?> _consumer;
@@ -38,7 +36,7 @@ internal sealed class GroupClient : IDisposable
             .SetPartitionsAssignedHandler(
                 (_, added) =>
                 {
-                    // Counted first: tests wait for the partitions, and then take the count.
+                    // Increment first: tests wait for the partitions and then read the count.
                     Interlocked.Increment(ref _assignments);
                     foreach (var partition in added)
                         _assigned[partition] = true;
@@ -61,11 +59,11 @@ internal sealed class GroupClient : IDisposable
 
     internal string MemberId => _consumer.MemberId;
 
-    /// <summary>How it is doing, for a test that fails.</summary>
+    /// <summary>The member's state, for failure messages.</summary>
     internal string Report =>
         $"{MemberId}: [{string.Join(',', Assigned.Select(static row => row.Partition.Value).Order())}] read {Read.Count} failed {Failure?.Message} errors {string.Join(';', Errors.Select(static error => error.Reason))}";
 
-    /// <summary>What is assigned now.</summary>
+    /// <summary>The current assignment.</summary>
     internal IReadOnlyCollection<TopicPartition> Assigned => [.. _assigned.Keys];
 
     /// <summary>Every record read, in order.</summary>
@@ -73,11 +71,11 @@ internal sealed class GroupClient : IDisposable
 
     internal ConcurrentQueue<Error> Errors { get; } = new();
 
-    /// <summary>What made the thread end, if anything did.</summary>
+    /// <summary>The exception that ended the thread, if any.</summary>
     internal Exception? Failure => Volatile.Read(ref _failure);
 
     /// <summary>
-    /// Makes a client of the consumer protocol (KIP-848) of one of the classic one: the broker has the timeouts.
+    /// Switches a classic config to the consumer protocol (KIP-848), where the broker sets the timeouts.
     /// </summary>
     internal static void ByConsumerProtocol(ConsumerConfig config)
     {
@@ -85,7 +83,7 @@ internal sealed class GroupClient : IDisposable
         (config.SessionTimeoutMs, config.HeartbeatIntervalMs) = (null, null);
     }
 
-    /// <summary>Stops without a word to the group, as a killed process does.</summary>
+    /// <summary>Stops without leaving the group, like a killed process.</summary>
     internal void Kill() => Kill(static _ => { });
 
     public void Dispose()
@@ -95,14 +93,14 @@ internal sealed class GroupClient : IDisposable
         Kill(static consumer => consumer.Close());
     }
 
-    /// <summary>Waits until a condition holds; fails when it does not in time.</summary>
-    /// <param name="what">What is waited for.</param>
+    /// <summary>Waits until a condition holds, and fails on timeout.</summary>
+    /// <param name="what">A description of the condition.</param>
     /// <param name="holds">The condition.</param>
-    /// <param name="seconds">How long it may take.</param>
-    /// <param name="instead">What to say of how things stand when it has taken longer.</param>
+    /// <param name="seconds">The timeout.</param>
+    /// <param name="instead">Describes the actual state after a timeout.</param>
     internal static async Task UntilAsync(string what, Func<bool> holds, int seconds = 30, Func<string>? instead = null)
     {
-        // What happens inside a client tells nobody; looking often, and for a bounded time, is all there is.
+        // The client does not signal state changes, so poll with a timeout.
         var clock = Stopwatch.StartNew();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (!holds())
@@ -180,8 +178,7 @@ internal sealed class GroupClient : IDisposable
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
         {
-            // Such as a topic that was deleted a moment ago: only who goes on consuming is told that its partitions are
-            // gone.
+            // For example, a topic was just deleted. Keep polling, or the revocation is never delivered.
             Errors.Enqueue(e.Error);
             return null;
         }
@@ -200,8 +197,8 @@ internal sealed class GroupClient : IDisposable
     }
 
     /// <summary>
-    /// Whether a commit was refused for what the group or its coordinator is going through. A connection that ends is
-    /// the library's own error.
+    /// Whether a commit error comes from a transient group or coordinator state. librdkafka reports a disconnect with a
+    /// local error code.
     /// </summary>
     private static bool IsOfItsTime(ErrorCode code) =>
         code

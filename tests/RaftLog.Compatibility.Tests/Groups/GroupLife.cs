@@ -1,12 +1,12 @@
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>What members of a group live through alike, whichever protocol and assignor they have.</summary>
+/// <summary>Group scenarios shared by all protocols and assignors.</summary>
 internal static class GroupLife
 {
-    /// <summary>Divides by the numbers of members that the tests have.</summary>
+    /// <summary>Divisible by every member count in the tests.</summary>
     internal const int Partitions = 6;
 
-    /// <summary>What any of them has read.</summary>
+    /// <summary>The values read by any of the members.</summary>
     internal static IEnumerable<string> ReadBy(IEnumerable<GroupClient> members) =>
         members.SelectMany(static member => member.Read).Select(static row => row.Value);
 
@@ -20,7 +20,9 @@ internal static class GroupLife
             instead: () => string.Join('\n', members.Select(static member => member.Report))
         );
 
-    /// <summary>One reads alone, two join, one leaves, and records are written all the while: each is read.</summary>
+    /// <summary>
+    /// One member starts, two join and one leaves while records are produced. Every record must be read.
+    /// </summary>
     internal static async Task MembersComeAndGoAsync(string bootstrap, string topic, Func<GroupClient> start)
     {
         await Client.CreateTopicAsync(bootstrap, topic, Partitions);

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace RaftLog.Compatibility.Tests.Groups;
 
-/// <summary>A broker whose groups do not wait for further members.</summary>
+/// <summary>A broker without an initial rebalance delay.</summary>
 public sealed class QuickGroupsBroker : IAsyncLifetime
 {
     private HostedBroker? _broker;

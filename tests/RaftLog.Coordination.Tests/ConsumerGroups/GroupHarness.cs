@@ -8,7 +8,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
-/// <summary>A request on its way: what was answered, if anything was yet.</summary>
+/// <summary>A request and its response, once there is one.</summary>
 internal sealed class RecordedRequest : IRequestHandle
 {
     internal object? Response { get; private set; }
@@ -29,8 +29,8 @@ internal sealed class RecordedRequest : IRequestHandle
 }
 
 /// <summary>
-/// A machine with a log of bytes and a clock that stands still: what is decided is appended and replayed at once, as a
-/// shell whose appends commit immediately would.
+/// A group state machine with a serialized log and a manual clock. Decisions are appended and replayed at once, as if
+/// appends committed immediately.
 /// </summary>
 internal sealed class GroupHarness : IGroupObserver
 {
@@ -51,7 +51,7 @@ internal sealed class GroupHarness : IGroupObserver
 
     internal GroupMachine Machine { get; private set; }
 
-    /// <summary>The topics there are, which other coordinators see too.</summary>
+    /// <summary>The existing topics, which other coordinators also see.</summary>
     internal TopicView Topics
     {
         get => Machine.Topics;
@@ -60,7 +60,7 @@ internal sealed class GroupHarness : IGroupObserver
 
     internal long UptimeMs { get; private set; }
 
-    /// <summary>How far the clock's date is off, which is noticed.</summary>
+    /// <summary>The size of a wall-clock jump. A nonzero value marks the date as untrusted.</summary>
     internal long JumpMs { get; set; }
 
     internal DecisionTime Now => new(StartUnixMs + UptimeMs + JumpMs, UptimeMs) { IsDateTrusted = JumpMs == 0 };
@@ -73,7 +73,7 @@ internal sealed class GroupHarness : IGroupObserver
 
     internal ClassicGroupState State => Live.State;
 
-    /// <summary>What operators are told, in short.</summary>
+    /// <summary>Summaries of the events reported to operators.</summary>
     internal List<string> Told { get; } = [];
 
     public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
@@ -105,9 +105,7 @@ internal sealed class GroupHarness : IGroupObserver
 
     internal static byte[] Subscription(params string[] topics) => Subscription(0, topics, []);
 
-    /// <summary>
-    /// A subscription of a version; since version 1 with the partitions of the first topic that the member holds.
-    /// </summary>
+    /// <summary>Encodes a subscription. Version 1 and later include the owned partitions of the first topic.</summary>
     internal static byte[] Subscription(short version, string[] topics, IEnumerable<int> held)
     {
         var subscription = new ConsumerProtocolSubscription { Topics = [.. topics] };
@@ -165,7 +163,7 @@ internal sealed class GroupHarness : IGroupObserver
     internal RecordedRequest Join(JoinGroupRequest request, short version = 9) =>
         Ask(caller => Machine.DecideJoin(caller, request, Now), version);
 
-    /// <summary>Joins as a client of version 4 and above does: with an id that was handed out for it.</summary>
+    /// <summary>Joins like a client of version 4 or later: gets a member id first, then joins with it.</summary>
     internal (string MemberId, RecordedRequest Join) JoinTwice(
         string[]? protocols = null,
         string topic = "t",
@@ -357,7 +355,7 @@ internal sealed class GroupHarness : IGroupObserver
         return asked;
     }
 
-    /// <summary>Appends and replays a decision, and answers.</summary>
+    /// <summary>Appends and replays a decision, then sends its responses.</summary>
     internal void Apply(GroupDecision decision, long? producerId = null)
     {
         foreach (var record in decision.Records)
@@ -374,14 +372,14 @@ internal sealed class GroupHarness : IGroupObserver
             ((RecordedRequest)response.Handle).Answer(response.Response);
     }
 
-    /// <summary>Takes over a record another broker wrote.</summary>
+    /// <summary>Applies a record written by another broker.</summary>
     internal void Take(byte[] key, byte[]? value)
     {
         _log.Add(key, value);
-        Machine.Replay(GroupRecordCodec.Read(key, value)!); // ours
+        Machine.Replay(GroupRecordCodec.Read(key, value)!); // a known record type
     }
 
-    /// <summary>Lets time pass, and every timer fire at its time.</summary>
+    /// <summary>Advances the clock, firing each timer at its due time.</summary>
     internal void Advance(long ms)
     {
         var end = UptimeMs + ms;
@@ -395,7 +393,7 @@ internal sealed class GroupHarness : IGroupObserver
     }
 
     /// <summary>
-    /// Another broker leads: it has the log, however far compacted, and nothing else. Who waited is told nothing.
+    /// Fails over to a coordinator that has only the log, possibly compacted. Pending requests get no response.
     /// </summary>
     internal void Failover()
     {
@@ -403,7 +401,7 @@ internal sealed class GroupHarness : IGroupObserver
         Machine.DrainPendingRequests();
         var topics = Topics;
 
-        // The log's length picks one of the ways, so that random lives meet them all.
+        // The log length selects the compacted range, so random histories cover every case.
         var (all, third) = (_log.Count, _log.Count / 3);
         ReadOnlySpan<(int From, int End)> ways = [(0, 0), (0, third), (0, all), (third, 2 * third), (2 * third, all)];
         var (from, end) = ways[all % ways.Length];

@@ -2,7 +2,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
-/// <summary>What a request is expected to come to; null as long as it waits.</summary>
+/// <summary>The expected outcome of a request; null while it is pending.</summary>
 internal sealed class Expected
 {
     internal string? Outcome { get; private set; }
@@ -15,9 +15,9 @@ internal sealed class Expected
 }
 
 /// <summary>
-/// A classic group written down as the protocol describes it: who is in, who waits, until when. It has no timers, only
-/// times it looks at, and keeps what survives a failover as one copy. Written without a look at the machine's
-/// structure, to disagree with it where it is wrong.
+/// A reference model of a classic group: members, pending requests and deadlines. It checks deadlines instead of using
+/// timers, and keeps its durable state as one snapshot. It follows the protocol description, not the state machine's
+/// structure, so that the two do not share bugs.
 /// </summary>
 internal sealed class GroupModel
 {
@@ -38,7 +38,7 @@ internal sealed class GroupModel
 
     internal List<Member> Members { get; private set; } = [];
 
-    /// <summary>Ids handed out, and until when they may be used.</summary>
+    /// <summary>Issued member ids and their expiry times.</summary>
     internal SortedDictionary<string, long> Pending { get; } = new(StringComparer.Ordinal);
 
     internal Phase State { get; private set; }
@@ -158,7 +158,7 @@ internal sealed class GroupModel
             return sync;
         }
 
-        var member = Find(id)!; // checked
+        var member = Find(id)!; // the member id was validated above
         member.HasSynced = true;
         if (Members.All(static other => other.HasSynced))
             PhaseEnds = Never;
@@ -191,7 +191,7 @@ internal sealed class GroupModel
         var error = Check(id, generation);
         if (error != ErrorCode.None)
             return error;
-        Find(id)!.Deadline = now + SessionMs; // checked
+        Find(id)!.Deadline = now + SessionMs; // the member id was validated above
         return State == Phase.Joining ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
@@ -209,7 +209,7 @@ internal sealed class GroupModel
                 return error;
             if (State == Phase.Syncing)
                 return ErrorCode.RebalanceInProgress;
-            Find(id)!.Deadline = now + SessionMs; // checked
+            Find(id)!.Deadline = now + SessionMs; // the member id was validated above
         }
 
         Offsets[partition] = offset;
@@ -232,7 +232,7 @@ internal sealed class GroupModel
         return ErrorCode.None;
     }
 
-    /// <summary>Everything that is due up to <paramref name="end"/> happens, the earliest first.</summary>
+    /// <summary>Processes all deadlines up to <paramref name="end"/>, earliest first.</summary>
     internal void Pass(long end)
     {
         while (true)
@@ -257,7 +257,7 @@ internal sealed class GroupModel
         }
     }
 
-    /// <summary>Another coordinator: what was saved is all it knows. Who waited never hears of it here.</summary>
+    /// <summary>Fails over to a coordinator that has only the saved state. Pending requests get no response.</summary>
     internal void Failover(long now)
     {
         Pending.Clear();
@@ -347,7 +347,7 @@ internal sealed class GroupModel
             return;
         }
 
-        // there are members
+        // A group with members has a leader.
         if (Find(Leader!)?.Join is null)
             Leader = Members.First(static member => member.Join is not null).Id;
         State = Phase.Syncing;

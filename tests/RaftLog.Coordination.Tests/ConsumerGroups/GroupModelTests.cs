@@ -8,9 +8,9 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
 /// <summary>
-/// The machine against <see cref="GroupModel"/> over random lives of a group: members join, rejoin, restart under their
-/// static names, sync, fall silent, commit, leave, and coordinators fail. After each step both say the same, and at
-/// each failover the records give the durable state again.
+/// Compares the state machine with <see cref="GroupModel"/> over random histories: joins, rejoins, static member
+/// restarts, syncs, missed heartbeats, commits, leaves and failovers. Both must agree after each step, and replaying
+/// the log must restore the durable state at each failover.
 /// </summary>
 public sealed class GroupModelTests
 {
@@ -31,7 +31,7 @@ public sealed class GroupModelTests
                 runs: 200
             );
 
-    /// <summary>One life, in both worlds.</summary>
+    /// <summary>Applies one history to both the state machine and the model.</summary>
     private sealed class GroupModelRun
     {
         private readonly GroupHarness _bench = new(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
@@ -208,7 +208,7 @@ public sealed class GroupModelTests
             var asked = _bench.Sync(id, generation, _model.Find(id)?.Instance, 5, assignments);
             if (!_model.Exists || _bench.Live.ProtocolName is null)
             {
-                // Without a protocol there is nothing to name, which is refused before anything else is looked at.
+                // The group has no protocol for the request to name, so it is rejected before any other check.
                 Assert.NotEqual(ErrorCode.None, asked.Sync.ErrorCode);
                 return;
             }
@@ -226,7 +226,7 @@ public sealed class GroupModelTests
             );
         }
 
-        /// <summary>Everybody comes back and the leader assigns; perhaps not everybody fetches what it got.</summary>
+        /// <summary>All members rejoin and the leader assigns. Some members may skip SyncGroup.</summary>
         private void Settle(int which)
         {
             foreach (
@@ -242,12 +242,12 @@ public sealed class GroupModelTests
 
             if (_model.State != GroupModel.Phase.Syncing)
                 return;
-            Sync(_model.Leader!, _model.Generation); // a leader there is
+            Sync(_model.Leader!, _model.Generation); // the group has a leader
             foreach (var member in _model.Members.Skip(which % 3).ToList())
                 Sync(member.Id, _model.Generation);
         }
 
-        /// <summary>A while passes in which nobody is silent.</summary>
+        /// <summary>Advances time while all members send heartbeats.</summary>
         private void LiveOn(int which)
         {
             for (var i = 0; i <= which; i++)
@@ -292,7 +292,7 @@ public sealed class GroupModelTests
 
         private void Compare()
         {
-            // answered
+            // Response is not null if IsAnswered is true.
             foreach (var (asked, expected) in _waiting)
                 Assert.Equal(expected.Outcome, asked.IsAnswered ? OutcomeOf(asked.Response!) : null);
             _waiting.RemoveAll(static pair => pair.Asked.IsAnswered);

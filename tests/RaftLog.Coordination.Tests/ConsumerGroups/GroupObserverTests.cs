@@ -3,7 +3,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
-/// <summary>What operators are told of a group's life, in both protocols.</summary>
+/// <summary>The group events reported to operators, in both protocols.</summary>
 public sealed class GroupObserverTests
 {
     private readonly GroupHarness _bench = new();
@@ -59,7 +59,7 @@ public sealed class GroupObserverTests
 
         for (var i = 0; i < 10; i++)
         {
-            // It says that it lives, and does not come.
+            // The member sends heartbeats but does not rejoin.
             _bench.Advance(6000);
             if (_bench.Live.Find(ids[1]) is not null)
                 _bench.Heartbeat(ids[1], 1);

@@ -21,8 +21,8 @@ internal sealed class HarnessLog
     internal void AddMarker(long producerId, bool commits) => _entries.Add(new Marker(producerId, commits));
 
     /// <summary>
-    /// Replays the log as a loader finds it that has read up to <paramref name="from"/> when it is compacted up to
-    /// <paramref name="end"/>. One that has read nothing yet finds the tombstones gone, too.
+    /// Replays the log as if it were compacted up to <paramref name="end"/> after the loader had read up to
+    /// <paramref name="from"/>. If the loader had read nothing yet, tombstones are removed too.
     /// </summary>
     internal void ReplayInto(GroupMachine machine, int from, int end)
     {

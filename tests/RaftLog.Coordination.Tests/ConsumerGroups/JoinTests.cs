@@ -5,7 +5,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
-/// <summary>JoinGroup and what leads from one generation to the next.</summary>
+/// <summary>JoinGroup and generation changes.</summary>
 public sealed class JoinTests
 {
     [Fact]

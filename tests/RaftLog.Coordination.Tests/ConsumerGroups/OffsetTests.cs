@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
-/// <summary>Committing, reading, deleting and forgetting offsets.</summary>
+/// <summary>Committing, fetching, deleting and expiring offsets.</summary>
 public sealed class OffsetTests
 {
     private const long WeekMs = 10_080L * 60_000;
@@ -294,9 +294,7 @@ public sealed class OffsetTests
         Assert.Equal((-1L, 2L), (bench.FetchOne("gone").CommittedOffset, bench.FetchOne("kept").CommittedOffset));
     }
 
-    /// <summary>
-    /// The coordinator did not hear of the deletion: nobody led the partition, or it was just being loaded.
-    /// </summary>
+    /// <summary>The coordinator missed the topic deletion, because its partition was leaderless or loading.</summary>
     [Fact]
     public void An_offset_of_a_former_topic_of_the_name_counts_for_nobody_and_is_forgotten_soon()
     {
@@ -318,7 +316,7 @@ public sealed class OffsetTests
         Assert.Equal(7, bench.FetchOne("u").CommittedOffset);
     }
 
-    /// <summary>A coordinator may know less of the metadata than a client.</summary>
+    /// <summary>A coordinator's metadata may lag behind a client's.</summary>
     [Fact]
     public void An_offset_of_a_topic_that_is_not_there_stays()
     {

@@ -161,7 +161,7 @@ public sealed class RecordTests
 
         var record = Assert.IsType<ClassicGroupRecord>(GroupRecordCodec.Read(Bytes("0002000167"), Bytes(value)));
 
-        Assert.Equal(-1, record.Stored!.SinceMs); // has a value
+        Assert.Equal(-1, record.Stored!.SinceMs); // not a tombstone
         var member = Assert.Single(record.Stored.Members);
         Assert.Equal((45_000, 45_000, null), (member.RebalanceTimeoutMs, member.SessionTimeoutMs, member.InstanceId));
     }
@@ -187,7 +187,7 @@ public sealed class RecordTests
         var (key, value) = GroupRecordCodec.Write(
             new ClassicGroupRecord("g", new StoredClassicGroup("consumer", 5, "range", "m-1", 1, [Member]))
         );
-        for (var length = 0; length < value!.Length; length++) // has a value
+        for (var length = 0; length < value!.Length; length++) // not a tombstone
         {
             var cut = value[..length];
             Assert.Throws<MalformedMessageException>(() => GroupRecordCodec.Read(key, cut));
@@ -319,15 +319,15 @@ public sealed class RecordTests
         var (key, value) = GroupRecordCodec.Write(record);
 
         Assert.Equal((what, expectedKey, expectedValue), (what, Hex(key), Hex(value)));
-        var again = GroupRecordCodec.Write(GroupRecordCodec.Read(key, value)!); // ours
+        var again = GroupRecordCodec.Write(GroupRecordCodec.Read(key, value)!); // a known record type
         Assert.Equal((expectedKey, expectedValue), (Hex(again.Key), Hex(again.Value)));
         var end = GroupRecordCodec.Read(key, null);
-        Assert.Equal(record.GetType(), end!.GetType()); // ours
+        Assert.Equal(record.GetType(), end!.GetType()); // a known record type
         Assert.Equal(
             (expectedKey, (byte[]?)null),
             (Hex(GroupRecordCodec.Write(end).Key), GroupRecordCodec.Write(end).Value)
         );
-        for (var length = 0; length < value!.Length; length++) // has a value
+        for (var length = 0; length < value!.Length; length++) // not a tombstone
         {
             var cut = value[..length];
             Assert.Throws<MalformedMessageException>(() => GroupRecordCodec.Read(key, cut));
@@ -358,7 +358,7 @@ public sealed class RecordTests
             GroupRecordCodec.Read(Bytes("0008" + "000167" + "00016d"), Bytes(value))
         );
 
-        Assert.Equal(3, Assert.Single(record.Current!.Assigned.Partitions.ToArray()).Partition); // has a value
+        Assert.Equal(3, Assert.Single(record.Current!.Assigned.Partitions.ToArray()).Partition); // not a tombstone
         Assert.Equal((4, null), (record.Current.Since.Find(new(Topic, 3)), record.Current.Since.Find(new(Topic, 2))));
         Assert.Equal(value, Hex(GroupRecordCodec.Write(record).Value));
     }

@@ -5,7 +5,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups;
 
-/// <summary>Members with a name of their own (KIP-345), which may restart without a rebalance (KIP-814).</summary>
+/// <summary>Static members (KIP-345), which can restart without a rebalance (KIP-814).</summary>
 public sealed class StaticMemberTests
 {
     [Fact]

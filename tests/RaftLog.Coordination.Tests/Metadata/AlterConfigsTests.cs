@@ -291,8 +291,7 @@ public class AlterConfigsTests
     }
 
     /// <summary>
-    /// Everything that Kafka 4.3 alters for all brokers at once, as its own documentation lists it, except what limits
-    /// or secures clients.
+    /// All cluster-wide dynamic configs in Kafka 4.3's documentation, except client limits and security settings.
     /// </summary>
     [Theory]
     [InlineData(
@@ -414,8 +413,8 @@ public class AlterConfigsTests
     }
 
     /// <summary>
-    /// kafka-reassign-partitions takes its throttles away after every move, set or not, and gives up when one is not
-    /// known.
+    /// kafka-reassign-partitions removes its throttles after every reassignment, even if unset, and fails on an unknown
+    /// config.
     /// </summary>
     [Fact]
     public void The_throttles_of_moves_can_be_set_and_taken_away()

@@ -9,8 +9,8 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Tests.Metadata;
 
 /// <summary>
-/// A machine as its driver uses it: every decision is encoded, decoded and replayed here and on a follower, whose state
-/// must stay byte-equal. Its cluster is at format level 1, until every broker is registered again with a higher one.
+/// Drives a metadata state machine. Each decision is encoded, decoded and replayed here and on a follower, whose state
+/// must stay byte-identical. The cluster is at format level 1 until every broker re-registers with a higher level.
 /// </summary>
 internal sealed class Controller
 {
@@ -69,7 +69,9 @@ internal sealed class Controller
 
     public Guid NextId() => Id(++_ids);
 
-    /// <summary>A usable id; numbers spread over the bytes that choose where a topic starts.</summary>
+    /// <summary>
+    /// A valid topic id. The number varies the bytes that select the first broker in replica placement.
+    /// </summary>
     public static Guid Id(int number) => new(number, 1, 0x4000, 0x80, 0, 0, 0, 0, 0, 0, 7);
 
     public TResult Run<TResult>(Decision<TResult> decision)
@@ -140,7 +142,7 @@ internal sealed class Controller
 
     public string? Config(string topic, string name) => Topic(topic).Configs.GetValueOrDefault(name);
 
-    /// <summary>A credential of the right form, whose bytes follow from <paramref name="seed"/>.</summary>
+    /// <summary>A well-formed credential derived from <paramref name="seed"/>.</summary>
     public static ScramCredential Credential(
         ScramMechanism mechanism,
         byte seed = 1,
@@ -163,9 +165,7 @@ internal sealed class Controller
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>
-    /// All of an image in words, independent of how snapshots are made: what those forget shows here.
-    /// </summary>
+    /// <summary>Dumps an image as text without using the snapshot code, to reveal state that snapshots omit.</summary>
     public static string Describe(MetadataImage image)
     {
         var lines = new List<string>
@@ -215,7 +215,7 @@ internal sealed class Controller
         + $" led {p.Leader}@{p.LeaderEpoch} configured {p.State.ConfigurationIndex} voters {string.Join('/', p.State.Voters)}"
         + $" learners {string.Join('/', p.State.Learners)} in sync {string.Join('/', p.State.InSync)}";
 
-    /// <summary>A leader reports; unless numbered otherwise, its report is newer than any before.</summary>
+    /// <summary>Sends a leader's report. By default its sequence number is higher than all earlier ones.</summary>
     public MetadataResult Report(
         int reporter,
         string topic,
@@ -260,7 +260,7 @@ internal sealed class Controller
 
     public PartitionImage Partition(string topic, int partition = 0) => Topic(topic).Partitions[partition];
 
-    /// <summary>A broker as it is registered; one that is not, as it would be.</summary>
+    /// <summary>A broker's registered identity, or the identity it would register with.</summary>
     public ReplicaIdentity Identity(int id) =>
         Image.Brokers.TryGetValue(id, out var broker) ? broker.Identity : Broker(id).Identity;
 

@@ -7,9 +7,7 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 public class DeleteAndGrowTests
 {
-    /// <summary>
-    /// The veto is asked about what is there when the change is decided, and only if it would succeed.
-    /// </summary>
+    /// <summary>The veto callback sees the state at decision time, and runs only if the change would succeed.</summary>
     [Fact]
     public void The_caller_can_veto_creating_or_growing_a_topic()
     {

@@ -36,7 +36,7 @@ public class MetadataMachinePropertyTests
             .ForAll(
                 static steps =>
                 {
-                    // At the higher level witnesses and users come in, once both brokers have been registered again.
+                    // The higher format level enables witnesses and users once both brokers have re-registered.
                     var controller = new Controller(
                         brokers: 2,
                         steps[0][5] % 2 == 0 ? 1 : ClusterFeatures.FormatLevelMax
@@ -241,7 +241,7 @@ public class MetadataMachinePropertyTests
         }
     }
 
-    /// <summary>What is left of each partition on one broker.</summary>
+    /// <summary>The surviving log of each partition on one broker.</summary>
     private static IEnumerable<ReplicaLog> Logs(Controller controller, int[] step) =>
         from topic in controller.Image.TopicsByName.Values
         from partition in topic.Partitions
@@ -255,9 +255,7 @@ public class MetadataMachinePropertyTests
             Voters = partition.State.Voters,
         };
 
-    /// <summary>
-    /// What a broker might say of the partitions whose configuration has it, targets being reached by chance.
-    /// </summary>
+    /// <summary>Generates a broker's partition reports. Reassignments complete at random.</summary>
     private static IEnumerable<PartitionReportRow> Rows(Controller controller, int[] step)
     {
         foreach (var topic in controller.Image.TopicsByName.Values)

@@ -186,7 +186,7 @@ public class MetadataRecordCodecTests
     [InlineData("0101040100", MetadataFormatFailure.UnsupportedRecordVersion)]
     [InlineData("01010400050000000101", MetadataFormatFailure.MalformedRecord)] // a body that ends before its tags
     [InlineData("010104000600000001010000", MetadataFormatFailure.MalformedRecord)] // a byte after the last record
-    [InlineData("010104000800000001010105AA", MetadataFormatFailure.MalformedRecord)] // a tag nobody of ours writes
+    [InlineData("010104000800000001010105AA", MetadataFormatFailure.MalformedRecord)] // a tag that RaftLog never writes
     [InlineData("01FFFFFFFF0F04", MetadataFormatFailure.MalformedRecord)] // four billion records
     [InlineData("01010400FFFFFFFF0F", MetadataFormatFailure.MalformedRecord)] // a body of four billion bytes
     [InlineData("0101040006FFFFFFFE0100", MetadataFormatFailure.MalformedRecord)] // node -2

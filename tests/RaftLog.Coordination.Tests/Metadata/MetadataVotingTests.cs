@@ -6,7 +6,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Tests.Metadata;
 
-/// <summary>How a cluster grows from one voter, and what internal topics do meanwhile.</summary>
+/// <summary>Growing a cluster from one voter, and the effect on internal topics.</summary>
 public class MetadataVotingTests
 {
     private const string Offsets = TopicNames.ConsumerOffsets;
@@ -138,7 +138,7 @@ public class MetadataVotingTests
             controller.Run(controller.Machine.DecideCreateInternalTopic(Offsets, controller.NextId(), seeds)).Error
         );
 
-    /// <summary>Every move of the topic ends.</summary>
+    /// <summary>Completes all reassignments of the topic.</summary>
     private static void Arrive(Controller controller)
     {
         foreach (var partition in controller.Topic(Offsets).Partitions.Where(static p => p.HasTarget))

@@ -137,7 +137,7 @@ public class ReplicaPlacementTests
             var nodes = partition.Assignment.Select(static r => r.Node.Value).ToList();
             Assert.Equal(factor, nodes.Distinct().Count());
             Assert.Contains(partition.PreferredLeader.Value, live);
-            // Fenced brokers fill up, and no more than that.
+            // Fenced brokers are used only when there are too few live brokers.
             Assert.Equal(Math.Min(factor, live.Count), nodes.Count(live.Contains));
 
             var placed = nodes.Where(live.Contains).Select(RackOf).Distinct().Count();

@@ -289,7 +289,7 @@ public class WitnessTests
         return controller;
     }
 
-    /// <summary>The same with a topic of one partition on the brokers 1 and 2, which 1 leads.</summary>
+    /// <summary>Such a cluster with a one-partition topic on brokers 1 and 2, led by broker 1.</summary>
     private static Controller WithTopic(int brokers)
     {
         var controller = Brokers(brokers);
@@ -313,11 +313,11 @@ public class WitnessTests
     private static void ReconcileWitnesses(Controller controller) =>
         controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
 
-    /// <summary>The first replica of a partition reports that it leads, and that all is as it was created.</summary>
+    /// <summary>The first replica reports itself as leader, with the initial replica set.</summary>
     private static void Lead(Controller controller, int partition) =>
         Report(controller, partition, controller.Partition("t", partition).Assignment);
 
-    /// <summary>The leader reports that the group is what the target says.</summary>
+    /// <summary>The leader reports that the Raft group matches the target assignment.</summary>
     private static void Reach(Controller controller, int partition = 0) =>
         Report(controller, partition, controller.Partition("t", partition).Target);
 

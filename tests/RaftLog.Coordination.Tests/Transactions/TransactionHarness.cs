@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Tests.Transactions;
 
-/// <summary>A machine with its log as bytes, a clock, and the markers that it has ordered.</summary>
+/// <summary>A transaction state machine with a serialized log, a clock, and its requested markers.</summary>
 internal sealed class TransactionHarness
 {
     internal const string Id = "tx";
@@ -28,9 +28,7 @@ internal sealed class TransactionHarness
 
     internal StoredTransaction Stored => Assert.IsType<StoredTransaction>(Machine.Find(Id));
 
-    /// <summary>
-    /// Puts a machine that has read the log in the place of this one, and checks that it has the same state.
-    /// </summary>
+    /// <summary>Replaces the state machine with one loaded from the log, and checks that their states match.</summary>
     internal void Load(int term)
     {
         var before = Machine;
@@ -94,20 +92,20 @@ internal sealed class TransactionHarness
         }
     }
 
-    /// <summary>A request, and its answer once there is one.</summary>
+    /// <summary>A request and its response, once there is one.</summary>
     internal sealed class RecordedRequest : IRequestHandle
     {
         internal TransactionResponse? Answer { get; set; }
 
         internal ErrorCode? Error => Answer?.Error;
 
-        /// <summary>The identity in the answer, which has to be a success.</summary>
+        /// <summary>The producer id and epoch in the response, which must be successful.</summary>
         internal ProducerIdentity Given
         {
             get
             {
                 Assert.Equal(ErrorCode.None, Error);
-                return Answer!.Producer; // it has an error code
+                return Answer!.Producer; // the assertion implies a response
             }
         }
     }

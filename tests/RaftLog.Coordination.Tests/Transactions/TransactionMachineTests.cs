@@ -5,7 +5,7 @@ using static RaftLog.Coordination.Tests.Transactions.TransactionHarness;
 
 namespace RaftLog.Coordination.Tests.Transactions;
 
-/// <summary>What a transaction coordinator decides, step by step.</summary>
+/// <summary>The transaction coordinator's decisions, step by step.</summary>
 public sealed class TransactionMachineTests
 {
     private static readonly ProducerIdentity Exhausted = new(7, ProducerIdentity.EpochMax);
@@ -276,8 +276,8 @@ public sealed class TransactionMachineTests
     }
 
     /// <summary>
-    /// Requests in any order, by recent identities, around the last epoch. The bench checks that none is answered
-    /// twice, and each load.
+    /// Random requests from recent producer identities, near epoch exhaustion. The harness verifies each reload, and
+    /// that no request gets two responses.
     /// </summary>
     [Fact]
     public void No_request_changes_a_decision_before_its_markers_are_written()

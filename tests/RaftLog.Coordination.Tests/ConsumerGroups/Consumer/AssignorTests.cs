@@ -4,7 +4,7 @@ using RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>What every assignment has to be, whatever the members and topics.</summary>
+/// <summary>Properties that every assignment must have, for any members and topics.</summary>
 public sealed class AssignorTests
 {
     private const int TopicsMax = 5;
@@ -147,8 +147,7 @@ public sealed class AssignorTests
         };
 
     /// <summary>
-    /// Members with subscriptions, and with what earlier targets may have left them: too much, twice, or no longer
-    /// theirs.
+    /// Generates members with subscriptions and previous assignments, which may be too large, overlapping or stale.
     /// </summary>
     private static Gen<AssignorInput> Cases(bool isEqual)
     {

@@ -6,7 +6,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>What members of consumer groups ask of a bench.</summary>
+/// <summary>Harness helpers for consumer protocol requests.</summary>
 internal static class ConsumerHarnessExtensions
 {
     internal static ConsumerGroup Consumers(this GroupHarness bench) =>
@@ -63,7 +63,7 @@ internal static class ConsumerHarnessExtensions
             TopicPartitions = [],
         };
 
-    /// <summary>Joins; succeeds.</summary>
+    /// <summary>Joins and asserts success.</summary>
     internal static ConsumerGroupHeartbeatResponse JoinConsumer(
         this GroupHarness bench,
         string memberId,
@@ -113,7 +113,7 @@ internal static class ConsumerHarnessExtensions
         string? instanceId = null
     ) => bench.Ask(BeatOf(memberId, epoch, owned, instanceId));
 
-    /// <summary>What an answer assigns; null when it leaves that as it was.</summary>
+    /// <summary>The assignment in a response; null if unchanged.</summary>
     internal static PartitionSet? Assigned(this ConsumerGroupHeartbeatResponse response) =>
         response.Assignment is not { } assignment
             ? null
@@ -137,11 +137,11 @@ internal static class ConsumerHarnessExtensions
     )
     {
         bench.Topics = TestTopics.View(("t", 4));
-        var all = bench.JoinConsumer(first).Assigned()!; // a join's answer has one
+        var all = bench.JoinConsumer(first).Assigned()!; // never null for a join
         bench.JoinConsumer(second, instanceId: instanceOfSecond);
-        var less = bench.Beat(first, 1, all).Assigned()!; // it has to give something up
+        var less = bench.Beat(first, 1, all).Assigned()!; // not null: partitions are revoked
         Assert.Equal(2, bench.Beat(first, 1, less).MemberEpoch);
-        var gained = bench.Beat(second, 2, PartitionSet.Empty, instanceOfSecond).Assigned()!; // what the first gave up
+        var gained = bench.Beat(second, 2, PartitionSet.Empty, instanceOfSecond).Assigned()!; // revoked from the first
         Assert.Equal("Stable", bench.Consumers().StateName);
         Assert.Equal((2, 2), (less.Count, gained.Count));
         return (less, gained);

@@ -2,9 +2,7 @@ using CsCheck;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>
-/// Random lives of a consumer group against what KIP-848 promises.
-/// </summary>
+/// <summary>Checks random consumer group histories against the guarantees of KIP-848.</summary>
 public sealed class ConsumerLifecycleTests
 {
     private const int Steps = 60;

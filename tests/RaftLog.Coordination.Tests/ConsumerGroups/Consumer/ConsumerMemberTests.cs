@@ -5,7 +5,7 @@ using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessE
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>Who may take part in a consumer group, under which name, and what it may do.</summary>
+/// <summary>Consumer group membership, member ids, and the operations allowed to members.</summary>
 public sealed class ConsumerMemberTests
 {
     private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
@@ -51,7 +51,7 @@ public sealed class ConsumerMemberTests
         var response = _bench.Ask(request);
 
         Assert.Equal((what, expected), (what, response.ErrorCode));
-        Assert.NotEmpty(response.ErrorMessage!); // refusals have one
+        Assert.NotEmpty(response.ErrorMessage!); // every rejection has a message
         Assert.Empty(_bench.Log);
         Assert.Equal(0, _bench.Machine.GroupsCount);
     }
@@ -63,7 +63,7 @@ public sealed class ConsumerMemberTests
 
         Assert.Equal((ErrorCode.None, 1), (response.ErrorCode, response.MemberEpoch));
         Assert.Equal(2, _bench.JoinConsumer("b").MemberEpoch);
-        // was made
+        // The coordinator generated the member id.
         Assert.Equal(ErrorCode.None, _bench.Beat(response.MemberId!, 1, TestTopics.Set("t", 0, 1, 2, 3)).ErrorCode);
     }
 
@@ -162,7 +162,7 @@ public sealed class ConsumerMemberTests
     }
 
     /// <summary>
-    /// KIP-1251: between the heartbeat that raised its epoch and its answer, a member commits with the epoch it knows.
+    /// KIP-1251: a member commits with its old epoch until it gets the heartbeat response that bumps it.
     /// </summary>
     [Fact]
     public void A_commit_that_crosses_a_heartbeat_counts_for_what_the_member_has_kept()
@@ -177,7 +177,7 @@ public sealed class ConsumerMemberTests
             Assert.Equal(ErrorCode.StaleMemberEpoch, _bench.Commit(8, "a", 1, version: 9, partition: p.Partition))
         );
 
-        // What comes back to it begins with the epoch at which it does.
+        // A partition that returns to the member accepts commits only from its new assignment epoch onwards.
         _bench.Beat("b", -1);
         Assert.Equal(3, _bench.Beat("a", 2, kept).MemberEpoch);
         Assert.All(kept.Partitions.ToArray(), p =>

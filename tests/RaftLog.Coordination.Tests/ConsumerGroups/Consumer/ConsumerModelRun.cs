@@ -5,9 +5,7 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>
-/// A client of the consumer protocol, as the protocol asks clients to behave: what it was told, and what it holds.
-/// </summary>
+/// <summary>A well-behaved consumer protocol client, with its assigned and owned partitions.</summary>
 internal sealed class ModelClient
 {
     internal required string Id { get; init; }
@@ -20,25 +18,26 @@ internal sealed class ModelClient
 
     internal int Epoch { get; set; }
 
-    /// <summary>What it was assigned last.</summary>
+    /// <summary>The last assignment received.</summary>
     internal PartitionSet Told { get; set; } = PartitionSet.Empty;
 
-    /// <summary>What it reads.</summary>
+    /// <summary>The partitions that the client owns.</summary>
     internal PartitionSet Held { get; set; } = PartitionSet.Empty;
 
-    /// <summary>It does not know whether its last request came through, so the next one says everything.</summary>
+    /// <summary>True if the last request's outcome is unknown, so the next heartbeat must be a full one.</summary>
     internal bool IsUnsure { get; set; }
 
     internal bool IsAlive { get; set; } = true;
 
-    /// <summary>Its subscription has changed since it last said it.</summary>
+    /// <summary>True if the subscription has changed since it was last sent.</summary>
     internal bool HasNews { get; set; }
 }
 
 /// <summary>
-/// One life of a consumer group: clients that join, read, change their minds, fall silent, restart under their static
-/// names and lose answers; topics that come, grow and go; coordinators that fail. What must hold after every step is in
-/// <see cref="Check"/>, what must come of it in <see cref="Settle"/>; neither knows how the coordinator decides.
+/// One consumer group history. Clients join, consume, resubscribe, miss heartbeats, restart as static members and lose
+/// responses. Topics are created, expanded and deleted, and coordinators fail over. <see cref="Check"/> checks
+/// invariants after each step and <see cref="Settle"/> checks convergence, both independently of the coordinator's
+/// logic.
 /// </summary>
 internal sealed class ConsumerModelRun
 {
@@ -116,8 +115,8 @@ internal sealed class ConsumerModelRun
     }
 
     /// <summary>
-    /// Everybody who is left comes often enough: all that is subscribed is read, each partition by one, and nothing
-    /// more happens.
+    /// Sends heartbeats for the remaining members, then checks that each subscribed partition has one owner and the
+    /// group is stable.
     /// </summary>
     internal void Settle()
     {
@@ -166,7 +165,7 @@ internal sealed class ConsumerModelRun
         var held = new Dictionary<TopicIdPartition, string>();
         foreach (var client in _clients)
         {
-            // Who was dropped and has not heard of it reads on, but its commits are refused.
+            // A removed member keeps consuming until it finds out, but its commits are rejected.
             if (group?.Find(client.Id) is not { } member)
                 continue;
             foreach (var partition in client.Held.Partitions)
@@ -255,7 +254,7 @@ internal sealed class ConsumerModelRun
                     Assert.False(saidAll);
                 break;
             case ErrorCode.UnreleasedInstanceId:
-                // Its former self was killed: it waits for that session to end.
+                // The previous instance was killed, so the client waits for that session to expire.
                 Assert.Equal(0, client.Epoch);
                 break;
             default:
@@ -297,7 +296,7 @@ internal sealed class ConsumerModelRun
         (client.IsAlive, client.Held, client.Told) = (false, PartitionSet.Empty, PartitionSet.Empty);
     }
 
-    /// <summary>A static member stops properly and starts again, as another client.</summary>
+    /// <summary>A static member shuts down cleanly and restarts as a new client.</summary>
     private void Restart(int which)
     {
         var named = _clients.Where(static client => client is { IsAlive: true, Instance: not null }).ToList();
@@ -354,7 +353,9 @@ internal sealed class ConsumerModelRun
             _committed[which % 3] = _commits;
     }
 
-    /// <summary>At its epoch whatever it likes; at an earlier one what it has had since.</summary>
+    /// <summary>
+    /// The current epoch may commit any partition; an older epoch only partitions owned since that epoch.
+    /// </summary>
     private static bool MayCommit(ConsumerMember member, ModelClient client, int partition) =>
         member.Current.Epoch == client.Epoch
         || (

@@ -7,7 +7,7 @@ using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessE
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>Groups that change their protocol while they are read by members of both.</summary>
+/// <summary>Online migration of groups with both classic and consumer protocol members.</summary>
 public sealed class MigrationTests
 {
     private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
@@ -29,7 +29,7 @@ public sealed class MigrationTests
         Assert.Equal(2, described.Members.Count(static member => member.MemberType == 0));
         _bench.Failover();
 
-        // The classic members read on, and are told to join again.
+        // The classic members keep consuming and are asked to rejoin.
         Assert.Equal(ErrorCode.None, _bench.Commit(7, members[0], generation));
         Assert.All(members, member =>
             Assert.Equal(ErrorCode.RebalanceInProgress, _bench.Heartbeat(member, generation))
@@ -73,7 +73,7 @@ public sealed class MigrationTests
         _bench.JoinConsumer("new");
         var had = _bench.Consumers().Find(members[0])!.Current.Assigned;
 
-        // It joins with what it holds, learns by the sync what is left, and joins again with that.
+        // The member joins with its owned partitions, gets a reduced assignment from SyncGroup, and rejoins with it.
         var first = JoinHolding(members[0], had);
         var left = EmbeddedConsumerProtocol.ReadAssignment(Sync(members[0], first.GenerationId).Assignment)!;
         var kept = TestTopics.Set("t", [.. left.AssignedPartitions.SelectMany(static row => row.Partitions)]);

@@ -5,7 +5,7 @@ using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessE
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>KIP-848: how members come to their partitions, and when others may have them.</summary>
+/// <summary>KIP-848 reconciliation: assigning, revoking and handing over partitions.</summary>
 public sealed class ReconciliationTests
 {
     private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
@@ -35,7 +35,7 @@ public sealed class ReconciliationTests
         var kept = revoking.Assigned()!;
         Assert.Equal((1, 2), (revoking.MemberEpoch, kept.Count));
 
-        // As long as it does not say that it holds less, nothing moves.
+        // No partition moves until the member acknowledges the revocation.
         Assert.Equal((1, null), Shown(_bench.Beat("a", 1)));
         Assert.Equal((1, null), Shown(_bench.Beat("a", 1, all)));
         Assert.Equal((2, null), Shown(_bench.Beat("b", 2)));

@@ -5,7 +5,7 @@ using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessE
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>Topics that come, grow and go while a consumer group reads them.</summary>
+/// <summary>Topics that are created, expanded and deleted while a consumer group subscribes to them.</summary>
 public sealed class SubscribedTopicsTests
 {
     private readonly GroupHarness _bench = new();
@@ -44,7 +44,7 @@ public sealed class SubscribedTopicsTests
     {
         _bench.Topics = TestTopics.View(("t", 1));
         var joined = _bench.JoinConsumer("a", topics: topic is null ? null : [topic], pattern: pattern);
-        Assert.Equal((500, 0), (joined.HeartbeatIntervalMs, joined.Assigned()!.Count)); // a join's answer has one
+        Assert.Equal((500, 0), (joined.HeartbeatIntervalMs, joined.Assigned()!.Count)); // never null for a join
         Assert.Equal(500, _bench.Beat("a", 1).HeartbeatIntervalMs);
 
         _bench.Topics = TestTopics.View(("t", 1), ("u", 1));

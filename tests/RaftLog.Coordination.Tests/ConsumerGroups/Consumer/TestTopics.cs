@@ -6,7 +6,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>Topics for assignors, as images that a cluster might have.</summary>
+/// <summary>Metadata images with topics for assignor tests.</summary>
 internal static class TestTopics
 {
     private static readonly ImmutableArray<ReplicaIdentity> Somewhere =
@@ -14,7 +14,7 @@ internal static class TestTopics
         new ReplicaIdentity(new NodeId(1), new Guid(1, 0, 0, new byte[8])),
     ];
 
-    /// <summary>An id that is the same for the same name and life.</summary>
+    /// <summary>A deterministic topic id for a name and incarnation.</summary>
     internal static Guid IdOf(string name, int life = 0)
     {
         var bytes = new byte[16];

@@ -3,7 +3,7 @@ using RaftLog.Coordination.Patterns;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
-/// <summary>RE2's syntax, as far as topic names can tell.</summary>
+/// <summary>The RE2 syntax that is relevant to topic names.</summary>
 public sealed class TopicPatternTests
 {
     [Theory]
