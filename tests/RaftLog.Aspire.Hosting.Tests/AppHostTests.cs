@@ -117,7 +117,7 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
     }
 
     [Fact]
-    public async Task A_broker_that_cannot_start_says_so_to_who_needs_it()
+    public async Task A_broker_startup_failure_is_reported_to_its_dependents()
     {
         var file = Path.Combine(_folder.FullName, "file");
         await File.WriteAllTextAsync(file, "", Cancel);

@@ -18,7 +18,7 @@ public sealed class BrokerTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public async Task A_broker_serves_services_that_were_added_before_it_from_their_start_to_their_end()
+    public async Task The_broker_is_available_during_start_and_stop_of_services_registered_before_it()
     {
         for (var run = 0; run < 2; run++)
         {
@@ -118,7 +118,7 @@ public sealed class BrokerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_section_that_does_not_exist_is_no_broker_with_defaults()
+    public async Task A_missing_config_section_fails_startup_instead_of_using_defaults()
     {
         var builder = Application([]);
         builder.Services.AddRaftLogBroker(builder.Configuration.GetSection("Borker"));
@@ -133,7 +133,7 @@ public sealed class BrokerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_folder_that_another_broker_uses_ends_the_start()
+    public async Task A_data_directory_in_use_by_another_broker_fails_startup()
     {
         using var first = Build();
         await first.StartAsync(Cancel);

@@ -28,7 +28,7 @@ public sealed class BrokerProcessTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public async Task Wrong_file_in_the_working_directory_exits_2_and_leaves_the_folder_as_it_was()
+    public async Task Invalid_config_file_in_the_working_directory_exits_2_and_leaves_the_folder_unchanged()
     {
         await File.WriteAllTextAsync(
             Path.Combine(_folder.FullName, "broker.yaml"),
@@ -49,7 +49,7 @@ public sealed class BrokerProcessTests : IDisposable
     }
 
     [Fact]
-    public async Task Broker_tells_that_it_is_ready_logs_json_to_a_pipe_and_stops_on_SIGTERM()
+    public async Task Broker_reports_readiness_logs_json_to_a_pipe_and_stops_on_SIGTERM()
     {
         using var broker = Start(Anywhere);
         var stderr = broker.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
@@ -106,7 +106,7 @@ public sealed class BrokerProcessTests : IDisposable
     [InlineData("2> /dev/full", "stdout")]
     [InlineData("2>&-", "stdout")]
     [InlineData("<&- 2>&-", "stdout")]
-    public async Task Output_that_cannot_be_written_ends_no_broker(string redirection, string left)
+    public async Task Unwritable_output_does_not_stop_the_broker(string redirection, string left)
     {
         if (OperatingSystem.IsWindows())
             return;
@@ -135,7 +135,7 @@ public sealed class BrokerProcessTests : IDisposable
     [Theory]
     [InlineData("", "<6>")]
     [InlineData("exec 2>&3", "{")]
-    public async Task Logs_have_the_journal_s_form_only_where_they_end_in_the_journal(
+    public async Task Logs_use_the_journald_format_only_when_written_to_the_journal(
         string redirection,
         string beginning
     )
@@ -167,7 +167,7 @@ public sealed class BrokerProcessTests : IDisposable
 
     /// <summary>Checks the sample systemd unit, which operators copy.</summary>
     [Fact]
-    public void The_sample_unit_for_systemd_runs_this_program_as_it_wants_to_be_run()
+    public void The_sample_systemd_unit_matches_the_requirements_of_the_broker()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         // the tests run inside of the repository

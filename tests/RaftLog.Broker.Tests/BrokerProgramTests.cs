@@ -82,7 +82,7 @@ public sealed class BrokerProgramTests : IDisposable
 
     /// <summary>Root can list the directory anyway. The test then passes without proving anything.</summary>
     [Fact]
-    public async Task Data_directory_that_cannot_be_listed_is_refused_by_the_start_with_one_message()
+    public async Task Unlistable_data_directory_fails_startup_with_one_message()
     {
         if (OperatingSystem.IsWindows())
             return;
@@ -153,7 +153,7 @@ public sealed class BrokerProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task Drain_that_never_ends_is_left_behind_within_15_seconds()
+    public async Task A_hung_drain_is_abandoned_within_15_seconds()
     {
         _broker.StopNeverEnds = true;
         var run = RunAsync();
@@ -197,7 +197,7 @@ public sealed class BrokerProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task A_service_manager_that_is_gone_ends_nothing()
+    public async Task An_unreachable_service_manager_does_not_stop_the_broker()
     {
         var run = RunAsync(new ScriptedManager { Failure = new SocketException((int)SocketError.ConnectionRefused) });
         await _broker.Announced;

@@ -136,7 +136,7 @@ public partial class BrokerTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Check_tells_all_mistakes_with_their_places()
+    public async Task Check_reports_all_config_errors_with_their_locations()
     {
         var shell = live.WithoutBroker();
         var file = shell.Write("broker.yaml", "node:\n  dataDri: x\n");

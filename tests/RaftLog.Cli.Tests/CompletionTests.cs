@@ -22,7 +22,7 @@ public class CompletionTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Names_come_from_the_cluster_unless_a_shell_would_act_on_them()
+    public async Task Names_come_from_the_cluster_unless_they_contain_shell_metacharacters()
     {
         var scene = await CliScenario.SetAsync(live);
         await scene.DoAsync("""group seek "billing; $(date)" -t orders --to end --yes""");

@@ -75,7 +75,7 @@ public class EveryVerbTests(LiveCluster live)
 
     [Theory]
     [MemberData(nameof(Verbs))]
-    public async Task Wrong_use_ends_with_2(string verb)
+    public async Task A_usage_error_exits_2(string verb)
     {
         var outcome = await FirstExample(verb, new CliScenario(live), live.WithoutBroker(), "--no-such-option");
 
@@ -85,12 +85,12 @@ public class EveryVerbTests(LiveCluster live)
 
     [Theory]
     [MemberData(nameof(VerbsOfClusters))]
-    public async Task Without_a_broker_it_ends_with_3(string verb) =>
+    public async Task An_unreachable_broker_exits_3(string verb) =>
         AssertFails(await FirstExample(verb, new CliScenario(live), live.WithoutBroker()), ExitCode.CannotConnect);
 
     [Theory]
     [MemberData(nameof(VerbsOfClusters))]
-    public async Task Without_permission_it_ends_with_4_or_shows_nothing(string verb)
+    public async Task An_unauthorized_command_exits_4_or_shows_nothing(string verb)
     {
         var hides = VerbTraits.Of(verb).HidesWhatIsForbidden;
         var scene = hides ? await CliScenario.SetAsync(live) : new CliScenario(live);
@@ -104,7 +104,7 @@ public class EveryVerbTests(LiveCluster live)
     }
 
     [Fact]
-    public void The_manual_names_every_verb_and_every_option_of_all()
+    public void The_manual_lists_every_verb_and_every_global_option()
     {
         var manual = string.Concat(Directory.GetFiles(AppContext.BaseDirectory, "cli*.md").Select(File.ReadAllText));
         var options = new CommandTree().Options.Select(static option => option.Aliases.Append(option.Name));
@@ -116,7 +116,7 @@ public class EveryVerbTests(LiveCluster live)
     }
 
     [Fact]
-    public void Traits_are_of_verbs_that_exist() => Assert.Empty(VerbTraits.Verbs.Except(All.Keys));
+    public void Traits_refer_only_to_existing_verbs() => Assert.Empty(VerbTraits.Verbs.Except(All.Keys));
 
     private static IEnumerable<Verb> Below(Command command) =>
         command is Verb verb ? [verb] : command.Subcommands.Where(static c => !c.Hidden).SelectMany(Below);

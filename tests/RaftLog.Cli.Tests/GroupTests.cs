@@ -29,7 +29,7 @@ public class GroupTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task The_lag_of_those_who_have_never_committed_is_not_known()
+    public async Task Lag_is_unknown_without_committed_offsets()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await Samples.WorkerAsync(scene);
@@ -114,7 +114,7 @@ public class GroupTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_group_with_a_member_is_neither_moved_nor_deleted_until_that_is_removed()
+    public async Task Seek_and_delete_are_rejected_until_the_group_has_no_members()
     {
         var scene = await CliScenario.SetAsync(live);
         await Samples.WorkerAsync(scene);

@@ -101,7 +101,7 @@ public class OutputTests
         Assert.Equal(expected, Print(format, []));
 
     [Fact]
-    public void Bytes_that_are_no_text_and_turns_of_direction_are_shown()
+    public void Non_text_bytes_and_bidi_control_characters_are_made_visible()
     {
         byte[] bytes = [.. "é\t\u202E\u009B\r\n"u8, 0xFF];
 

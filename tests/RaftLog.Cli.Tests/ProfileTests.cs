@@ -59,7 +59,7 @@ public class ProfileTests(LiveCluster live)
     [InlineData("--sasl-user admin --sasl-mechanism PLAIN --allow-unencrypted-secrets", false)]
     [InlineData("--sasl-user other", false)]
     [InlineData("--sasl-user admin", true)]
-    public async Task A_second_cluster_is_not_shown_the_password_of_the_first(string login, bool isTried)
+    public async Task The_password_of_one_cluster_is_not_sent_to_another(string login, bool isTried)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.CreateAsync(scene.Payments);

@@ -9,7 +9,7 @@ public class StorageTests(LiveCluster live)
     private const string Dump = "broker storage dump .raftlog/node-1 orders-0";
 
     [Fact]
-    public async Task A_sound_directory_is_read_and_left_as_it_is()
+    public async Task An_intact_directory_is_read_and_left_unchanged()
     {
         var scene = await StoppedAsync();
         var before = Fingerprint(scene);
@@ -71,7 +71,7 @@ public class StorageTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Logs_that_were_rolled_and_trimmed_are_sound_until_a_segment_is_missing()
+    public async Task Rolled_and_trimmed_logs_are_valid_until_a_segment_is_missing()
     {
         var scene = new CliScenario(live);
         var (dev, client) = await Samples.StartDevAsync(live, scene.Shell);

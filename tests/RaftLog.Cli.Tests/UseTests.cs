@@ -28,7 +28,7 @@ public class UseTests(LiveCluster live)
     [InlineData("topic list --sasl-mechanism plain --sasl-user a", "add --tls")]
     [InlineData("topic list --sasl-user a", "set RAFTLOG_SASL_PASSWORD")]
     [InlineData("topic list --sasl-user a --sasl-password-file nowhere", "File not found")]
-    public async Task A_mistake_is_named_before_anything_connects(string line, string reason) =>
+    public async Task A_usage_error_is_reported_before_connecting(string line, string reason) =>
         Assert.Empty((await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.UsageError, reason).Out);
 
     [Theory]
@@ -40,7 +40,7 @@ public class UseTests(LiveCluster live)
     [InlineData("topic create a --password=hunter2")]
     [InlineData("topic list --admin-url http://me:hunter2@localhost")]
     [InlineData("topic list -b me:hunter2@localhost:9092")]
-    public async Task A_password_in_the_wrong_place_is_not_repeated(string line)
+    public async Task A_misplaced_password_is_not_echoed(string line)
     {
         var outcome = (await live.WithoutBroker().RunAsync($"{line} -o json")).Fails(ExitCode.UsageError);
 
@@ -57,7 +57,7 @@ public class UseTests(LiveCluster live)
         );
 
     [Fact]
-    public async Task Nothing_is_destroyed_without_a_yes()
+    public async Task Destructive_commands_require_confirmation()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
@@ -84,7 +84,7 @@ public class UseTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task One_failure_among_many_ends_with_1_and_the_others_are_done()
+    public async Task A_partial_failure_exits_1_and_completes_the_other_items()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
@@ -99,7 +99,7 @@ public class UseTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_broker_that_never_responds_ends_it_by_timeout_or_by_interrupt()
+    public async Task A_command_to_an_unresponsive_broker_ends_by_timeout_or_interrupt()
     {
         using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         silent.Start();

@@ -193,7 +193,7 @@ public sealed class BatchHandlerTests
     }
 
     [Fact]
-    public async Task Wrong_options_stop_the_start()
+    public async Task Invalid_options_fail_startup()
     {
         await using var broker = await Records.StartBrokerAsync();
 

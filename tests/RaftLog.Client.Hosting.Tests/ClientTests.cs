@@ -13,7 +13,7 @@ public sealed class ClientTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_injected_producer_sends_to_the_configured_cluster_and_the_rest_when_the_application_ends()
+    public async Task An_injected_producer_sends_to_the_configured_cluster_and_flushes_on_shutdown()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         var builder = Application(
@@ -60,7 +60,7 @@ public sealed class ClientTests
     [Theory]
     [InlineData(null, "shop")]
     [InlineData("till 3", "till 3")]
-    public void Brokers_know_the_application_by_its_name_unless_it_says_another(string? chosen, string known)
+    public void The_client_id_defaults_to_the_application_name(string? chosen, string known)
     {
         var builder = new HostApplicationBuilder(
             new HostApplicationBuilderSettings { DisableDefaults = true, ApplicationName = "shop" }
@@ -174,7 +174,7 @@ public sealed class ClientTests
     [Theory]
     [InlineData("""{ "CaFile": "ca.pem" }""", "null", 1)]
     [InlineData("null", """{ "CaFile": "ca.pem" }""", 0)]
-    public void Null_takes_nothing_back_that_an_earlier_source_has_set_and_says_so(
+    public void Null_does_not_override_an_earlier_config_source_and_logs_a_warning(
         string earlier,
         string later,
         int warnings
@@ -218,7 +218,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task Options_that_do_not_fit_together_end_the_start()
+    public async Task Conflicting_options_fail_startup()
     {
         var builder = Application(
             new() { ["RaftLog:BootstrapServers"] = "node1:9092", ["RaftLog:Sasl:Mechanism"] = "ScramSha512" }
@@ -232,7 +232,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_section_that_does_not_exist_is_no_broker_on_this_machine()
+    public async Task A_missing_config_section_fails_startup_instead_of_using_defaults()
     {
         var builder = Application([]);
         builder.Services.AddRaftLog(builder.Configuration.GetSection("Raftlgo"));
@@ -247,7 +247,7 @@ public sealed class ClientTests
     }
 
     [Fact]
-    public async Task A_producer_without_a_format_ends_the_start()
+    public async Task A_producer_without_a_serializer_fails_startup()
     {
         var builder = Application([]);
         builder.Services.AddRaftLog(static _ => { }).AddProducer<string, Uri>();

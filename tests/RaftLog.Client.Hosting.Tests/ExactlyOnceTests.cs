@@ -42,7 +42,7 @@ public sealed class ExactlyOnceTests
     [InlineData("TxnOffsetCommit", "UNKNOWN_MEMBER_ID", 1, false)]
     [InlineData("EndTxn", "PRODUCER_FENCED", 2, false)]
     [InlineData("EndTxn", "PRODUCER_FENCED", 2, true)]
-    public async Task A_transaction_that_fails_is_made_again_without_the_handler_unless_it_was_committed(
+    public async Task A_failed_transaction_is_retried_without_rerunning_the_handler_unless_it_committed(
         string api,
         string error,
         int times,
@@ -75,7 +75,7 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
-    public async Task Output_behind_a_record_that_is_not_done_is_left_to_the_next_application()
+    public async Task Output_after_an_unfinished_record_is_left_to_the_next_instance()
     {
         await using var broker = await StartBrokerAsync("one", "stuck", "two");
         var journal = new Journal();
@@ -100,7 +100,7 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
-    public async Task Without_dead_letters_refused_output_stops_the_handler_until_the_topic_takes_it()
+    public async Task Without_dead_letters_rejected_output_blocks_the_handler_until_the_topic_accepts_it()
     {
         const int Records = 20;
         await using var broker = await StartBrokerAsync([.. Enumerable.Range(0, Records).Select(static i => $"{i}")]);
@@ -136,7 +136,7 @@ public sealed class ExactlyOnceTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
-    public async Task Nothing_is_lost_doubled_or_out_of_order_while_instances_come_and_go_and_brokers_crash()
+    public async Task No_loss_duplicates_or_reordering_during_rebalances_and_broker_crashes()
     {
         const int Partitions = 4;
         var options = new EmbeddedBrokerOptions { Topics = { ["orders"] = Partitions, ["invoices"] = 1 } };

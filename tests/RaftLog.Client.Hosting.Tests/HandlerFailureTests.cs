@@ -58,7 +58,7 @@ public sealed class HandlerFailureTests
     }
 
     [Fact]
-    public async Task An_application_that_ends_finishes_the_record_it_works_on_and_begins_no_other()
+    public async Task Shutdown_finishes_the_current_record_and_starts_no_other()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "one", "two");
@@ -93,7 +93,7 @@ public sealed class HandlerFailureTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_application_ends_in_its_time_and_what_was_not_finished_comes_again(bool looksAtToken)
+    public async Task Shutdown_respects_its_timeout_and_unfinished_records_are_redelivered(bool looksAtToken)
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "one", "two");
@@ -133,7 +133,7 @@ public sealed class HandlerFailureTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
-    public async Task A_record_that_waits_for_another_attempt_does_not_keep_its_partition_from_others()
+    public async Task A_record_awaiting_a_retry_does_not_block_a_partition_handover()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 2 } }, Cancel);
         await using var client = new RaftLogClient(broker.BootstrapServers);
@@ -162,7 +162,7 @@ public sealed class HandlerFailureTests
     }
 
     [Fact]
-    public async Task Reading_begins_again_although_a_record_waits_for_another_attempt()
+    public async Task Consumption_restarts_while_a_record_awaits_a_retry()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "bad");

@@ -12,7 +12,7 @@ public sealed class HandlerTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_application_goes_on_where_it_ended()
+    public async Task A_restarted_application_resumes_where_it_stopped()
     {
         await using var broker = await StartBrokerAsync("one", "two");
         var (first, second) = (new Journal(), new Journal());
@@ -128,7 +128,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task A_record_is_tried_again_when_its_deserializer_lacks_something_else()
+    public async Task A_record_is_retried_when_a_dependency_of_its_deserializer_is_unavailable()
     {
         await using var broker = await StartBrokerAsync("1", "2");
         var (journal, registry) = (new Journal(), new Registry(failures: 4));
@@ -143,7 +143,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task A_wrong_type_empties_no_topic_into_the_dead_letters_when_there_is_a_limit()
+    public async Task A_limit_keeps_a_wrong_value_type_from_dead_lettering_the_whole_topic()
     {
         string[] values = [.. Enumerable.Range(0, 40).Select(static i => $"word {i}")];
         await using var broker = await StartBrokerAsync(values);
@@ -240,7 +240,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task A_record_that_the_dead_letter_topic_does_not_take_is_not_skipped()
+    public async Task A_record_rejected_by_the_dead_letter_topic_is_not_skipped()
     {
         await using var broker = await StartBrokerAsync("bad", "good");
         var (first, second) = (new Journal(), new Journal());
@@ -325,7 +325,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task A_handler_that_lacks_something_ends_the_start()
+    public async Task A_misconfigured_handler_fails_startup()
     {
         var nameless = await Assert.ThrowsAsync<InvalidOperationException>(() =>
             Application.StartAsync("localhost", new Journal().Write, static o => o.GroupId = "")

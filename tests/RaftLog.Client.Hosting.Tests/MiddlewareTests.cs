@@ -92,7 +92,7 @@ public sealed class MiddlewareTests
     }
 
     [Fact]
-    public async Task Middleware_that_lacks_a_service_or_its_handler_stops_the_start()
+    public async Task Middleware_without_a_required_service_or_its_handler_fails_startup()
     {
         await using var broker = await Records.StartBrokerAsync();
 

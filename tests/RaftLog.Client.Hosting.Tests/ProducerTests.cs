@@ -32,7 +32,7 @@ public sealed class ProducerTests
     }
 
     [Fact]
-    public async Task An_application_ends_in_its_time_without_its_broker_and_the_log_counts_what_is_lost()
+    public async Task Shutdown_without_a_broker_respects_its_timeout_and_logs_the_lost_record_count()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         var logs = new RecordingLogs();

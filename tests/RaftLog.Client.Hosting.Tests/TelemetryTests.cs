@@ -132,7 +132,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
-    public async Task Metrics_count_what_is_sent_refused_read_and_worked_on()
+    public async Task Metrics_count_sent_rejected_consumed_and_processed_records()
     {
         var counts = new ConcurrentDictionary<string, double>();
         using var listener = new MeterListener();

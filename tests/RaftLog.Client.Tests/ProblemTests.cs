@@ -6,7 +6,7 @@ namespace RaftLog.Client.Tests;
 public class ProblemTests
 {
     [Fact]
-    public void Any_broker_would_do_so_one_that_may_come_back_keeps_the_hope_up()
+    public void A_failure_of_several_brokers_is_retriable_if_any_one_failure_is()
     {
         var expired = new Problem(
             ErrorCode.NetworkException,

@@ -13,7 +13,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_client_finds_its_cluster_behind_any_address_that_responds()
+    public async Task A_client_bootstraps_from_any_address_that_responds()
     {
         using var deaf = Deaf();
         await using var client = broker.Connect(o =>
@@ -71,7 +71,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_connection_whose_opening_gets_no_response_is_given_up_for_another()
+    public async Task A_connection_whose_handshake_gets_no_response_is_replaced()
     {
         await using var client = broker.Connect(static o =>
             (o.ConnectTimeout, o.RequestTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromHours(1))
@@ -85,7 +85,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_call_whose_time_is_over_tries_no_further_broker()
+    public async Task A_timed_out_call_tries_no_further_broker()
     {
         using var silent = Silent();
         using var next = Silent();
@@ -134,7 +134,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_silent_broker_is_soon_left_for_the_next_and_the_last_one_may_be_slow()
+    public async Task An_unresponsive_broker_is_skipped_quickly_but_the_last_broker_gets_more_time()
     {
         using var silent = Silent();
         var clock = new FakeTimeProvider();
@@ -180,7 +180,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     [InlineData("localhost:x")]
     [InlineData("http://localhost:9092")]
     [InlineData("localhost:99999")]
-    public void A_list_of_brokers_that_is_none_is_refused_at_once(string servers) =>
+    public void Invalid_bootstrap_servers_are_rejected_immediately(string servers) =>
         Assert.Contains(
             "host:port",
             Assert.Throws<ArgumentException>(() => new RaftLogClient(servers)).Message,

@@ -35,7 +35,7 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
     }
 
     [Fact]
-    public async Task Config_that_is_set_and_taken_back_shows_its_value_and_its_source()
+    public async Task Config_shows_its_value_and_source_after_set_and_delete()
     {
         await Client.CreateTopicAsync(broker.Bootstrap, "configs", configs: new() { ["retention.ms"] = "1000000" });
         using var admin = Client.Admin(broker.Bootstrap);
@@ -139,7 +139,7 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
     }
 
     [Fact]
-    public async Task Offsets_are_listed_by_place_and_by_time()
+    public async Task Offsets_are_listed_by_position_and_by_timestamp()
     {
         await ProduceAsync("listed", 25);
         using var admin = Client.Admin(broker.Bootstrap);

@@ -13,7 +13,7 @@ public sealed class LifecycleTests
     private const int RecordsBetweenRestarts = 2000;
 
     [Fact]
-    public async Task Producer_lives_through_restarts_and_nothing_is_lost_or_doubled()
+    public async Task Producer_survives_broker_restarts_without_loss_or_duplicates()
     {
         await using var broker = await HostedBroker.StartAsync();
         await Client.CreateTopicAsync(broker.Bootstrap, "survives");

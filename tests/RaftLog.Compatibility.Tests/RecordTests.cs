@@ -63,7 +63,7 @@ public sealed class RecordTests(HostedBroker broker) : IClassFixture<HostedBroke
     }
 
     [Fact]
-    public async Task Largest_message_is_taken_and_a_larger_one_is_refused_without_harm()
+    public async Task Largest_message_is_accepted_and_a_larger_one_is_rejected_without_side_effects()
     {
         await Client.CreateTopicAsync(broker.Bootstrap, "large");
         using var producer = Client.Producer(broker.Bootstrap, c => c.MessageMaxBytes = 4 * MessageBytesMax);

@@ -7,7 +7,7 @@ namespace RaftLog.Compatibility.Tests;
 public sealed class TransactionTests(HostedBroker broker) : IClassFixture<HostedBroker>
 {
     [Fact]
-    public async Task Only_readers_of_uncommitted_records_get_those_that_are_aborted_or_open()
+    public async Task Only_read_uncommitted_consumers_see_aborted_or_open_transactions()
     {
         using var producer = await BeginAsync("isolated");
 

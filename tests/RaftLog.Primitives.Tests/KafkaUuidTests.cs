@@ -9,7 +9,7 @@ public class KafkaUuidTests
     }
 
     [Fact]
-    public void Text_form_reads_back()
+    public void Text_form_round_trips()
     {
         var id = Guid.NewGuid();
 
@@ -28,5 +28,5 @@ public class KafkaUuidTests
     [InlineData("")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAQ==")]
     [InlineData("AAAAAAAAAAAAAAAAAAAA+Q")]
-    public void Anything_else_is_refused(string text) => Assert.False(KafkaUuid.TryParse(text, out _));
+    public void Invalid_text_is_rejected(string text) => Assert.False(KafkaUuid.TryParse(text, out _));
 }

@@ -48,7 +48,7 @@ public class PayloadPoolTests
     }
 
     [Fact]
-    public void A_part_that_is_most_of_the_whole_shares_its_memory_until_it_is_let_go()
+    public void A_large_slice_shares_the_memory_of_its_payload_until_released()
     {
         var pool = new PayloadPool();
         var whole = pool.Rent(1000);
@@ -68,7 +68,7 @@ public class PayloadPoolTests
     }
 
     [Fact]
-    public void A_small_part_is_copied_and_keeps_nothing_else()
+    public void A_small_slice_is_copied_and_does_not_retain_its_payload()
     {
         var pool = new PayloadPool();
         var whole = pool.Rent(100_000);
@@ -87,7 +87,7 @@ public class PayloadPoolTests
     [InlineData(0, 101)]
     [InlineData(100, 1)]
     [InlineData(101, 0)]
-    public void A_part_lies_within_the_whole(int start, int length)
+    public void A_slice_must_be_within_the_bounds_of_its_payload(int start, int length)
     {
         var whole = new PayloadPool().Rent(100);
 
@@ -124,7 +124,7 @@ public class PayloadPoolTests
     }
 
     [Fact]
-    public void Pool_that_keeps_nothing_takes_no_slabs()
+    public void Pool_that_retains_no_memory_allocates_no_slabs()
     {
         var pool = new PayloadPool(retainedBytesMax: 0);
         pool.Rent(1000).Release();
@@ -202,7 +202,7 @@ public class PayloadPoolTests
     }
 
     [Fact]
-    public void Releasing_once_too_often_is_an_error_of_ours()
+    public void Releasing_too_often_is_an_internal_error()
     {
         var payload = new PayloadPool(poisonOnReturn: true).Rent(10);
         payload.Release();

@@ -10,7 +10,7 @@ namespace RaftLog.Protocol.Tests;
 public sealed class FrameTests
 {
     [Fact]
-    public void Every_request_and_response_of_every_version_travels_in_a_frame()
+    public void Every_request_and_response_of_every_version_round_trips_in_a_frame()
     {
         foreach (var codec in MessageTable.All)
         {

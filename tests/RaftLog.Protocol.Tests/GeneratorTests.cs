@@ -39,7 +39,7 @@ public sealed class GeneratorTests
     }
 
     [Fact]
-    public void Defaults_hold_where_a_version_carries_nothing()
+    public void Fields_absent_from_a_version_keep_their_defaults()
     {
         var read = WireFormat.Decode<OwnRecord>(Hex.Bytes("0001 6e 00000000"), 0);
 
@@ -51,7 +51,7 @@ public sealed class GeneratorTests
     }
 
     [Fact]
-    public void A_record_refuses_to_lose_a_value()
+    public void Encoding_fails_if_the_version_cannot_represent_a_value()
     {
         Assert.Throws<MessageNotEncodableException>(() =>
             WireFormat.Encode(new OwnRecord { Blobs = [], Level = 1 }, 0)
@@ -122,7 +122,7 @@ public sealed class GeneratorTests
             """,
         "takes no bytes in version 0"
     )]
-    public void A_declaration_that_makes_no_sense_is_an_error(string declaration, string message)
+    public void An_invalid_declaration_is_an_error(string declaration, string message)
     {
         var result = Run(Compile(declaration)).GetRunResult();
 

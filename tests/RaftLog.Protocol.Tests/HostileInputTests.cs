@@ -89,7 +89,7 @@ public sealed class HostileInputTests
     [InlineData(1_000_000)]
     [InlineData(-2)]
     [InlineData(int.MinValue)]
-    public void A_count_that_cannot_be_true_is_refused_before_anything_is_allocated(int count)
+    public void An_impossible_count_is_rejected_before_any_allocation(int count)
     {
         var bytes = new byte[64];
         BinaryPrimitives.WriteInt32BigEndian(bytes, count);
@@ -101,7 +101,7 @@ public sealed class HostileInputTests
 
     // Metadata v1: a topic takes at least the two bytes of its name's length.
     [Fact]
-    public void A_count_is_bounded_by_the_least_its_elements_take()
+    public void A_count_is_bounded_by_the_minimum_size_of_its_elements()
     {
         Assert.Equal(
             75,

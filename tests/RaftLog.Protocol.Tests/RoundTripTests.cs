@@ -11,7 +11,7 @@ public sealed class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Messages), DisableDiscoveryEnumeration = true)]
-    public void Every_version_reads_back_what_it_wrote(WireCase wire)
+    public void Every_version_round_trips(WireCase wire)
     {
         foreach (var version in wire.EachVersion)
         {

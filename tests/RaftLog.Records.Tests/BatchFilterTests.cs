@@ -11,7 +11,7 @@ public sealed class BatchFilterTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Any_choice_of_records_stays_as_it_was(CompressionCodec codec)
+    public void Any_retained_subset_of_records_is_unchanged(CompressionCodec codec)
     {
         var batch = Batch(codec);
         for (var choice = 0; choice < 0b11111; choice++)
@@ -45,7 +45,7 @@ public sealed class BatchFilterTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void A_batch_stays_when_all_is_kept_or_it_cannot_be_read(CompressionCodec codec)
+    public void A_fully_retained_or_unreadable_batch_is_unchanged(CompressionCodec codec)
     {
         var batch = Batch(codec);
 
@@ -54,7 +54,7 @@ public sealed class BatchFilterTests
     }
 
     [Fact]
-    public void The_time_of_appending_stays_with_the_header()
+    public void Log_append_time_is_preserved_in_the_header()
     {
         var batch = Batch(CompressionCodec.None);
         RecordBatch.StampLogAppendTime(batch, 123_456);

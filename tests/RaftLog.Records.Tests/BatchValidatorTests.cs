@@ -14,7 +14,7 @@ public class BatchValidatorTests
     };
 
     [Fact]
-    public void Valid_batch_is_summed_up()
+    public void Valid_batch_returns_its_summary()
     {
         var options = new RecordBatchOptions
         {
@@ -52,7 +52,7 @@ public class BatchValidatorTests
     }
 
     [Fact]
-    public void No_bytes_are_refused() => Refused(BatchValidationResult.Empty, []);
+    public void Empty_input_is_refused() => Refused(BatchValidationResult.Empty, []);
 
     [Fact]
     public void Second_batch_is_refused() => Refused(BatchValidationResult.MoreThanOneBatch, [.. Three(), .. Three()]);
@@ -154,7 +154,7 @@ public class BatchValidatorTests
         );
 
     [Fact]
-    public void Transactional_batch_is_refused_where_the_request_is_not() =>
+    public void Transactional_batch_is_refused_in_a_non_transactional_request() =>
         Refused(
             BatchValidationResult.TransactionalNotAllowed,
             Three(options: Idempotent with { IsTransactional = true }),
@@ -386,7 +386,7 @@ public class BatchValidatorTests
     }
 
     [Fact]
-    public void Every_record_to_blame_is_listed_up_to_a_bound_and_all_are_counted()
+    public void Invalid_records_are_listed_up_to_a_limit_and_all_are_counted()
     {
         Row[] rows =
         [

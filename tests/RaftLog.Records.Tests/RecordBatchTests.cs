@@ -9,7 +9,7 @@ namespace RaftLog.Records.Tests;
 public class RecordBatchTests
 {
     [Fact]
-    public void Any_records_come_back_through_every_codec() =>
+    public void Any_records_round_trip_through_every_codec() =>
         Rows.ForAll(
             rows =>
             {
@@ -143,7 +143,7 @@ public class RecordBatchTests
     }
 
     [Fact]
-    public void A_producers_numbers_can_be_given_to_a_finished_batch()
+    public void Producer_id_epoch_and_sequence_can_be_set_on_a_finished_batch()
     {
         var batch = Three();
         var before = (byte[])batch.Clone();
@@ -264,7 +264,7 @@ public class RecordBatchTests
     }
 
     [Fact]
-    public void Batch_in_a_payload_is_the_batch_in_an_array()
+    public void Batch_built_in_a_payload_equals_the_batch_built_in_an_array()
     {
         var builder = new RecordBatchBuilder().Append(T, "a"u8, "b"u8);
         var payload = builder.ToPayload(new PayloadPool());

@@ -12,7 +12,7 @@ public class RecordCompressionTests
     private const int MiB = 1 << 20;
 
     [Fact]
-    public void Bytes_of_any_size_come_back_from_every_codec() =>
+    public void Bytes_of_any_size_round_trip_through_every_codec() =>
         Gen.Select(Gen.Int[0, 300_000], Gen.Int[1, 255], Gen.Int)
             .ForAll(
                 (length, variety, seed) =>
@@ -125,7 +125,7 @@ public class RecordCompressionTests
     }
 
     [Fact]
-    public void Empty_frames_and_members_between_others_end_nothing()
+    public void Empty_frames_and_members_between_others_do_not_end_decompression()
     {
         var bytes = Noise(5000, 9, 3);
         foreach (var codec in RealCodecs)
@@ -264,7 +264,7 @@ public class RecordCompressionTests
     }
 
     [Fact]
-    public void Many_empty_frames_come_to_an_end()
+    public void Decompressing_many_empty_frames_terminates()
     {
         foreach (var codec in RealCodecs)
         {

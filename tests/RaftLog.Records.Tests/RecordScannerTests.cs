@@ -84,7 +84,7 @@ public class RecordScannerTests
     }
 
     [Fact]
-    public void Any_run_of_records_streams_as_it_reads() =>
+    public void Streaming_and_in_place_reads_agree_on_any_records() =>
         Gen.Int[0, 9000]
             .Array[1, 60]
             .ForAll(
@@ -142,7 +142,7 @@ public class RecordScannerTests
     }
 
     [Fact]
-    public void Search_in_a_malformed_batch_says_so_and_in_an_emptied_one_finds_nothing()
+    public void Search_reports_a_malformed_batch_and_finds_nothing_in_an_emptied_one()
     {
         var malformed = Around([0x0c, 0, 0, 0, 1, 1], 1, CompressionCodec.Gzip);
         var emptied = new RecordBatchBuilder().KeepLastOffsetDelta(3).ToArray();

@@ -28,7 +28,7 @@ public class VarIntTests
     }
 
     [Fact]
-    public void Every_int_comes_back_and_every_truncation_of_it_needs_more_data() =>
+    public void Every_int_round_trips_and_every_truncation_of_it_needs_more_data() =>
         Gen.Int.ForAll(value =>
         {
             var bytes = new byte[5];
@@ -40,7 +40,7 @@ public class VarIntTests
         });
 
     [Fact]
-    public void Every_long_comes_back_and_every_truncation_of_it_needs_more_data() =>
+    public void Every_long_round_trips_and_every_truncation_of_it_needs_more_data() =>
         Gen.Long.ForAll(value =>
         {
             var bytes = new byte[10];

@@ -59,7 +59,7 @@ public sealed class CrashTests
     }
 
     [Fact]
-    public async Task A_consumer_goes_on_where_it_had_committed()
+    public async Task A_consumer_resumes_at_its_committed_offset()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await broker.SendAsync("orders", "one", "two", "three");

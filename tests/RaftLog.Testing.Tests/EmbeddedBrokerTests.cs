@@ -11,7 +11,7 @@ public sealed class EmbeddedBrokerTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_test_has_a_broker_after_one_line()
+    public async Task A_broker_starts_with_one_line_of_code()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 3 } }, Cancel);
         await using var client = new RaftLogClient(broker.BootstrapServers);
@@ -67,7 +67,7 @@ public sealed class EmbeddedBrokerTests
     }
 
     [Fact]
-    public async Task A_topic_that_cannot_be_is_refused_with_the_reason()
+    public async Task An_invalid_topic_is_rejected_with_the_reason()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
 

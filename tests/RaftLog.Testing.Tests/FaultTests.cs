@@ -12,7 +12,7 @@ public sealed class FaultTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_fault_that_strikes_a_million_times_takes_no_more_memory_than_one()
+    public async Task Memory_use_of_a_fault_does_not_depend_on_its_repeat_count()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -34,7 +34,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_test_can_see_whether_its_faults_struck()
+    public async Task A_test_can_see_whether_its_faults_were_triggered()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         broker.Faults.FailNext("Produce", "NOT_LEADER_OR_FOLLOWER", times: 2);
@@ -59,7 +59,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task An_error_that_is_final_reaches_the_application()
+    public async Task A_non_retriable_error_reaches_the_application()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         broker.Faults.FailNext("Produce", "TOPIC_AUTHORIZATION_FAILED");
@@ -107,7 +107,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_response_that_is_late_is_given_up()
+    public async Task A_delayed_response_times_out()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await using var client = new RaftLogClient(
@@ -173,7 +173,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_fault_for_ApiVersions_waits_for_a_version_that_the_broker_has()
+    public async Task An_ApiVersions_fault_applies_only_to_a_supported_version()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
         broker.Faults.FailNext("ApiVersions", "CLUSTER_AUTHORIZATION_FAILED");
@@ -188,7 +188,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_name_that_Kafka_does_not_have_is_refused_with_the_nearest()
+    public async Task An_unknown_API_or_error_name_is_rejected_with_a_suggestion()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
 

@@ -35,7 +35,7 @@ public sealed class FromConfluentTests
     }
 
     [Fact]
-    public async Task Both_clients_go_on_where_their_group_was()
+    public async Task Both_clients_resume_at_the_committed_offset_of_their_group()
     {
         await using var broker = await EmbeddedBroker.StartAsync(
             cancellationToken: TestContext.Current.CancellationToken

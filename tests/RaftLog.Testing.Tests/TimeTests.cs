@@ -9,7 +9,7 @@ public sealed class TimeTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Records_go_when_their_retention_is_over()
+    public async Task Records_are_deleted_when_their_retention_expires()
     {
         await using var broker = await EmbeddedBroker.StartAsync(
             new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "604800000" } },
@@ -39,7 +39,7 @@ public sealed class TimeTests
     }
 
     [Fact]
-    public async Task Clients_notice_nothing_of_a_year_that_passes()
+    public async Task Advancing_the_clock_by_a_year_does_not_disturb_clients()
     {
         await using var broker = await EmbeddedBroker.StartAsync(
             new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "-1" } },

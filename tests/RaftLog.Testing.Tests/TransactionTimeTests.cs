@@ -8,7 +8,7 @@ public sealed class TransactionTimeTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_producer_goes_on_after_a_transaction_that_ran_out_of_time_and_after_its_id_was_forgotten()
+    public async Task A_producer_recovers_from_a_transaction_timeout_and_from_transactional_id_expiry()
     {
         await using var broker = await EmbeddedBroker.StartAsync(
             new() { Transactions = { ["transactional.id.expiration.ms"] = "3600000" } },

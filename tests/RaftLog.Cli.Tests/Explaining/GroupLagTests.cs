@@ -295,7 +295,7 @@ public class GroupLagTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_member_that_a_quota_holds_back()
+    public async Task A_member_throttled_by_a_quota_is_explained()
     {
         await using var own = await LiveCluster.StartAsync(1);
         var scene = await CliScenario.SetAsync(own);
@@ -309,7 +309,7 @@ public class GroupLagTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Records_that_went_before_they_were_read_and_a_name_that_a_shell_would_run()
+    public async Task Records_deleted_before_consumption_are_explained_and_names_are_shell_quoted()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         var group = CliScenario.Unique("it's/$(true)");

@@ -46,7 +46,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_clock_that_is_wrong_and_a_certificate_that_has_expired_by_it()
+    public async Task Clock_skew_and_the_resulting_certificate_expiry_are_explained()
     {
         _machines[1].Ahead = TimeSpan.FromHours(-2);
 

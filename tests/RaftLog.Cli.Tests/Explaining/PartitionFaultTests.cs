@@ -76,7 +76,7 @@ public class PartitionFaultTests
     }
 
     [Fact]
-    public async Task A_producer_that_may_not_write()
+    public async Task An_unauthorized_producer_is_explained()
     {
         await using var live = await LiveCluster.StartAsync(1);
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
@@ -105,7 +105,7 @@ public class PartitionFaultTests
     }
 
     [Fact]
-    public async Task A_move_that_is_throttled()
+    public async Task A_throttled_reassignment_is_explained()
     {
         await using var live = await LiveCluster.StartAsync(2, isSteady: true);
         var scene = new CliScenario(live);

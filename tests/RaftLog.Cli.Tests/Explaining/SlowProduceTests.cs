@@ -75,7 +75,7 @@ public class SlowProduceTests
     }
 
     [Fact]
-    public async Task A_quota_names_its_client_to_those_who_may_know()
+    public async Task A_throttled_client_is_named_only_to_authorized_users()
     {
         await using var live = await LiveCluster.StartAsync(1);
         var scene = await CliScenario.SetAsync(live, hasGroup: false);

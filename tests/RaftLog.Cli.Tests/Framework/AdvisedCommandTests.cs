@@ -53,7 +53,7 @@ public class AdvisedCommandTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_target_that_is_missing_is_looked_for_in_its_own_cluster()
+    public async Task The_advice_for_a_missing_copy_target_names_the_target_cluster()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.DoAsync($"profile add second -b {live.LoginServers} --sasl-user {LiveCluster.User}");
@@ -81,7 +81,7 @@ public class AdvisedCommandTests(LiveCluster live)
     [InlineData("raftlog --profile staging", "-o", "wide", "--profile", "staging")]
     [InlineData("raftlog -b '[::1]:9092' --tls=false", "--tls=false", "--bootstrap-servers", "[::1]:9092")]
     [InlineData(@"raftlog --tls --tls-ca 'bob'\''s $ca.crt'", "--tls", "--tls-ca", "bob's $ca.crt")]
-    public async Task Only_the_flags_of_the_connection_are_repeated_and_a_shell_reads_them_back(
+    public async Task Only_the_connection_flags_are_repeated_and_they_are_shell_quoted(
         string start,
         params string[] flags
     )

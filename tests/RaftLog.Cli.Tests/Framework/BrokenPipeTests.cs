@@ -8,7 +8,7 @@ public class BrokenPipeTests(LiveCluster live)
     [InlineData("json")]
     [InlineData("jsonl")]
     [InlineData("yaml")]
-    public async Task All_changes_are_made_and_a_failure_is_reported_though_nobody_reads(string format)
+    public async Task A_broken_pipe_neither_stops_changes_nor_hides_a_failure(string format)
     {
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);
@@ -27,7 +27,7 @@ public class BrokenPipeTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_produce_that_fails_does_not_end_with_0()
+    public async Task A_failed_produce_does_not_exit_0()
     {
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);

@@ -13,7 +13,7 @@ public class GuessedEndpointTests(LiveCluster live)
     private const string Explain = "explain slow --for 100ms";
 
     [Fact]
-    public async Task That_of_another_cluster_explains_nothing_and_is_in_no_bundle()
+    public async Task An_endpoint_of_another_cluster_is_not_used_for_explain_or_bundles()
     {
         await using var other = await LiveCluster.StartAsync(1, isSteady: true);
         var shell = Guessing(live.Administrator(), other);
@@ -31,7 +31,7 @@ public class GuessedEndpointTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task That_of_the_same_cluster_is_asked()
+    public async Task An_endpoint_of_the_same_cluster_is_used()
     {
         var shell = Guessing(live.Administrator(), live);
 
@@ -42,7 +42,7 @@ public class GuessedEndpointTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task It_explains_while_the_port_for_clients_does_not_respond()
+    public async Task Explain_works_while_the_Kafka_port_is_unresponsive()
     {
         var shell = Guessing(live.Administrator(), live);
 

@@ -8,7 +8,7 @@ namespace RaftLog.Cli.Tests.Framework;
 public class TlsTests(LiveCluster live)
 {
     [Fact]
-    public async Task Errors_lead_flag_by_flag_to_a_connection()
+    public async Task Each_TLS_error_names_the_next_flag_needed_to_connect()
     {
         using var files = new CertificateFolder();
         var tls = new ListenerTlsOptions

@@ -6,7 +6,7 @@ namespace RaftLog.Cli.Tests.Operating;
 public class AccessTests(LiveCluster live)
 {
     [Fact]
-    public async Task A_user_reads_while_the_rules_of_a_consumer_exist()
+    public async Task A_user_can_consume_while_its_consumer_ACLs_exist()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         var alice = await OperatorScenario.AliceAsync(scene);
@@ -28,7 +28,7 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_list_has_what_applies_and_a_removal_takes_only_what_is_named()
+    public async Task List_shows_applicable_ACLs_and_remove_deletes_only_exact_matches()
     {
         var scene = new CliScenario(live);
         await scene.DoAsync("acl add --user alice --operation read --topic orders --prefixed");
@@ -48,7 +48,7 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_star_in_the_name_of_a_group_is_taken_with_a_hint() =>
+    public async Task A_star_in_a_group_name_is_accepted_with_a_hint_that_it_is_not_a_wildcard() =>
         Assert.Contains(
             "The * in eu* is not a wildcard",
             (await new CliScenario(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error,
@@ -74,11 +74,11 @@ public class AccessTests(LiveCluster live)
     [InlineData("quota set --user u connection_creation_rate=1", "applies only to IP addresses")]
     [InlineData("quota set --user u --default-user request_percentage=1", "cannot be combined with --default-user")]
     [InlineData("quota unset --user u --default-ip", "cannot be combined with a user")]
-    public async Task Words_that_make_no_sense_are_refused_before_a_broker_is_asked(string line, string why) =>
+    public async Task Invalid_arguments_are_rejected_before_contacting_a_broker(string line, string why) =>
         (await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.UsageError, why);
 
     [Fact]
-    public async Task A_password_is_changed_for_both_mechanisms_and_goes_with_its_user()
+    public async Task A_password_is_changed_for_both_mechanisms_and_deleted_with_its_user()
     {
         var scene = new CliScenario(live);
         var alice = await OperatorScenario.AliceAsync(scene);
@@ -100,7 +100,7 @@ public class AccessTests(LiveCluster live)
     [InlineData("", false, "The password is empty.")]
     [InlineData("s\0e\0\n", false, "control characters")]
     [InlineData("one\ntwo\n", true, "do not match")]
-    public async Task No_user_is_made_with_a_password_that_nobody_meant(string input, bool isTerminal, string why)
+    public async Task Invalid_password_input_creates_no_user(string input, bool isTerminal, string why)
     {
         var scene = new CliScenario(live);
         scene.Shell.IsTerminal = isTerminal;

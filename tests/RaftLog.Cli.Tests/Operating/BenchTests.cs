@@ -47,7 +47,7 @@ public partial class BenchTests(LiveCluster live)
         );
 
     [Fact]
-    public async Task A_record_that_is_held_up_counts_from_when_it_was_due()
+    public async Task Latency_of_a_delayed_record_is_measured_from_its_scheduled_time()
     {
         var pace = new SendSchedule(perSecond: 1_000_000_000);
         var first = await pace.WaitUntilDueAsync(0, Ct);

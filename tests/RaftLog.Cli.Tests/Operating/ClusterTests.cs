@@ -65,7 +65,7 @@ public class ClusterTests(LiveCluster live)
 
     /// <summary>Only DescribeLogDirs reveals topics that the user is not authorized to see.</summary>
     [Fact]
-    public async Task No_broker_is_drained_while_one_that_runs_does_not_say_what_it_holds()
+    public async Task Drain_is_rejected_while_a_live_broker_does_not_report_its_replicas()
     {
         await using var own = await LiveCluster.StartAsync(3);
         var scene = new CliScenario(own);
@@ -158,7 +158,7 @@ public class ClusterTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_move_that_waits_is_listed_and_cancelled()
+    public async Task A_pending_reassignment_is_listed_and_cancelled()
     {
         await using var own = await LiveCluster.StartAsync(3);
         var scene = new CliScenario(own);

@@ -18,7 +18,7 @@ public class DebugTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_bundle_has_the_state_and_what_is_missing_and_neither_records_nor_secrets()
+    public async Task A_bundle_has_the_state_and_lists_missing_parts_but_has_no_records_or_secrets()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         var nobody = live.WithoutBroker().Variables["RAFTLOG_ADMIN_URL"];
@@ -48,7 +48,7 @@ public class DebugTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task An_endpoint_that_is_named_makes_a_bundle_though_Kafkas_port_does_not_respond()
+    public async Task An_explicit_admin_endpoint_yields_a_bundle_while_the_Kafka_port_is_unresponsive()
     {
         var shell = live.Administrator();
         shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"];

@@ -18,7 +18,7 @@ public class PlacementTests
     }
 
     [Fact]
-    public void Leaders_are_spread_without_a_copy()
+    public void Leaders_are_balanced_without_copying_data()
     {
         var partitions = Topic("t", 9, [1, 2, 3]).ToList();
         var placement = new Placement(Brokers(3), partitions);
@@ -50,7 +50,7 @@ public class PlacementTests
     }
 
     [Fact]
-    public void A_broker_is_not_emptied_at_the_price_of_a_replica()
+    public void Draining_a_broker_never_reduces_the_replication_factor()
     {
         var failure = Assert.Throws<CliException>(() => new Placement(Brokers(3), Topic("t", 1, [1, 2, 3])).Drain(3));
 

@@ -9,7 +9,7 @@ public class SurveyTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
 
     [Fact]
-    public void The_worst_is_said_first()
+    public void The_most_severe_problem_is_reported_first()
     {
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = -1, Replicas = [1] }) with
         {
@@ -31,7 +31,7 @@ public class SurveyTests
     }
 
     [Fact]
-    public void A_replica_that_a_move_fills_is_no_problem()
+    public void A_replica_catching_up_in_a_reassignment_is_not_reported_as_a_problem()
     {
         var survey = Survey(
             [1, 2, 3],
@@ -82,7 +82,7 @@ public class SurveyTests
     }
 
     [Fact]
-    public void A_move_that_was_under_way_before_and_is_cancelled_does_not_count_as_done()
+    public void A_cancelled_earlier_reassignment_does_not_count_as_completed()
     {
         TopicPartition name = new("t", 0);
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1, 4] }) with
@@ -107,7 +107,7 @@ public class SurveyTests
     }
 
     [Fact]
-    public void A_plan_knows_the_empty_brokers_that_it_fills()
+    public void A_plan_lists_its_empty_target_brokers()
     {
         var survey = Survey(
             [1, 2, 3],
@@ -124,7 +124,7 @@ public class SurveyTests
     }
 
     [Fact]
-    public void A_vote_is_handed_on_where_that_keeps_their_number_odd()
+    public void A_voter_is_replaced_if_that_keeps_the_voter_count_odd()
     {
         Assert.True(VoterPlanner.Plan(Survey([1, 2, 3]), 3) is { Replacement.Id: 4, Voters: 3 });
         Assert.True(VoterPlanner.Plan(Survey([1, 2, 3, 4]), 3) is { Replacement: null, Voters: 3 });
@@ -132,7 +132,7 @@ public class SurveyTests
     }
 
     [Fact]
-    public void No_vote_is_taken_that_the_majority_needs()
+    public void A_voter_needed_for_the_majority_is_not_removed()
     {
         var survey = Survey([1, 2, 3]);
         var ill = survey with

@@ -98,7 +98,7 @@ public class TransactionTests(LiveCluster live)
     /// To a user who cannot describe its transactional id, a transaction looks unknown to its coordinator.
     /// </summary>
     [Fact]
-    public async Task One_that_no_coordinator_admits_to_hangs_only_after_a_silence()
+    public async Task A_transaction_unknown_to_coordinators_counts_as_hanging_only_after_inactivity()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
@@ -122,7 +122,7 @@ public class TransactionTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task One_whose_coordinator_has_no_leader_is_not_taken_for_lost()
+    public async Task A_transaction_whose_coordinator_is_offline_is_not_considered_lost()
     {
         await using var own = await LiveCluster.StartAsync(3);
         var scene = await CliScenario.SetAsync(own, hasGroup: false);

@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Tests.Records;
 public class ConsumeTests(LiveCluster live)
 {
     [Fact]
-    public async Task It_reads_from_a_place_to_a_place()
+    public async Task Consume_reads_between_a_start_and_an_end_position()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         string At(int hour) => DisplayFormat.Time(CliScenario.Dawn.AddHours(hour));
@@ -55,7 +55,7 @@ public class ConsumeTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_terminal_gets_no_orders_from_a_record_and_a_pipe_gets_its_bytes()
+    public async Task Control_characters_are_escaped_for_a_terminal_and_unchanged_for_a_pipe()
     {
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);

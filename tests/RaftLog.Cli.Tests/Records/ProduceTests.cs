@@ -12,7 +12,7 @@ public class ProduceTests(LiveCluster live)
     [InlineData("utf-16", true)]
     [InlineData("utf-16BE", true)]
     [InlineData("utf-32", true)]
-    public async Task Lines_are_read_as_people_save_them(string name, bool isMarked)
+    public async Task Lines_are_read_with_common_encodings_and_line_endings(string name, bool isMarked)
     {
         var (encoding, longLine) = (Encoding.GetEncoding(name), new string('x', 200_000));
         byte[] bytes = [.. isMarked ? encoding.Preamble : [], .. encoding.GetBytes($"é\r\n\r\n{longLine}\n last ")];
@@ -91,7 +91,7 @@ public class ProduceTests(LiveCluster live)
     [InlineData("json", "{\"value\": 1, \"headers\": [1]}", "The headers must look like")]
     [InlineData(@"%k\t%v\n", "no tab", @"is missing the '\t'")]
     [InlineData("%p,%v", "x,1", "The partition is not a number.")]
-    public async Task A_line_that_is_no_record_is_named(string format, string line, string reason) =>
+    public async Task A_malformed_input_line_is_reported(string format, string line, string reason) =>
         (
             await live.Administrator()
                 .RunAsync(["produce", "anywhere", "-f", format, "--dry-run"], Encoding.UTF8.GetBytes($"\n{line}"))
@@ -118,7 +118,7 @@ public class ProduceTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_line_that_the_broker_refuses_is_reported_before_a_later_one_that_is_no_record()
+    public async Task A_line_rejected_by_the_broker_is_reported_before_a_later_malformed_line()
     {
         var scene = new CliScenario(live);
         await scene.DoAsync("topic create payments -p 2 -c cleanup.policy=compact");

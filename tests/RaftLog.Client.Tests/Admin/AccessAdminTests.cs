@@ -40,7 +40,7 @@ public class AccessAdminTests
     }
 
     [Fact]
-    public async Task A_user_who_may_create_topics_and_not_describe_them_does_not_wait_to_see_one()
+    public async Task Topic_creation_does_not_wait_for_metadata_that_the_user_cannot_describe()
     {
         await using var broker = await StartAsync();
         await using var admin = Connect(broker, "admin", "first-secret");

@@ -30,7 +30,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_broker_says_what_it_serves_and_how_it_is_configured()
+    public async Task A_broker_reports_its_API_versions_and_configs()
     {
         await using var client = broker.Connect();
         var id = (await client.Admin.DescribeClusterAsync(Ct)).Brokers[0].Id;
@@ -47,7 +47,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_broker_s_own_config_counts_before_that_of_all()
+    public async Task A_per_broker_config_overrides_the_cluster_default()
     {
         const string Rate = "leader.replication.throttled.rate";
         await using var client = broker.Connect();
@@ -68,7 +68,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_broker_that_the_cluster_does_not_have_is_named()
+    public async Task An_unknown_broker_is_named_in_the_error()
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromMinutes(10));
 
@@ -82,7 +82,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_topic_is_among_all_with_its_size_and_the_sources_of_its_configs()
+    public async Task A_topic_is_listed_with_its_size_and_config_sources()
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
@@ -143,7 +143,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_move_that_cannot_be_names_its_partition_and_a_needless_election_is_no_failure()
+    public async Task An_invalid_reassignment_names_its_partition_and_an_unneeded_election_succeeds()
     {
         await using var client = broker.Connect();
         var partition = new TopicPartition(BrokerUnderTest.NewTopic(), 0);
@@ -165,7 +165,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_user_has_a_password_for_each_mechanism_and_goes_with_the_last()
+    public async Task A_user_has_one_credential_per_mechanism_and_is_deleted_with_the_last_one()
     {
         await using var client = broker.Connect();
         var user = BrokerUnderTest.NewTopic();
@@ -217,7 +217,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Rules_need_an_authorizer()
+    public async Task ACLs_require_an_authorizer()
     {
         await using var client = broker.Connect();
 

@@ -46,7 +46,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_group_with_members_is_described_and_stays_as_it_is()
+    public async Task A_group_with_members_can_be_described_but_not_altered()
     {
         await using var client = broker.Connect();
         var (topic, group) = (await CreateTopicAsync(client), BrokerUnderTest.NewTopic());

@@ -32,7 +32,7 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_change_whose_response_was_lost_is_not_an_error_when_it_is_found_done()
+    public async Task A_change_whose_response_was_lost_succeeds_if_it_was_applied()
     {
         await using var client = broker.Connect();
         var topic = new NewTopic(BrokerUnderTest.NewTopic()) { Partitions = 1 };
@@ -64,7 +64,7 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_call_ends_in_its_time_although_a_request_may_take_longer()
+    public async Task The_call_timeout_applies_even_if_the_request_timeout_is_longer()
     {
         var (clock, topic) = (new FakeTimeProvider(), BrokerUnderTest.NewTopic());
         await using var other = broker.Connect();
@@ -141,7 +141,7 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Configs_change_one_by_one_and_back()
+    public async Task Configs_are_set_and_reset_individually()
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();

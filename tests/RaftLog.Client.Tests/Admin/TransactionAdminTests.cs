@@ -19,7 +19,7 @@ public abstract class TransactionAdminTests(BrokerUnderTest broker) : Transactio
     }
 
     [Fact]
-    public async Task An_id_that_nobody_has_is_not_made_by_fencing_it()
+    public async Task Fencing_an_unknown_transactional_id_does_not_create_it()
     {
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => Client.Admin.FenceProducerAsync(Name, Ct));
 

@@ -54,7 +54,7 @@ public class LeaderChangeTests
     }
 
     [Fact]
-    public async Task A_leader_that_falls_silent_is_left_for_its_successor()
+    public async Task The_client_switches_from_an_unresponsive_leader_to_its_successor()
     {
         await using var cluster = new TestCluster(3);
         var proxies = Enumerable.Range(0, 3).Select(static _ => new FaultProxy()).ToList();

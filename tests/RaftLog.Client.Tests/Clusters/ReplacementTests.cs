@@ -11,7 +11,7 @@ public class ReplacementTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_new_broker_takes_the_replica_and_the_vote_of_one_that_is_then_forgotten()
+    public async Task A_new_broker_replaces_another_as_replica_and_voter_before_it_is_unregistered()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await using var client = new RaftLogClient(cluster[1].BootstrapServers);
@@ -47,7 +47,7 @@ public class ReplacementTests
     }
 
     [Fact]
-    public async Task A_move_to_a_broker_that_is_away_is_listed_until_it_is_cancelled()
+    public async Task A_reassignment_to_an_offline_broker_is_listed_until_cancelled()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await using var client = new RaftLogClient(

@@ -7,7 +7,7 @@ public class ReaderThreadHandoffTests
     private readonly ReaderThreadHandoff _handoff = new();
 
     [Fact]
-    public void A_thread_that_nobody_missed_reads_on()
+    public void A_reader_thread_that_was_not_replaced_continues_reading()
     {
         Assert.True(_handoff.TryBeginInline(1));
         Assert.False(_handoff.Replace(1));
@@ -27,7 +27,7 @@ public class ReaderThreadHandoffTests
     }
 
     [Fact]
-    public void A_program_that_keeps_the_thread_is_noticed_at_the_second_look()
+    public void A_blocked_inline_continuation_is_detected_at_the_second_check()
     {
         Assert.True(_handoff.TryBeginInline(1));
         Assert.Equal((false, true), _handoff.CheckOverdue());
@@ -36,7 +36,7 @@ public class ReaderThreadHandoffTests
     }
 
     [Fact]
-    public void Nobody_looks_any_more_once_the_thread_does_not_leave()
+    public void Overdue_checks_stop_when_no_continuations_run_inline()
     {
         Assert.True(_handoff.TryBeginInline(1));
         Assert.True(_handoff.EndInline(1));
@@ -46,7 +46,7 @@ public class ReaderThreadHandoffTests
     }
 
     [Fact]
-    public void A_thread_that_is_missed_again_and_again_stays_longer_and_longer()
+    public void Repeated_thread_replacements_increase_the_backoff_for_inlining()
     {
         var responses = 0;
         for (var missed = 0; missed < 20; missed++)

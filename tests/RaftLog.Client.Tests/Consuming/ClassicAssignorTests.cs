@@ -9,7 +9,7 @@ public class ClassicAssignorTests
     private const int Rounds = 300;
 
     [Fact]
-    public void Range_gives_neighbours_and_the_same_numbers_of_each_topic()
+    public void Range_assigns_contiguous_partitions_with_the_same_indexes_across_topics()
     {
         var assignment = RangeAssignor.Assign(
             [Member("b", "t", "u"), Member("a", "t", "u"), Member("c", "t")],
@@ -22,7 +22,7 @@ public class ClassicAssignorTests
     }
 
     [Fact]
-    public void A_partition_is_kept_from_its_next_owner_until_the_last_one_has_given_it_up()
+    public void A_partition_is_not_reassigned_until_its_previous_owner_has_revoked_it()
     {
         var first = StickyAssignor.Assign(
             [Member("a", "t") with { Owned = Partitions("t", 0, 1, 2, 3) }, Member("b", "t")],
@@ -39,7 +39,7 @@ public class ClassicAssignorTests
     }
 
     [Fact]
-    public void Of_two_who_claim_a_partition_the_one_of_the_newer_generation_has_it()
+    public void The_newer_generation_wins_when_two_members_claim_a_partition()
     {
         var assignment = StickyAssignor.Assign(
             [

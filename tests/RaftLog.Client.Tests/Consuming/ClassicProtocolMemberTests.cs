@@ -13,7 +13,7 @@ public class ClassicProtocolMemberTests
     private static readonly GroupSettings Settings = new("g", ["t"], null, TimeSpan.FromMinutes(1));
 
     [Fact]
-    public void A_member_joins_under_the_id_that_it_is_given_and_fetches_what_it_gets()
+    public void A_member_joins_with_its_issued_id_and_fetches_its_assignment()
     {
         var member = NewMember(Settings);
         Assert.Equal("", Say<JoinGroupRequest>(member).MemberId);
@@ -58,7 +58,7 @@ public class ClassicProtocolMemberTests
     }
 
     [Fact]
-    public void In_a_rebalance_everything_is_given_up_before_the_member_joins_again()
+    public void An_eager_member_revokes_all_partitions_before_rejoining()
     {
         var member = Stable(Settings, 0, 1);
 
@@ -73,7 +73,7 @@ public class ClassicProtocolMemberTests
     }
 
     [Fact]
-    public void A_cooperative_member_keeps_what_it_has_and_joins_again_when_it_gave_some_up()
+    public void A_cooperative_member_keeps_its_partitions_and_rejoins_after_revoking_some()
     {
         var member = Stable(Settings with { Assignors = ["cooperative-sticky"] }, 0, 1);
 

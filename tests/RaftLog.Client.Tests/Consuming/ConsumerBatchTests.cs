@@ -79,7 +79,7 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Cancellation_drops_an_incomplete_batch_and_its_records_come_again()
+    public async Task Cancellation_drops_an_incomplete_batch_and_its_records_are_redelivered()
     {
         await using var client = broker.Connect();
         var (topic, values) = (await client.CreateFilledAsync(1, [0, 1]), new CountingValues());
@@ -149,7 +149,7 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_batch_whose_handler_throws_comes_again()
+    public async Task A_batch_whose_handler_throws_is_redelivered()
     {
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(1, [0, 1, 2, 3]);

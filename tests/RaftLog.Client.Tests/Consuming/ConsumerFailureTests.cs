@@ -143,7 +143,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     [Theory]
     [InlineData(ApiKey.FindCoordinator)]
     [InlineData(ApiKey.ConsumerGroupHeartbeat)]
-    public async Task Joining_ends_in_the_time_of_a_call_although_a_request_may_take_longer(ApiKey silent)
+    public async Task Joining_respects_the_call_timeout_even_if_the_request_timeout_is_longer(ApiKey silent)
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 1, "word");
@@ -226,7 +226,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Others_get_a_partition_although_the_callback_before_it_throws()
+    public async Task A_partition_is_handed_over_even_if_the_revocation_callback_throws()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 2, "one", "three");
@@ -274,7 +274,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task All_who_dispose_a_consumer_wait_for_its_end()
+    public async Task Concurrent_dispose_calls_all_wait_for_the_consumer_to_close()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 1, "one");
@@ -369,7 +369,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task The_offset_of_a_partition_that_is_gone_is_left_to_others()
+    public async Task The_offset_of_a_revoked_partition_is_left_to_its_new_owner()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 2, "one", "three", "eleven", "seven");
@@ -407,7 +407,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_program_may_end_while_its_consumer_looks_for_an_offset_that_is_there()
+    public async Task Reading_can_be_cancelled_during_an_offset_reset()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 1, "one", "three");
@@ -423,7 +423,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Seeking_counts_while_the_consumer_looks_for_an_offset_that_is_there()
+    public async Task A_seek_during_an_offset_reset_takes_precedence()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, 1, "one", "three");

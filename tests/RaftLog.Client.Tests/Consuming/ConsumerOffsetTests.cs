@@ -81,7 +81,7 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     }
 
     [Fact]
-    public async Task A_consumer_that_is_no_member_renews_unchanged_offsets()
+    public async Task A_manually_assigned_consumer_recommits_unchanged_offsets()
     {
         var clock = new FakeTimeProvider();
         await using var admin = broker.Connect();

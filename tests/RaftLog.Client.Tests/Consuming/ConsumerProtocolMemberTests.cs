@@ -13,7 +13,7 @@ public class ConsumerProtocolMemberTests
     private readonly ConsumerProtocolMember _member = NewMember();
 
     [Fact]
-    public void A_member_joins_with_all_that_it_wants_and_without_partitions()
+    public void A_member_joins_with_its_full_subscription_and_no_partitions()
     {
         var join = Say();
 
@@ -42,7 +42,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_partition_is_free_for_others_only_when_the_consumer_has_given_it_up()
+    public void A_partition_is_released_only_after_the_consumer_has_revoked_it()
     {
         Join(0, 1);
         Reach();
@@ -60,7 +60,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_partition_that_the_consumer_is_about_to_take_is_not_free_although_the_group_wants_it_back()
+    public void A_partition_revoked_while_its_assignment_is_being_applied_is_not_yet_released()
     {
         Join(0, 1);
         var pursued = _member.BeginReconciliation();
@@ -130,7 +130,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_refusal_is_handed_on()
+    public void A_heartbeat_error_is_returned_to_the_caller()
     {
         Say();
 
@@ -159,7 +159,7 @@ public class ConsumerProtocolMemberTests
     [Theory]
     [InlineData(null, -1)]
     [InlineData("i", -2)]
-    public void Members_leave_and_static_ones_for_a_while(string? instanceId, int epoch)
+    public void Dynamic_members_leave_permanently_and_static_members_temporarily(string? instanceId, int epoch)
     {
         var member = NewMember(instanceId);
         member.NextRequest(isDue: true);
@@ -187,7 +187,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_member_whose_program_was_silent_comes_back_with_it()
+    public void A_member_that_left_because_of_a_stalled_application_rejoins_when_it_resumes()
     {
         Join(0);
         Reach();
@@ -205,7 +205,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_topic_that_the_metadata_lacks_is_asked_for_and_taken_with_the_next_full_response()
+    public void An_unknown_topic_is_looked_up_and_assigned_with_the_next_full_response()
     {
         Say();
         _member.Receive(Assignment(1, Guid.NewGuid(), 0));

@@ -12,7 +12,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_group_goes_on_behind_the_last_record_that_it_asked_past()
+    public async Task A_record_is_committed_only_once_the_next_record_is_requested()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);
@@ -31,7 +31,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task A_record_whose_handler_throws_comes_again()
+    public async Task A_record_whose_handler_throws_is_redelivered()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);
@@ -74,7 +74,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
-    public async Task The_others_go_on_with_the_partitions_of_a_member_that_dies_without_a_word()
+    public async Task The_partitions_of_a_crashed_member_move_to_the_other_members()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 4);
@@ -97,7 +97,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task A_partition_is_given_up_after_its_callback_and_with_its_offset()
+    public async Task A_partition_is_released_after_its_revocation_callback_and_offset_commit()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 2);
@@ -132,7 +132,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task Batches_are_proven_as_a_whole()
+    public async Task Batches_are_acknowledged_as_a_whole()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 2);
@@ -158,7 +158,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task Records_may_be_acknowledged_in_any_order_and_the_first_that_is_not_comes_again()
+    public async Task After_out_of_order_acks_redelivery_starts_at_the_first_unacknowledged_record()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);
@@ -176,7 +176,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task Nothing_is_committed_by_itself_when_the_program_does_it()
+    public async Task Manual_mode_commits_nothing_automatically()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);
@@ -248,7 +248,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task Partitions_that_the_program_chose_are_read_without_the_others_of_the_group()
+    public async Task Manually_assigned_partitions_are_read_independently_of_the_group()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 4);
@@ -264,7 +264,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task A_static_member_finds_its_partitions_again_and_the_others_notice_nothing()
+    public async Task A_restarted_static_member_regains_its_partitions_without_a_rebalance()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 2);
@@ -306,7 +306,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task A_record_that_cannot_be_read_is_named_after_those_before_it_and_can_be_left_out()
+    public async Task A_poison_record_is_reported_after_earlier_records_and_can_be_skipped()
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
@@ -379,7 +379,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task Many_records_are_worked_on_at_once_and_those_of_one_key_in_order()
+    public async Task Records_are_processed_concurrently_and_in_order_per_key()
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();

@@ -12,7 +12,7 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
     [Theory]
     [InlineData("RangeAssignor")]
     [InlineData("CooperativeStickyAssignor")]
-    public async Task A_classic_group_has_members_in_Java_too(string assignor)
+    public async Task A_classic_group_can_include_Java_consumers(string assignor)
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();

@@ -12,7 +12,7 @@ public class PartitionBatchQueueTests
     }
 
     [Fact]
-    public async Task Records_whose_time_is_over_are_written_once_at_most_and_never_behind_later_ones()
+    public async Task Expired_records_are_written_at_most_once_and_never_after_later_records()
     {
         for (var seed = 0; seed < Histories; seed++)
             await RunAsync(seed, delivery: 60, mayExpire: true);

@@ -6,7 +6,7 @@ namespace RaftLog.Client.Tests.Producing;
 public class PendingSendTests
 {
     [Fact]
-    public void A_result_that_nobody_takes_is_not_kept_by_the_token()
+    public void The_cancellation_token_does_not_keep_an_unawaited_send_alive()
     {
         using var application = new CancellationTokenSource();
         var sent = SendAndForget(application.Token);
@@ -18,7 +18,7 @@ public class PendingSendTests
     }
 
     [Fact]
-    public async Task A_result_that_was_taken_makes_room_for_the_next_caller()
+    public async Task A_pending_send_is_reused_after_its_result_is_consumed()
     {
         using var application = new CancellationTokenSource();
         var sends = new PendingSends(lingers: false);
@@ -31,7 +31,7 @@ public class PendingSendTests
     }
 
     [Fact]
-    public async Task A_wait_that_was_cancelled_leaves_the_record_to_its_batch()
+    public async Task Cancelling_the_wait_leaves_the_record_in_its_batch()
     {
         using var caller = new CancellationTokenSource();
         var sends = new PendingSends(lingers: false);

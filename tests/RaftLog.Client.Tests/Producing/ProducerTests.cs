@@ -54,7 +54,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_connection_cut_between_request_and_response_costs_no_record_and_doubles_none()
+    public async Task A_disconnect_before_the_response_causes_no_loss_or_duplicates()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
@@ -71,7 +71,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Responses_of_brokers_that_no_longer_lead_keep_the_order()
+    public async Task Not_leader_errors_do_not_reorder_records()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
@@ -101,7 +101,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Batches_that_may_be_written_are_sent_again_under_their_own_numbers()
+    public async Task Batches_with_an_unknown_outcome_are_retried_with_the_same_sequence_numbers()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
@@ -213,7 +213,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
-    public async Task A_topic_that_does_not_exist_fails_long_before_the_time_of_a_call_is_over()
+    public async Task A_missing_topic_fails_long_before_the_call_timeout()
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromHours(1));
         await using var producer = client.CreateProducer<string, string>();
@@ -231,7 +231,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task The_first_record_of_a_topic_fails_in_its_time_although_no_broker_responds()
+    public async Task The_first_record_of_a_topic_times_out_on_schedule_when_no_broker_responds()
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromHours(1));
         await using var producer = client.CreateProducer<string, string>(
@@ -253,7 +253,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Dispose_sends_what_was_enqueued_and_then_takes_nothing()
+    public async Task Dispose_flushes_enqueued_records_and_rejects_new_ones()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
@@ -269,7 +269,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Dispose_fails_what_a_silent_broker_has_not_taken_in_its_time()
+    public async Task Dispose_fails_records_that_an_unresponsive_broker_has_not_acknowledged_in_time()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
@@ -296,7 +296,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Memory_comes_back_when_a_broker_responds_after_the_producer_is_gone()
+    public async Task Memory_is_released_when_a_response_arrives_after_the_producer_is_disposed()
     {
         var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(10));
         await using var other = broker.Connect();
@@ -386,7 +386,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_program_that_keeps_its_thread_after_a_record_holds_up_nobody_else()
+    public async Task A_blocking_send_continuation_does_not_block_other_callers()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);

@@ -41,7 +41,7 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     }
 
     [Fact]
-    public async Task Of_concurrent_flushes_only_that_of_the_failed_records_caller_throws()
+    public async Task Among_concurrent_flushes_only_the_caller_of_the_failed_record_gets_an_exception()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);

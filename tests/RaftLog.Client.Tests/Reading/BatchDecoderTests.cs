@@ -9,7 +9,7 @@ public class BatchDecoderTests
     [Theory]
     [InlineData(1_700_000_000_000_000, 9999)] // microseconds
     [InlineData(long.MinValue, 1)]
-    public void A_timestamp_that_is_no_date_is_clamped_and_the_record_is_delivered(long timestamp, int year)
+    public void An_out_of_range_timestamp_is_clamped_and_the_record_is_delivered(long timestamp, int year)
     {
         var builder = new RecordBatchBuilder(new RecordBatchOptions());
         builder.Append(timestamp, default, new NullableBytes("value"u8), []);

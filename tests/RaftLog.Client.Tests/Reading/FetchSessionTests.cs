@@ -15,7 +15,7 @@ public class FetchSessionTests
     private readonly FetchSession _session = new();
 
     [Fact]
-    public void An_incremental_request_names_what_has_moved_and_forgets_what_is_not_wanted()
+    public void An_incremental_fetch_lists_changed_partitions_and_forgets_removed_ones()
     {
         Open(At(0), At(1), At(2));
 

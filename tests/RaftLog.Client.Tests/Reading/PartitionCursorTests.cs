@@ -48,7 +48,7 @@ public class PartitionCursorTests
         );
 
     [Fact]
-    public void A_reader_gets_over_gaps_and_over_batches_that_have_lost_their_last_records_or_all()
+    public void A_reader_skips_offset_gaps_and_partly_or_fully_compacted_batches()
     {
         var thinned = Builder(10).KeepLastOffsetDelta(4).ToArray();
         var empty = Batch(20)[..RecordBatchHeader.Bytes];

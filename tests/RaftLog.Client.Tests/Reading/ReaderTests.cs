@@ -12,7 +12,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_start_in_the_middle_of_a_batch_delivers_no_earlier_record_and_an_end_there_no_later_one()
+    public async Task Start_and_end_offsets_inside_a_batch_are_respected()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);
@@ -44,7 +44,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_time_starts_at_the_first_record_that_is_as_late()
+    public async Task Reading_from_a_timestamp_starts_at_the_first_record_at_or_after_it()
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
@@ -161,7 +161,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Partitions_without_a_kept_offset_are_left_out_or_start_where_the_program_says()
+    public async Task Partitions_without_a_saved_offset_are_skipped_or_start_at_the_given_position()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 4);
@@ -181,7 +181,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_record_that_cannot_be_read_is_named_after_those_before_it_and_a_new_call_can_leave_it_out()
+    public async Task A_poison_record_is_reported_after_earlier_records_and_a_new_call_can_skip_it()
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
@@ -205,7 +205,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_partition_that_got_shorter_is_an_error_and_not_read_again()
+    public async Task A_truncated_partition_is_an_error_and_is_not_reread()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);

@@ -230,7 +230,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     }
 
     [Fact]
-    public async Task A_source_that_cannot_be_used_is_named_and_not_quoted()
+    public async Task An_unusable_certificate_source_is_reported_without_its_contents()
     {
         using var others = new CertificateFolder();
         var (certificate, key) = _files.IssueEncrypted("own");

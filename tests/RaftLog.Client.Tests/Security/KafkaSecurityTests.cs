@@ -16,7 +16,7 @@ public class KafkaSecurityTests(KafkaBroker broker)
     [InlineData(SaslMechanism.ScramSha256)]
     [InlineData(SaslMechanism.ScramSha512)]
     [InlineData(SaslMechanism.OAuthBearer)]
-    public async Task Records_go_both_ways_after_authentication_over_tls(SaslMechanism mechanism)
+    public async Task Records_round_trip_after_authentication_over_tls(SaslMechanism mechanism)
     {
         await using var client = Connect(
             s => s.SaslPort,
@@ -82,7 +82,7 @@ public class KafkaSecurityTests(KafkaBroker broker)
     }
 
     [Fact]
-    public async Task A_certificate_is_shown_where_the_broker_asks_for_one()
+    public async Task A_client_certificate_is_presented_when_the_broker_requests_one()
     {
         await using var client = Connect(s => s.MutualPort, null, withCertificate: true);
         await using var nobody = Connect(s => s.MutualPort, null);

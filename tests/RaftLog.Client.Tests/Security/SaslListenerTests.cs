@@ -14,7 +14,7 @@ public sealed class SaslListenerTests
     [InlineData(SaslMechanism.Plain)]
     [InlineData(SaslMechanism.ScramSha256)]
     [InlineData(SaslMechanism.ScramSha512)]
-    public async Task Records_go_both_ways_after_authentication_and_a_wrong_password_is_rejected_at_once(
+    public async Task Records_round_trip_after_authentication_and_a_wrong_password_is_rejected_at_once(
         SaslMechanism mechanism
     )
     {
@@ -33,7 +33,7 @@ public sealed class SaslListenerTests
     }
 
     [Fact]
-    public async Task A_password_goes_over_tls()
+    public async Task Password_authentication_works_over_tls()
     {
         using var files = new CertificateFolder();
         await using var broker = await StartAsync(tls: new() { Certificate = files.Issue("broker", "127.0.0.1") });

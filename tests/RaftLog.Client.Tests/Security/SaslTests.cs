@@ -28,7 +28,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     }
 
     [Fact]
-    public async Task A_wrong_password_is_an_error_at_once_that_says_what_to_do_and_keeps_the_secret()
+    public async Task A_wrong_password_fails_at_once_with_advice_and_without_leaking_the_password()
     {
         const string Wrong = "secret but wrong";
         await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "PLAIN" };
@@ -83,7 +83,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     }
 
     [Fact]
-    public async Task A_mechanism_that_is_not_offered_gets_those_that_are()
+    public async Task An_unsupported_mechanism_error_lists_the_supported_mechanisms()
     {
         await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "GSSAPI" };
         await using var client = new RaftLogClient(Options(proxy, Plain("p")));
@@ -117,7 +117,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     }
 
     [Fact]
-    public async Task A_token_that_never_comes_is_waited_for_no_longer_than_a_connection()
+    public async Task A_hung_token_provider_is_limited_by_the_connect_timeout()
     {
         await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "OAUTHBEARER" };
         var (clock, token) = (new FakeTimeProvider(), new TaskCompletionSource<string>());

@@ -49,7 +49,7 @@ public class ScramConversationTests
     [InlineData("r=rOprNGfwEbeRWgbNEkqOx,s=?,i=4096")]
     [InlineData("r=rOprNGfwEbeRWgbNEkqOx,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=1")]
     [InlineData("r=rOprNGfwEbeRWgbNEkqOx,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000")]
-    public void A_challenge_that_is_none_or_too_cheap_or_too_dear_gets_no_proof(string serverFirst) =>
+    public void A_malformed_challenge_or_an_out_of_range_iteration_count_gets_no_proof(string serverFirst) =>
         Assert.Throws<SaslException>(() => Begin("user").EvaluateChallenge(Encoding.UTF8.GetBytes(serverFirst)));
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public async Task Records_go_both_ways_over_tls()
+    public async Task Records_round_trip_over_tls()
     {
         await using var proxy = Proxy("localhost");
         await using var client = Connect(proxy, new() { CaFile = _files.CaFile });
@@ -50,7 +50,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     }
 
     [Fact]
-    public async Task An_authority_that_is_not_trusted_is_named_and_new_files_count_for_new_connections()
+    public async Task An_untrusted_CA_is_reported_and_new_connections_use_updated_files()
     {
         using var others = new CertificateFolder();
         await using var proxy = Proxy("localhost");
@@ -72,7 +72,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     }
 
     [Fact]
-    public async Task A_broker_that_asks_for_a_certificate_gets_it_from_any_kind_of_file()
+    public async Task A_client_certificate_is_loaded_from_every_supported_file_format()
     {
         await using var proxy = Proxy("localhost", asksForCertificate: true);
         var (certificate, key) = _files.IssueEncrypted("encrypted");

@@ -20,7 +20,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task A_batch_comes_again_until_a_transaction_has_committed_its_offsets()
+    public async Task A_batch_is_redelivered_until_a_transaction_commits_its_offsets()
     {
         var producer = NewProducer();
         await using var batches = NewConsumer().ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
@@ -41,7 +41,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task The_batch_of_a_consumer_that_commits_by_itself_is_refused()
+    public async Task A_batch_from_an_auto_committing_consumer_is_rejected()
     {
         var batch = await FirstAsync(NewConsumer(AckMode.OnNext));
 
@@ -51,7 +51,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task A_consumer_takes_no_offset_back_when_it_ends()
+    public async Task Closing_a_consumer_does_not_rewind_committed_offsets()
     {
         await using (var consumer = NewConsumer())
         {
@@ -65,7 +65,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task A_consumer_that_starts_at_the_end_stores_where_that_was()
+    public async Task A_consumer_that_starts_at_the_log_end_commits_its_start_offset()
     {
         var consumer = Client.CreateConsumer<string, string>(
             new()
@@ -86,7 +86,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task The_batch_of_a_first_transaction_that_has_failed_comes_again()
+    public async Task The_batch_of_a_failed_first_transaction_is_redelivered()
     {
         await using var batches = NewConsumer().ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
         var batch = await NextAsync(batches, "a");
@@ -146,7 +146,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     }
 
     [Fact]
-    public async Task A_consumer_learns_from_its_group_what_a_fenced_producer_cannot()
+    public async Task A_consumer_resolves_an_unknown_commit_outcome_from_its_group_offsets()
     {
         var consumer = NewConsumer();
         var transaction = await CopyAsync(NewProducer(), await FirstAsync(consumer));

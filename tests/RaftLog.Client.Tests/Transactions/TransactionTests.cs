@@ -26,7 +26,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     }
 
     [Fact]
-    public async Task Records_that_are_on_their_way_at_an_abort_are_in_no_later_transaction()
+    public async Task Records_in_flight_at_an_abort_stay_out_of_later_transactions()
     {
         var producer = NewProducer();
         foreach (var value in new[] { "a", "b", "c" })
@@ -47,7 +47,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     }
 
     [Fact]
-    public async Task A_commit_waits_for_a_record_that_still_looks_for_its_topic()
+    public async Task A_commit_waits_for_a_record_that_awaits_topic_metadata()
     {
         var other = BrokerUnderTest.NewTopic();
         await using var transaction = await NewProducer().BeginTransactionAsync(Ct);
@@ -108,7 +108,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     }
 
     [Fact]
-    public async Task A_commit_that_nobody_waits_for_goes_on_and_cannot_be_taken_back()
+    public async Task An_abandoned_commit_continues_and_cannot_be_aborted()
     {
         var producer = NewProducer();
         var transaction = await WriteAsync(producer, "a", "b");
@@ -149,7 +149,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     }
 
     [Fact]
-    public async Task A_transaction_whose_time_is_over_is_aborted_and_only_the_first_protocol_takes_that_for_fencing()
+    public async Task A_timed_out_transaction_is_aborted_and_only_protocol_v1_treats_that_as_fencing()
     {
         var producer = NewProducer(timeout: TimeSpan.FromMilliseconds(100));
         var transaction = await producer.BeginTransactionAsync(Ct);
@@ -180,7 +180,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     }
 
     [Fact]
-    public async Task Mistakes_of_a_program_are_named()
+    public async Task API_misuse_is_reported()
     {
         var producer = NewProducer();
         var ended = await WriteAsync(producer);

@@ -75,7 +75,7 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
     }
 
     [Fact]
-    public async Task A_static_name_that_is_in_use_is_refused()
+    public async Task A_group_instance_id_that_is_in_use_is_rejected()
     {
         const string topic = "kip848-taken";
         await Client.CreateTopicAsync(Bootstrap, topic, 1);
@@ -111,7 +111,7 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
     }
 
     [Fact]
-    public async Task A_regular_expression_that_is_none_is_refused()
+    public async Task An_invalid_regular_expression_is_rejected()
     {
         // The client's regex engine supports backreferences, but RE2 does not.
         using var member = Start(@"^kip848-(a)\1", group: "kip848-no-regex");
@@ -158,7 +158,7 @@ public sealed class ConsumerProtocolTests(ConsumerGroupsBroker quick) : IClassFi
     }
 
     [Fact]
-    public async Task It_is_listed_described_and_deleted_like_any_group()
+    public async Task A_consumer_protocol_group_is_listed_described_and_deleted()
     {
         const string topic = "kip848-seen";
         await Client.CreateTopicAsync(Bootstrap, topic, 2);

@@ -8,7 +8,7 @@ public sealed class FirstProgramTests(HostedBroker broker) : IClassFixture<Hoste
     [Theory]
     [InlineData(GroupProtocol.Classic)]
     [InlineData(GroupProtocol.Consumer)]
-    public async Task A_consumer_that_was_there_before_its_topic_reads_it(GroupProtocol protocol)
+    public async Task A_consumer_started_before_its_topic_exists_reads_it(GroupProtocol protocol)
     {
         var topic = $"later-{Guid.NewGuid():N}";
         var config = new ConsumerConfig

@@ -42,7 +42,7 @@ public sealed class GroupAdminTests(QuickGroupsBroker quick) : IClassFixture<Qui
     }
 
     [Fact]
-    public async Task Offsets_are_altered_only_while_nobody_reads_and_groups_deleted_likewise()
+    public async Task Altering_offsets_and_deleting_a_group_require_an_empty_group()
     {
         await Client.CreateTopicAsync(Bootstrap, "altered", 1);
         await GroupClient.ProduceAsync(Bootstrap, "altered", 1, 0, 10);

@@ -75,7 +75,7 @@ public sealed class SubscribeTests(QuickGroupsBroker quick) : IClassFixture<Quic
     }
 
     [Fact]
-    public async Task A_second_member_of_the_same_static_name_fences_the_first()
+    public async Task A_second_member_with_the_same_instance_id_fences_the_first()
     {
         await Client.CreateTopicAsync(Bootstrap, "fenced", 1);
         using var first = StartStatic("fenced", "same");

@@ -114,7 +114,7 @@ public class ConfigDefinitionTests
     [InlineData("min.insync.replicas", "0", "Value must be at least 1")]
     [InlineData("min.cleanable.dirty.ratio", "x", "Not a number of type DOUBLE")]
     [InlineData("raftlog.durability", "maybe", "String must be one of: quorum-fsync, quorum-memory")]
-    public void A_wrong_value_is_refused_in_kafkas_words(string name, string value, string why)
+    public void An_invalid_value_is_rejected_with_the_Kafka_error_message(string name, string value, string why)
     {
         Assert.Equal(
             $"Invalid value {value} for configuration {name}: {why}",
@@ -139,7 +139,7 @@ public class ConfigDefinitionTests
         "x",
         "Invalid value [x] for configuration leader.replication.throttled.replicas: leader.replication.throttled.replicas must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],..."
     )]
-    public void Wrong_lists_and_fractions_are_refused_in_kafkas_words(string name, string value, string text)
+    public void Invalid_lists_and_fractions_get_the_Kafka_error_messages(string name, string value, string text)
     {
         Assert.Equal(text, TopicConfigs.Registry.Find(name)!.Check(value));
     }
@@ -172,7 +172,7 @@ public class ConfigDefinitionTests
     }
 
     [Fact]
-    public void An_absurdly_long_name_gets_none()
+    public void A_very_long_name_gets_no_suggestion()
     {
         Assert.Null(TopicConfigs.Registry.Suggest(new string('r', 1 << 20)));
     }

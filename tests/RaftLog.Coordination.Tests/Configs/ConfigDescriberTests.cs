@@ -98,7 +98,7 @@ public class ConfigDescriberTests
     }
 
     [Fact]
-    public void Minutes_win_over_hours_and_negative_ones_mean_for_ever()
+    public void Minutes_override_hours_and_negative_values_mean_unlimited()
     {
         var controller = new Controller(1, null, ("log.retention.hours", "2"), ("log.retention.minutes", "-1"));
         controller.Create("t");
@@ -115,7 +115,7 @@ public class ConfigDescriberTests
     }
 
     [Fact]
-    public void A_broker_tells_what_is_read_only()
+    public void Read_only_broker_configs_are_marked_as_such()
     {
         var controller = new Controller(1, null, ("node.id", "1"), ("listeners", "PLAINTEXT://127.0.0.1:9092"));
 

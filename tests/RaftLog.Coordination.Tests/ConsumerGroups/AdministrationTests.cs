@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.Tests.ConsumerGroups;
 public sealed class AdministrationTests
 {
     [Fact]
-    public void A_stable_group_shows_what_members_said_and_got()
+    public void A_stable_group_shows_member_metadata_and_assignments()
     {
         var bench = new GroupHarness();
         var members = bench.StableGroup(2, topic: "orders");

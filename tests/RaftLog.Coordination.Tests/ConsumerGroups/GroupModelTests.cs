@@ -17,7 +17,7 @@ public sealed class GroupModelTests
     private const int Steps = 60;
 
     [Fact]
-    public void The_machine_and_the_model_agree_on_every_life_of_a_group() =>
+    public void The_state_machine_matches_the_model_on_random_group_histories() =>
         Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9], Gen.Int[1, 97])
             .Array[1, Steps]
             .ForAll(

@@ -9,7 +9,7 @@ public sealed class GroupObserverTests
     private readonly GroupHarness _bench = new();
 
     [Fact]
-    public void A_classic_group_tells_who_comes_why_it_rebalances_and_when_that_is_over()
+    public void A_classic_group_reports_joins_rebalance_reasons_and_rebalance_completion()
     {
         _bench.StableGroup();
 
@@ -31,7 +31,7 @@ public sealed class GroupObserverTests
     }
 
     [Fact]
-    public void A_member_that_leaves_is_quoted()
+    public void The_leave_reason_of_a_member_is_reported()
     {
         var ids = _bench.StableGroup(members: 2);
         _bench.Told.Clear();
@@ -50,7 +50,7 @@ public sealed class GroupObserverTests
     }
 
     [Fact]
-    public void A_member_that_does_not_join_again_is_named_when_the_others_go_on_without_it()
+    public void A_member_removed_for_not_rejoining_is_reported()
     {
         var ids = _bench.StableGroup(members: 2);
         var leader = ids[0];
@@ -69,7 +69,7 @@ public sealed class GroupObserverTests
     }
 
     [Fact]
-    public void A_consumer_group_is_done_when_the_last_member_has_its_partitions()
+    public void A_rebalance_is_reported_complete_when_the_last_member_has_its_partitions()
     {
         var (_, second) = _bench.TwoShare();
         Assert.Equal(

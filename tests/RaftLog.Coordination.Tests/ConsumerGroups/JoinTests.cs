@@ -60,7 +60,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void A_new_group_exists_from_its_first_contact_on_and_survives_a_failover_empty()
+    public void A_new_group_exists_after_the_first_join_request_and_is_empty_after_a_failover()
     {
         var bench = new GroupHarness();
 
@@ -131,7 +131,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void Member_ids_nobody_was_given_are_unknown()
+    public void Member_ids_that_were_never_issued_are_unknown()
     {
         var bench = new GroupHarness();
 
@@ -153,7 +153,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void An_empty_group_takes_members_of_any_type_but_none()
+    public void An_empty_group_accepts_any_non_empty_protocol_type()
     {
         var bench = new GroupHarness();
 
@@ -284,7 +284,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void A_changed_subscription_before_the_assignment_starts_over_and_fails_the_syncs_that_wait()
+    public void A_subscription_change_before_assignment_restarts_the_rebalance_and_fails_pending_syncs()
     {
         var bench = new GroupHarness();
         var (leader, _) = bench.JoinTwice();

@@ -95,7 +95,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void An_assignment_too_large_to_be_stored_fails_everybody_and_starts_over()
+    public void An_oversized_assignment_fails_all_members_and_restarts_the_rebalance()
     {
         var bench = new GroupHarness(new CoordinatorSettings { RecordBytesMax = 400 });
         var (leader, _) = bench.JoinTwice();
@@ -144,7 +144,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void The_last_member_gone_leaves_an_empty_group_of_the_next_generation()
+    public void Removing_the_last_member_empties_the_group_and_bumps_the_generation()
     {
         var bench = new GroupHarness();
         bench.StableGroup();

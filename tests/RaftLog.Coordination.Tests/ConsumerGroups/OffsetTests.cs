@@ -108,7 +108,7 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void All_topics_are_everything_committed_and_an_empty_list_is_nothing()
+    public void Fetching_all_topics_returns_all_offsets_and_an_empty_list_returns_none()
     {
         var bench = new GroupHarness();
         bench.Commit(1, topic: "b");
@@ -141,7 +141,7 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void The_count_survives_a_failover()
+    public void Elapsed_offset_retention_time_survives_a_failover()
     {
         var bench = new GroupHarness();
         var members = bench.StableGroup();
@@ -156,7 +156,7 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void Offsets_of_clients_without_a_group_expire_from_their_commit()
+    public void Offset_retention_of_standalone_consumers_starts_at_the_commit()
     {
         var bench = new GroupHarness();
         bench.Commit(1);
@@ -172,7 +172,7 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void Nothing_expires_while_the_date_has_jumped()
+    public void No_offsets_expire_during_a_wall_clock_jump()
     {
         var bench = new GroupHarness();
         bench.Commit(1);
@@ -203,7 +203,7 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void A_retention_of_its_own_wins_over_the_brokers()
+    public void A_per_commit_retention_overrides_the_broker_setting()
     {
         var bench = new GroupHarness();
         bench.Commit(1, retentionMs: 60_000, version: 4);
@@ -240,7 +240,7 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void Deleting_offsets_needs_a_group_that_has_no_members_or_is_one_of_consumers()
+    public void Deleting_offsets_requires_an_empty_group_or_the_consumer_protocol_type()
     {
         var bench = new GroupHarness();
         Assert.Equal(ErrorCode.GroupIdNotFound, bench.DeleteOffset("t").ErrorCode);
@@ -281,7 +281,7 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void Offsets_whose_topic_is_not_known_go_with_its_name()
+    public void Offsets_without_a_topic_id_are_deleted_by_topic_name()
     {
         var bench = new GroupHarness();
         bench.Commit(1, topic: "gone");
@@ -296,7 +296,7 @@ public sealed class OffsetTests
 
     /// <summary>The coordinator missed the topic deletion, because its partition was leaderless or loading.</summary>
     [Fact]
-    public void An_offset_of_a_former_topic_of_the_name_counts_for_nobody_and_is_forgotten_soon()
+    public void An_offset_from_before_a_topic_was_recreated_is_ignored_and_soon_removed()
     {
         var bench = new GroupHarness { Topics = TopicsOf(("t", 0), ("u", 0)) };
         var members = bench.StableGroup();
@@ -318,7 +318,7 @@ public sealed class OffsetTests
 
     /// <summary>A coordinator's metadata may lag behind a client's.</summary>
     [Fact]
-    public void An_offset_of_a_topic_that_is_not_there_stays()
+    public void An_offset_of_an_unknown_topic_is_retained()
     {
         var bench = new GroupHarness { Topics = TopicsOf(("t", 0)) };
         bench.Commit(100);

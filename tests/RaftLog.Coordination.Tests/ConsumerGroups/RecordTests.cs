@@ -100,7 +100,7 @@ public sealed class RecordTests
     }
 
     [Fact]
-    public void Ends_are_records_without_a_value()
+    public void Deletions_are_written_as_tombstones()
     {
         Assert.Null(GroupRecordCodec.Write(new OffsetRecord("g", "t", 0, null)).Value);
         Assert.Null(GroupRecordCodec.Write(new ClassicGroupRecord("g", null)).Value);
@@ -143,7 +143,7 @@ public sealed class RecordTests
     }
 
     [Fact]
-    public void A_group_of_version_0_has_one_timeout_and_no_time()
+    public void A_version_0_group_record_has_one_timeout_and_no_timestamp()
     {
         const string value =
             "0000"
@@ -309,7 +309,7 @@ public sealed class RecordTests
 
     [Theory]
     [MemberData(nameof(ConsumerGroupRecords))]
-    public void Records_of_consumer_groups_are_Kafkas(
+    public void Consumer_group_records_match_the_Kafka_format(
         string what,
         GroupRecord record,
         string expectedKey,

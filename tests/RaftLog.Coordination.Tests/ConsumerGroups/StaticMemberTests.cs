@@ -106,7 +106,7 @@ public sealed class StaticMemberTests
     }
 
     [Fact]
-    public void The_former_self_that_still_waits_to_join_is_fenced()
+    public void A_previous_instance_with_a_pending_join_is_fenced()
     {
         var bench = new GroupHarness();
         var first = bench.Join(instanceId: "i1");
@@ -144,7 +144,7 @@ public sealed class StaticMemberTests
     }
 
     [Fact]
-    public void An_administrator_removes_a_static_member_by_its_name_alone()
+    public void An_administrator_removes_a_static_member_by_instance_id_alone()
     {
         var (bench, _, _) = TwoStatic();
 

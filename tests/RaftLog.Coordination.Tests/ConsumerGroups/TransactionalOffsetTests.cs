@@ -36,7 +36,7 @@ public sealed class TransactionalOffsetTests
 
     /// <summary>Two producers, plain commits and deletions on one key, against a list of what was sent.</summary>
     [Fact]
-    public void The_last_record_that_counts_wins_in_whatever_order_markers_come() =>
+    public void The_last_committed_record_wins_regardless_of_marker_order() =>
         Gen.Select(Gen.Int[0, 6], Gen.Int[1, 2])
             .Array[1, 30]
             .ForAll(static steps =>

@@ -51,7 +51,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void A_bad_change_takes_the_good_ones_of_its_resource_with_it_and_no_others()
+    public void An_invalid_change_fails_all_changes_of_its_resource_and_no_others()
     {
         var controller = WithTopic();
         controller.Create("u");
@@ -77,7 +77,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void Requests_that_make_no_sense_are_refused()
+    public void Invalid_requests_are_rejected()
     {
         var controller = WithTopic();
         Refused(
@@ -169,7 +169,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void Deleting_a_config_nobody_knows_does_nothing_and_stops_nothing()
+    public void Deleting_an_unknown_config_is_a_no_op()
     {
         var controller = WithTopic();
 
@@ -202,7 +202,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void The_older_request_replaces_everything()
+    public void Legacy_AlterConfigs_replaces_all_configs()
     {
         var controller = WithTopic();
         controller.Alter(Topic, (Set, "retention.ms", "1000"), (Set, "segment.bytes", "65536"));
@@ -220,7 +220,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void The_older_request_refuses_null()
+    public void Legacy_AlterConfigs_rejects_null()
     {
         var result = WithTopic().Machine.DecideAlterConfigs([new(Topic, [new("segment.ms", null)])], false).Result[0];
 
@@ -248,7 +248,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void Setting_what_is_set_writes_nothing_but_setting_the_default_does()
+    public void Setting_an_unchanged_value_writes_nothing_but_setting_the_default_does()
     {
         var controller = WithTopic();
 
@@ -372,7 +372,7 @@ public class AlterConfigsTests
     [Theory]
     [InlineData("max.connections")]
     [InlineData("max.connections.per.ip")]
-    public void Connections_cannot_be_limited_to_fewer_than_it_takes_to_undo_it(string name)
+    public void A_connection_limit_low_enough_to_lock_out_the_operator_is_rejected(string name)
     {
         var controller = WithTopic();
 
@@ -389,7 +389,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void A_limit_of_connections_that_was_stored_lower_counts_as_the_least_and_one_of_the_brokers_own_counts_as_it_is()
+    public void Stored_connection_limits_are_raised_to_the_minimum_but_static_limits_are_not()
     {
         var controller = new Controller(1, null, ("max.connections", "1"), ("max.connections.per.ip", "2"));
         Assert.Equal((1, 2), Limits());
@@ -417,7 +417,7 @@ public class AlterConfigsTests
     /// config.
     /// </summary>
     [Fact]
-    public void The_throttles_of_moves_can_be_set_and_taken_away()
+    public void Reassignment_throttles_can_be_set_and_removed()
     {
         var controller = WithTopic();
         string[] throttles =

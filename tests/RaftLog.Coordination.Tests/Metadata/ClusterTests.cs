@@ -38,7 +38,7 @@ public class ClusterTests
     }
 
     [Fact]
-    public void A_restarted_broker_that_says_the_same_writes_nothing()
+    public void An_unchanged_broker_registration_writes_nothing()
     {
         var controller = new Controller();
 
@@ -47,7 +47,7 @@ public class ClusterTests
     }
 
     [Fact]
-    public void A_live_brokers_number_is_not_given_to_another_data_directory()
+    public void The_id_of_a_live_broker_cannot_be_registered_from_another_data_directory()
     {
         var controller = new Controller();
         var outsider = Controller.Broker(1, uuid: 9);
@@ -63,7 +63,7 @@ public class ClusterTests
     }
 
     [Fact]
-    public void A_wiped_broker_is_no_voter_of_what_it_had()
+    public void A_wiped_broker_is_no_longer_a_voter_of_its_former_partitions()
     {
         var controller = new Controller();
         controller.Create("t");
@@ -198,7 +198,7 @@ public class ClusterTests
     }
 
     [Fact]
-    public void A_leader_that_lost_its_term_goes_back_to_what_is_committed()
+    public void A_deposed_leader_reverts_to_the_committed_state()
     {
         var controller = new Controller();
         var committed = controller.Image;
@@ -213,7 +213,7 @@ public class ClusterTests
     }
 
     [Fact]
-    public void A_record_that_does_not_fit_stops_the_replica_and_leaves_its_image()
+    public void An_inconsistent_record_stops_the_replica_and_leaves_its_image_unchanged()
     {
         var controller = new Controller();
         var before = controller.Image;

@@ -7,7 +7,7 @@ namespace RaftLog.Coordination.Tests.Metadata;
 public class CreateTopicsTests
 {
     [Fact]
-    public void A_new_topic_is_found_by_name_and_by_id_and_its_result_says_what_it_is()
+    public void A_new_topic_is_found_by_name_and_id_and_is_described_in_the_result()
     {
         var controller = new Controller(brokers: 3);
 
@@ -27,7 +27,7 @@ public class CreateTopicsTests
     }
 
     [Fact]
-    public void A_topic_that_exists_is_refused_in_the_words_that_clients_match_on()
+    public void An_existing_topic_is_rejected_with_the_message_that_clients_match_on()
     {
         var controller = new Controller();
         controller.Create("orders");
@@ -172,7 +172,7 @@ public class CreateTopicsTests
     }
 
     [Fact]
-    public void More_replicas_than_brokers_are_refused_in_kafkas_words()
+    public void More_replicas_than_brokers_are_rejected_with_the_Kafka_error_message()
     {
         var result = new Controller().Create("t", 1, 3);
 
@@ -258,7 +258,7 @@ public class CreateTopicsTests
     }
 
     [Fact]
-    public void Given_assignments_are_taken_as_they_are()
+    public void Manual_assignments_are_used_unchanged()
     {
         var controller = new Controller(3);
 
@@ -271,7 +271,7 @@ public class CreateTopicsTests
     }
 
     [Fact]
-    public void Assignments_that_make_no_sense_are_refused()
+    public void Invalid_assignments_are_rejected()
     {
         var controller = new Controller(2);
         Refused(
@@ -367,7 +367,7 @@ public class CreateTopicsTests
     }
 
     [Fact]
-    public void The_metadata_log_is_no_topic()
+    public void The_metadata_log_is_not_a_topic()
     {
         var result = new Controller().Create("__cluster_metadata");
 

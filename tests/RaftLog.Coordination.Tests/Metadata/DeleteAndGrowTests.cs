@@ -118,7 +118,7 @@ public class DeleteAndGrowTests
     }
 
     [Fact]
-    public void Deletions_that_make_no_sense_are_refused_each_by_itself()
+    public void Invalid_deletions_are_rejected_individually()
     {
         var controller = new Controller();
         var id = controller.Create("t").TopicId;
@@ -148,7 +148,7 @@ public class DeleteAndGrowTests
     }
 
     [Fact]
-    public void A_name_and_the_id_behind_it_are_deleted_once()
+    public void A_topic_given_by_both_name_and_id_is_deleted_once()
     {
         var controller = new Controller();
         var id = controller.Create("t").TopicId;
@@ -232,7 +232,7 @@ public class DeleteAndGrowTests
         "Excessively large number of partitions per request. Requested 19996; the maximum is 10000."
     )]
     [InlineData("u", 5, ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition.")]
-    public void A_growth_that_is_none_is_refused(string topic, int count, ErrorCode error, string text)
+    public void A_non_increasing_partition_count_is_rejected(string topic, int count, ErrorCode error, string text)
     {
         var controller = new Controller();
         controller.Create("t", 4);
@@ -303,7 +303,7 @@ public class DeleteAndGrowTests
     }
 
     [Fact]
-    public void A_topic_to_grow_given_twice_gets_one_response()
+    public void A_duplicate_topic_in_CreatePartitions_gets_one_response()
     {
         var controller = new Controller();
         controller.Create("t");
@@ -320,7 +320,7 @@ public class DeleteAndGrowTests
     }
 
     [Fact]
-    public void Validating_a_growth_writes_nothing()
+    public void Validate_only_CreatePartitions_writes_nothing()
     {
         var controller = new Controller();
         controller.Create("t");

@@ -98,7 +98,7 @@ public class MetadataRecordCodecTests
         };
 
     [Fact]
-    public void Every_record_type_comes_back_as_it_was()
+    public void Every_record_type_round_trips()
     {
         Assert.Equal(Enum.GetValues<MetadataRecordType>().Skip(1), OneOfEach.Select(static r => r.Type));
         var bytes = Write(OneOfEach);
@@ -111,7 +111,7 @@ public class MetadataRecordCodecTests
     }
 
     [Fact]
-    public void The_layout_on_disk_is_this()
+    public void The_on_disk_layout_matches_the_golden_bytes()
     {
         // envelope 1, one record: type 8 (delete topic), version 0, 24 bytes: name, id, no tags; CRC-32C.
         var bytes = Write([new DeleteTopicRecord("orders", Topic)]);

@@ -12,7 +12,7 @@ public class MetadataVotingTests
     private const string Offsets = TopicNames.ConsumerOffsets;
 
     [Fact]
-    public void Seeds_get_their_votes_together_once_both_are_in_use()
+    public void Two_seeds_become_voters_together_once_both_are_active()
     {
         var controller = GrownFromOne(brokers: 2);
         Assert.Empty(Seats(controller, 1, 2, 3));
@@ -37,7 +37,7 @@ public class MetadataVotingTests
     }
 
     [Fact]
-    public void A_seed_whose_vote_an_operator_took_gets_it_back_from_an_operator_only()
+    public void A_seed_demoted_by_an_operator_is_promoted_only_by_an_operator()
     {
         var controller = GrownFromOne(brokers: 3);
         controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));
@@ -66,7 +66,7 @@ public class MetadataVotingTests
     }
 
     [Fact]
-    public void Automatic_votes_can_be_switched_off_for_all()
+    public void Automatic_voter_promotion_can_be_disabled_cluster_wide()
     {
         var controller = GrownFromOne(brokers: 3);
         controller.Alter(
@@ -78,7 +78,7 @@ public class MetadataVotingTests
     }
 
     [Fact]
-    public void Internal_topics_follow_the_number_of_voters_up_and_others_stay_as_they_are()
+    public void Only_internal_topics_gain_replicas_as_the_voter_count_grows()
     {
         var controller = GrownFromOne(brokers: 1);
         controller.Create("orders");

@@ -18,7 +18,7 @@ public class PartitionStateTests
     }
 
     [Fact]
-    public void Of_two_reports_the_one_of_the_higher_epoch_counts_in_any_order()
+    public void The_report_with_the_higher_epoch_wins_in_any_order()
     {
         var controller = WithTopic();
 
@@ -29,7 +29,7 @@ public class PartitionStateTests
     }
 
     [Fact]
-    public void Within_an_epoch_the_report_of_the_highest_number_counts_whenever_it_arrives()
+    public void Within_an_epoch_the_highest_numbered_report_wins_in_any_order()
     {
         var controller = WithTopic();
 
@@ -86,7 +86,7 @@ public class PartitionStateTests
     }
 
     [Fact]
-    public void Reports_of_topics_that_are_gone_are_passed_over()
+    public void Reports_for_deleted_topics_are_ignored()
     {
         var controller = WithTopic();
         var row = controller.Row("t", 0, 1, [1, 2, 3]);
@@ -100,7 +100,7 @@ public class PartitionStateTests
     }
 
     [Fact]
-    public void In_sync_are_only_voters_and_a_leader_that_is_on_its_way_out()
+    public void The_ISR_contains_only_voters_and_an_outgoing_leader()
     {
         var controller = WithTopic();
 
@@ -121,7 +121,7 @@ public class PartitionStateTests
     }
 
     [Fact]
-    public void A_broker_that_comes_back_empty_is_brought_in_again_where_it_was()
+    public void A_wiped_broker_is_added_back_to_its_former_partitions()
     {
         var controller = WithTopic();
         controller.Create("alone");

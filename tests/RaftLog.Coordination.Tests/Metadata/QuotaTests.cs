@@ -36,7 +36,7 @@ public class QuotaTests
     }
 
     [Fact]
-    public void A_quota_that_stays_as_it_is_is_not_recorded()
+    public void An_unchanged_quota_writes_no_record()
     {
         Alter(Alice, (QuotaKeys.ProducerByteRate, 1000));
 
@@ -62,7 +62,7 @@ public class QuotaTests
     }
 
     [Fact]
-    public void Refusals_have_Kafkas_words()
+    public void Rejections_use_the_Kafka_error_messages()
     {
         AssertRefused(
             "Invalid empty client quota entity",
@@ -123,7 +123,7 @@ public class QuotaTests
     }
 
     [Fact]
-    public void No_quota_is_written_while_a_broker_of_the_last_release_would_stop_at_it()
+    public void No_quota_is_written_while_a_broker_of_the_previous_release_cannot_read_it()
     {
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
         controller.Run(

@@ -7,7 +7,7 @@ namespace RaftLog.Coordination.Tests.Metadata;
 public class ReassignmentTests
 {
     [Fact]
-    public void A_move_is_a_target_until_the_group_is_exactly_that()
+    public void A_reassignment_is_pending_until_the_Raft_group_matches_its_target()
     {
         var controller = WithTopic();
 
@@ -30,7 +30,7 @@ public class ReassignmentTests
     }
 
     [Fact]
-    public void A_configuration_of_another_data_directory_is_not_the_target()
+    public void A_replica_from_another_data_directory_does_not_satisfy_the_target()
     {
         var controller = WithTopic();
         controller.Reassign("t", 0, [4, 2, 3]);
@@ -58,7 +58,7 @@ public class ReassignmentTests
     }
 
     [Fact]
-    public void Another_order_of_the_same_brokers_is_in_force_at_once()
+    public void Reordering_the_same_replicas_takes_effect_immediately()
     {
         var controller = WithTopic();
 
@@ -70,7 +70,7 @@ public class ReassignmentTests
     }
 
     [Fact]
-    public void A_move_that_has_changed_nothing_yet_is_cancelled_at_once()
+    public void A_reassignment_that_has_not_started_is_cancelled_immediately()
     {
         var controller = WithTopic();
         controller.Reassign("t", 0, [4, 2, 3]);
@@ -101,7 +101,7 @@ public class ReassignmentTests
     }
 
     [Fact]
-    public void A_move_that_has_changed_the_group_is_taken_back_by_the_leader()
+    public void A_reassignment_that_has_changed_the_Raft_group_is_rolled_back_by_the_leader()
     {
         var controller = WithTopic();
         controller.Reassign("t", 0, [4, 2, 3]);
@@ -119,7 +119,7 @@ public class ReassignmentTests
     }
 
     [Fact]
-    public void A_move_turned_elsewhere_is_still_cancelled_to_where_it_began()
+    public void Cancelling_a_redirected_reassignment_restores_the_original_replicas()
     {
         var controller = WithTopic();
         controller.Reassign("t", 0, [4, 2, 3]);
@@ -150,7 +150,7 @@ public class ReassignmentTests
     }
 
     [Fact]
-    public void Requests_that_make_no_sense_are_refused_in_Kafkas_words()
+    public void Invalid_requests_are_rejected_with_the_Kafka_error_messages()
     {
         var controller = WithTopic();
         Refused(ErrorCode.NoReassignmentInProgress, "No partition reassignment is in progress.", "t", 0, null);
@@ -211,7 +211,7 @@ public class ReassignmentTests
     }
 
     [Fact]
-    public void Moves_and_states_come_back_from_a_snapshot()
+    public void Reassignments_and_partition_states_are_restored_from_a_snapshot()
     {
         var controller = WithTopic();
         controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 3 }], false));

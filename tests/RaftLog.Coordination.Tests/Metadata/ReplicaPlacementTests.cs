@@ -22,7 +22,7 @@ public class ReplicaPlacementTests
     }
 
     [Fact]
-    public void The_followers_of_one_leader_differ_so_that_its_loss_falls_to_all()
+    public void The_followers_of_one_leader_vary_so_that_failover_load_is_spread_over_all_brokers()
     {
         var controller = new Controller(5);
 
@@ -68,7 +68,7 @@ public class ReplicaPlacementTests
     }
 
     [Fact]
-    public void Added_partitions_continue_the_round()
+    public void Added_partitions_continue_the_round_robin_placement()
     {
         var controller = new Controller(3);
         controller.Create("grown", 1, 2);

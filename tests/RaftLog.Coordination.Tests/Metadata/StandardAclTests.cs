@@ -30,7 +30,7 @@ public class StandardAclTests
     private readonly Controller _controller = NewController();
 
     [Fact]
-    public void A_rule_is_there_once_however_often_it_is_created()
+    public void Creating_an_ACL_is_idempotent()
     {
         Assert.Equal([new(), new()], Create(Rule, Rule));
         var again = _controller.Machine.DecideCreateAcls([Rule]);
@@ -41,7 +41,7 @@ public class StandardAclTests
     }
 
     [Fact]
-    public void Refusals_have_Kafkas_words_and_leave_the_other_rules_alone()
+    public void Rejections_use_the_Kafka_error_messages_and_do_not_affect_other_ACLs()
     {
         var results = Create(
             Rule with
@@ -98,7 +98,7 @@ public class StandardAclTests
     }
 
     [Fact]
-    public void A_filter_deletes_what_it_means_and_says_what_that_was()
+    public void A_filter_deletes_and_returns_the_matching_ACLs()
     {
         var prefixed = Rule with { Pattern = AclPattern.Prefixed, Name = "ord" };
         var wildcard = Rule with { Name = "*", Permission = AclPermission.Deny };
@@ -136,7 +136,7 @@ public class StandardAclTests
     [InlineData(AclPattern.Any, "orders", "orders,literal orders,prefixed")]
     [InlineData(AclPattern.Match, "orders", "*,literal orders,literal ord,prefixed orders,prefixed")]
     [InlineData(AclPattern.Match, null, "*,literal orders,literal ord,prefixed orders,prefixed orders.eu,prefixed")]
-    public void Filters_mean_the_patterns_that_they_mean_in_Kafka(AclPattern pattern, string? name, string expected)
+    public void Filters_match_the_same_patterns_as_in_Kafka(AclPattern pattern, string? name, string expected)
     {
         Create(
             Rule,
@@ -174,7 +174,7 @@ public class StandardAclTests
     }
 
     [Fact]
-    public void More_rules_than_fit_one_entry_are_neither_created_nor_deleted()
+    public void More_ACLs_than_fit_in_one_log_entry_are_neither_created_nor_deleted()
     {
         var rules = Enumerable.Range(0, 10_001).Select(static i => Rule with { Name = $"t{i}" }).ToArray();
 
@@ -218,7 +218,7 @@ public class StandardAclTests
     }
 
     [Fact]
-    public void No_rule_is_written_while_a_broker_of_the_last_release_would_stop_at_it()
+    public void No_ACL_is_written_while_a_broker_of_the_previous_release_cannot_read_it()
     {
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
         controller.Run(
@@ -237,7 +237,7 @@ public class StandardAclTests
     }
 
     [Fact]
-    public void A_rule_that_this_release_does_not_understand_is_not_read_as_another()
+    public void An_ACL_unknown_to_this_release_is_not_misread_as_another()
     {
         var output = new System.Buffers.ArrayBufferWriter<byte>();
         MetadataRecordCodec.Write(output, [new AddAclRecord(Rule with { Operation = (AclOperation)16 })]);

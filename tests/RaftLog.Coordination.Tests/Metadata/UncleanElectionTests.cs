@@ -11,7 +11,7 @@ public class UncleanElectionTests
     private readonly Controller _controller = LedBy(2);
 
     [Fact]
-    public void The_log_with_the_highest_last_term_goes_on_alone_and_the_others_come_back_as_new_replicas()
+    public void The_log_with_the_highest_last_term_is_elected_and_the_others_rejoin_as_new_replicas()
     {
         var result = _controller
             .Run(Decide(Log(4, lastTerm: 3, lastIndex: 90, end: 80), Log(5, lastTerm: 4, lastIndex: 50, end: 45)))
@@ -29,7 +29,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void Of_equal_last_terms_the_longer_log_goes_on()
+    public void With_equal_last_terms_the_longer_log_is_elected()
     {
         Assert.Equal(5, Elect(Log(4, lastIndex: 50), Log(5, lastIndex: 51)).Survivor!.Replica.Node.Value);
     }
@@ -46,7 +46,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void A_survivor_that_is_lost_too_before_it_leads_has_a_successor()
+    public void A_survivor_that_fails_before_becoming_leader_is_replaced()
     {
         var first = _controller.Run(Decide(Log(5))).Single().Survivor!;
 
@@ -81,7 +81,7 @@ public class UncleanElectionTests
     [Theory]
     [InlineData(50, ErrorCode.EligibleLeadersNotAvailable)]
     [InlineData(51, ErrorCode.None)]
-    public void A_witness_that_knows_of_later_entries_makes_no_majority_with_a_log_without_them(
+    public void A_witness_with_later_entries_forms_no_majority_with_a_replica_that_lacks_them(
         long known,
         ErrorCode expected
     )
@@ -95,7 +95,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void A_log_that_is_being_filled_goes_on_only_when_it_holds_more()
+    public void A_refilling_log_is_elected_only_if_it_is_longer()
     {
         var filled = Log(4, lastIndex: 70) with { IsRefilling = true, IsSuspect = true };
 
@@ -104,7 +104,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void A_partition_with_a_leader_is_left_alone_and_not_named_when_all_are_asked_for()
+    public void A_partition_with_a_leader_is_unchanged_and_omitted_when_electing_all_partitions()
     {
         var survey = new ReplicaSurvey([Log(5) with { IsLeader = true }], []);
 
@@ -159,7 +159,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void Nothing_is_given_up_while_a_live_broker_has_not_said_what_it_holds()
+    public void No_unclean_election_runs_until_every_live_broker_has_reported_its_log()
     {
         var result = Assert.Single(
             _controller.Machine.DecideUncleanElection([("t", 0)], new([Log(5)], [4, 77])).Result
@@ -198,7 +198,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void A_broker_of_an_older_release_is_named_as_the_one_in_the_way()
+    public void A_broker_of_an_older_release_is_reported_as_blocking_the_election()
     {
         var old = new MetadataMachine(_controller.Lookup) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
         old.Replay(old.DecideForm().Records);

@@ -46,7 +46,7 @@ public class UserTests
     }
 
     [Fact]
-    public void Refusals_have_Kafkas_codes_and_words()
+    public void Rejections_use_the_Kafka_error_codes_and_messages()
     {
         AssertRefused(ErrorCode.UnacceptableCredential, "Username must not be empty", Given("", ScramMechanism.Sha256));
         AssertRefused(ErrorCode.UnsupportedSaslMechanism, "Unknown SCRAM mechanism", Given("alice", (ScramMechanism)3));
@@ -74,7 +74,7 @@ public class UserTests
     }
 
     [Fact]
-    public void A_credential_that_nobody_could_use_is_refused()
+    public void An_unusable_credential_is_rejected()
     {
         var shortKey = Controller.Credential(ScramMechanism.Sha256);
 
@@ -89,7 +89,7 @@ public class UserTests
     }
 
     [Fact]
-    public void A_refused_row_leaves_its_user_alone_and_the_others_not()
+    public void A_rejected_row_leaves_its_user_unchanged_while_other_users_are_altered()
     {
         var results = _controller.Run(
             _controller.Machine.DecideAlterScramCredentials([
@@ -104,7 +104,7 @@ public class UserTests
     }
 
     [Fact]
-    public void No_user_is_written_while_a_broker_of_the_last_release_would_stop_at_it()
+    public void No_user_is_written_while_a_broker_of_the_previous_release_cannot_read_it()
     {
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
         controller.Run(

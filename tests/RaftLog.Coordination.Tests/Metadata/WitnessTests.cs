@@ -12,7 +12,7 @@ public class WitnessTests
     [InlineData(2, 3)]
     [InlineData(3, 3)]
     [InlineData(4, 5)]
-    public void An_even_number_of_replicas_gets_one_voter_more_on_a_broker_of_its_own(short factor, int voters)
+    public void An_even_replica_count_gets_a_witness_on_a_separate_broker(short factor, int voters)
     {
         var controller = Brokers(5);
 
@@ -42,7 +42,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_witness_stands_in_a_rack_without_a_copy_when_there_is_one()
+    public void A_witness_prefers_a_rack_without_a_replica()
     {
         var controller = Brokers(6, static id => $"rack{id % 3}");
 
@@ -101,7 +101,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void Where_no_broker_is_free_the_witness_comes_with_the_next_broker()
+    public void Without_a_free_broker_the_witness_is_added_when_the_next_broker_registers()
     {
         var controller = Brokers(2);
         controller.Create("t", 1, 2);
@@ -195,7 +195,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_witness_whose_broker_comes_back_empty_is_another_witness_there()
+    public void A_witness_on_a_wiped_broker_is_replaced_by_a_new_witness_there()
     {
         var controller = WithTopic(3);
         var before = controller.Partition("t").Assignment[^1];
@@ -211,7 +211,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_move_to_an_odd_number_of_replicas_drops_the_witness_and_one_to_an_even_number_brings_one()
+    public void Reassignment_drops_the_witness_for_an_odd_replica_count_and_adds_one_for_an_even_count()
     {
         var controller = WithTopic(3);
 
@@ -228,7 +228,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_copy_may_move_to_the_broker_that_holds_the_witness()
+    public void A_replica_can_be_reassigned_to_the_broker_that_holds_the_witness()
     {
         var controller = WithTopic(3);
 
@@ -243,7 +243,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_cancelled_move_brings_the_witness_back()
+    public void A_cancelled_reassignment_restores_the_witness()
     {
         var controller = WithTopic(3);
         controller.Reassign("t", 0, [1, 3]);
@@ -261,7 +261,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_witness_is_in_sync_in_no_report()
+    public void A_witness_is_never_in_the_ISR()
     {
         var controller = WithTopic(3);
         var row = controller.Row("t", 0, 1, [1, 2]);

@@ -18,7 +18,7 @@ public sealed class TransactionMachineTests
     [InlineData(1, 0, ErrorCode.InvalidTransactionTimeout)]
     [InlineData(1, 900_001, ErrorCode.InvalidTransactionTimeout)]
     [InlineData(1, 900_000, ErrorCode.CoordinatorLoadInProgress)]
-    public void A_start_needs_an_id_that_fits_a_key_a_timeout_within_bounds_and_a_spare_producer_id(
+    public void InitProducerId_requires_a_valid_id_a_valid_timeout_and_an_available_producer_id(
         int idLength,
         int timeoutMs,
         ErrorCode expected
@@ -32,7 +32,7 @@ public sealed class TransactionMachineTests
     }
 
     [Fact]
-    public void Only_a_partition_that_is_new_to_the_transaction_costs_a_record()
+    public void Only_adding_a_new_partition_to_the_transaction_writes_a_record()
     {
         var producer = _bench.Begin();
         var records = _bench.Log.Count;
@@ -81,7 +81,7 @@ public sealed class TransactionMachineTests
     }
 
     [Fact]
-    public void The_next_transaction_waits_for_the_markers_but_not_for_ever_and_a_verification_not_at_all()
+    public void The_next_transaction_waits_a_bounded_time_for_markers_and_verification_does_not_wait()
     {
         var producer = _bench.End(_bench.Begin(), commits: true, isV2: false).Given;
 
@@ -156,7 +156,7 @@ public sealed class TransactionMachineTests
     }
 
     [Fact]
-    public void A_producer_that_asks_twice_for_a_new_epoch_gets_the_same_until_it_has_a_successor()
+    public void A_retried_epoch_bump_returns_the_same_epoch_until_the_producer_is_fenced()
     {
         var producer = _bench.Begin();
 
@@ -190,7 +190,7 @@ public sealed class TransactionMachineTests
     [Theory]
     [InlineData(20_000, 40_000)]
     [InlineData(-86_400_000, TimeoutMs)]
-    public void The_next_coordinator_grants_what_is_left_of_a_timeout_and_never_more_than_all(long laterMs, long leftMs)
+    public void A_new_coordinator_grants_the_remaining_timeout_capped_at_the_full_timeout(long laterMs, long leftMs)
     {
         _bench.Begin();
         _bench.Now = new DecisionTime(_bench.Now.UnixMs + laterMs, 5);
@@ -204,7 +204,7 @@ public sealed class TransactionMachineTests
     }
 
     [Fact]
-    public void Markers_of_one_epoch_have_rising_times_although_the_clock_goes_back_and_the_state_is_loaded_again()
+    public void Marker_timestamps_of_one_epoch_increase_despite_a_clock_rollback_and_a_reload()
     {
         var producer = _bench.Init().Given;
         var lastMs = 0L;
@@ -253,7 +253,7 @@ public sealed class TransactionMachineTests
     }
 
     [Fact]
-    public void Unused_ids_are_forgotten_some_at_a_time_but_not_with_markers_to_write_or_by_a_clock_in_doubt()
+    public void Unused_ids_expire_in_batches_except_with_pending_markers_or_an_untrusted_clock()
     {
         var settings = _bench.Machine.Settings;
         _bench.End(_bench.Begin(), commits: true, isV2: true);

@@ -37,7 +37,7 @@ public sealed class TransactionRecordCodecTests
     [Theory]
     [InlineData(Version0, Untagged + "00")]
     [InlineData(Version1, Version1)]
-    public void Both_versions_are_read_and_no_part_of_them(string value, string written)
+    public void Both_versions_are_read_and_every_truncation_is_malformed(string value, string written)
     {
         Assert.Equal((Key, written), Write(Assert.NotNull(Read(Key, value))));
         for (var length = 0; length < value.Length; length += 2)

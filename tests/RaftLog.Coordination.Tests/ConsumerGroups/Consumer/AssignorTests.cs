@@ -23,7 +23,7 @@ public sealed class AssignorTests
             });
 
     [Fact]
-    public void Equal_subscriptions_come_to_loads_that_differ_by_one_at_most() =>
+    public void Equal_subscriptions_get_partition_counts_that_differ_by_at_most_one() =>
         Cases(isEqual: true)
             .ForAll(static input =>
             {
@@ -33,7 +33,7 @@ public sealed class AssignorTests
             });
 
     [Fact]
-    public void No_single_move_would_make_uniform_more_equal() =>
+    public void No_single_partition_move_improves_the_balance_of_the_uniform_assignor() =>
         Cases(isEqual: false)
             .ForAll(static input =>
             {
@@ -63,7 +63,7 @@ public sealed class AssignorTests
             });
 
     [Fact]
-    public void With_uniform_only_what_a_new_member_gets_changes_hands() =>
+    public void The_uniform_assignor_moves_partitions_only_to_a_new_member() =>
         Cases(isEqual: true)
             .ForAll(static input =>
             {
@@ -82,7 +82,7 @@ public sealed class AssignorTests
             });
 
     [Fact]
-    public void With_uniform_the_others_keep_what_they_have_when_a_member_goes() =>
+    public void The_uniform_assignor_keeps_other_assignments_when_a_member_leaves() =>
         Cases(isEqual: true)
             .ForAll(static input =>
             {
@@ -102,7 +102,7 @@ public sealed class AssignorTests
             });
 
     [Fact]
-    public void Range_gives_neighbours_and_the_first_ones_more()
+    public void Range_assigns_contiguous_partitions_and_the_remainder_to_the_first_members()
     {
         var (t, u) = (TestTopics.IdOf("t"), TestTopics.IdOf("u"));
         Guid[] topics = t.CompareTo(u) < 0 ? [t, u] : [u, t];

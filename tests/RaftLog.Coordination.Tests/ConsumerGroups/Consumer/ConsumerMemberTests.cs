@@ -78,7 +78,7 @@ public sealed class ConsumerMemberTests
     }
 
     [Fact]
-    public void A_full_group_takes_nobody_else()
+    public void A_full_group_rejects_new_members()
     {
         var bench = new GroupHarness(
             new CoordinatorSettings { Consumer = new ConsumerGroupSettings { MembersMax = 1 } }
@@ -93,7 +93,7 @@ public sealed class ConsumerMemberTests
     }
 
     [Fact]
-    public void A_static_member_that_is_away_keeps_its_partitions_for_its_next_self()
+    public void A_static_member_keeps_its_partitions_across_a_restart()
     {
         var (_, second) = _bench.TwoShare(instanceOfSecond: "i");
         Assert.Equal(-2, _bench.Beat("b", -2, instanceId: "i").MemberEpoch);
@@ -112,7 +112,7 @@ public sealed class ConsumerMemberTests
     }
 
     [Fact]
-    public void A_static_name_that_is_in_use_is_not_given_to_another()
+    public void A_group_instance_id_that_is_in_use_is_rejected()
     {
         _bench.TwoShare(instanceOfSecond: "i");
 
@@ -165,7 +165,7 @@ public sealed class ConsumerMemberTests
     /// KIP-1251: a member commits with its old epoch until it gets the heartbeat response that bumps it.
     /// </summary>
     [Fact]
-    public void A_commit_that_crosses_a_heartbeat_counts_for_what_the_member_has_kept()
+    public void A_commit_with_the_previous_epoch_is_accepted_for_retained_partitions()
     {
         var (kept, others) = _bench.TwoShare();
         _bench.Failover();
@@ -196,7 +196,7 @@ public sealed class ConsumerMemberTests
     [InlineData("a", 1, ErrorCode.StaleMemberEpoch)]
     [InlineData("x", 2, ErrorCode.UnknownMemberId)]
     [InlineData(null, -1, ErrorCode.None)]
-    public void Offsets_are_read_by_members_at_their_epoch_and_by_who_is_none(
+    public void Offsets_are_fetched_by_members_at_their_epoch_and_by_non_members(
         string? memberId,
         int epoch,
         ErrorCode expected
@@ -237,7 +237,7 @@ public sealed class ConsumerMemberTests
     }
 
     [Fact]
-    public void Offsets_of_topics_nobody_reads_expire_and_an_empty_group_goes_with_them()
+    public void Offsets_of_unsubscribed_topics_expire_and_an_empty_group_is_deleted_with_them()
     {
         var bench = new GroupHarness(
             new CoordinatorSettings { OffsetsRetentionMs = 60_000, RetentionCheckMs = 10_000 }
@@ -262,7 +262,7 @@ public sealed class ConsumerMemberTests
     }
 
     [Fact]
-    public void A_group_is_described_with_what_members_have_and_shall_have()
+    public void A_group_is_described_with_current_and_target_assignments()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
         _bench.JoinConsumer("b");

@@ -13,7 +13,7 @@ public sealed class MigrationTests
     private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
 
     [Fact]
-    public void A_classic_group_becomes_a_consumer_group_when_such_a_member_joins()
+    public void A_classic_group_is_upgraded_when_a_consumer_protocol_member_joins()
     {
         var members = ClassicGroup(_bench);
         var generation = _bench.Live.Generation;
@@ -67,7 +67,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_cooperative_member_keeps_reading_and_gives_up_before_others_get()
+    public void A_cooperative_member_keeps_consuming_and_revokes_partitions_before_they_move()
     {
         var members = ClassicGroup(_bench);
         _bench.JoinConsumer("new");
@@ -91,7 +91,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_group_goes_back_when_its_last_new_member_leaves()
+    public void A_group_is_downgraded_when_its_last_consumer_protocol_member_leaves()
     {
         var members = ClassicGroup(_bench);
         _bench.JoinConsumer("new");
@@ -119,7 +119,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_group_reverts_when_its_last_new_member_misses_heartbeats()
+    public void A_group_is_downgraded_when_its_last_consumer_protocol_member_misses_heartbeats()
     {
         var members = ClassicGroup(_bench);
         _bench.JoinConsumer("new");
@@ -173,7 +173,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_classic_static_member_takes_the_place_of_its_former_self_whatever_its_protocol()
+    public void A_classic_static_member_replaces_its_previous_instance_of_either_protocol()
     {
         var all = _bench.JoinConsumer("new").Assigned()!;
         _bench.JoinConsumer("static", instanceId: "i");
@@ -188,7 +188,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_group_whose_last_new_member_is_replaced_by_a_classic_one_goes_back()
+    public void A_group_is_downgraded_when_a_classic_member_replaces_its_last_consumer_protocol_member()
     {
         _bench.JoinConsumer("static", instanceId: "i");
         _bench.Beat("static", -2, instanceId: "i");
@@ -211,7 +211,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Empty_groups_are_of_the_kind_their_next_member_is()
+    public void An_empty_group_adopts_the_protocol_of_its_next_member()
     {
         _bench.JoinConsumer("new");
         _bench.Commit(7, "new", 1, version: 9);
@@ -230,7 +230,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_group_that_only_keeps_offsets_takes_members_of_the_new_kind()
+    public void An_offsets_only_group_accepts_consumer_protocol_members()
     {
         _bench.Commit(7);
 
@@ -242,7 +242,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_static_member_that_restarts_with_the_new_protocol_takes_the_place_of_its_former_self()
+    public void A_static_member_restarted_with_the_consumer_protocol_replaces_its_previous_instance()
     {
         foreach (var instance in (string[])["i", "k"])
             _bench.Join(instanceId: instance);
@@ -255,7 +255,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_classic_client_that_was_only_given_an_id_keeps_nobody_from_a_new_group()
+    public void A_pending_classic_member_does_not_block_a_new_consumer_group()
     {
         var first = _bench.Join().Join;
         Assert.Equal(ErrorCode.MemberIdRequired, first.ErrorCode);
@@ -267,7 +267,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void An_empty_group_stays_what_it_is_when_a_classic_member_is_refused()
+    public void An_empty_group_keeps_its_type_when_a_classic_member_is_rejected()
     {
         _bench.JoinConsumer("new");
         _bench.Commit(7, "new", 1, version: 9);
@@ -282,7 +282,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void The_policy_decides_which_way_groups_go()
+    public void The_migration_policy_controls_upgrades_and_downgrades()
     {
         var settings = new CoordinatorSettings
         {
@@ -302,7 +302,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Groups_that_are_no_consumers_or_assign_by_rules_of_their_own_are_not_converted()
+    public void Non_consumer_groups_and_groups_with_custom_assignors_are_not_converted()
     {
         var first = _bench.JoinTwice();
         _bench.Advance(10_000);
@@ -319,7 +319,7 @@ public sealed class MigrationTests
     [Theory]
     [InlineData("cooperative-sticky", ErrorCode.None)]
     [InlineData("our-own", ErrorCode.GroupIdNotFound)]
-    public void User_data_of_the_usual_assignors_is_no_obstacle(string assignor, ErrorCode expected)
+    public void User_data_of_standard_assignors_does_not_block_conversion(string assignor, ErrorCode expected)
     {
         var (member, join) = _bench.JoinTwice(protocols: [assignor]);
         _bench.Advance(10_000);

@@ -81,7 +81,7 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public void A_member_that_does_not_give_up_in_time_is_fenced()
+    public void A_member_that_does_not_revoke_in_time_is_fenced()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
         _bench.JoinConsumer("b");
@@ -103,7 +103,7 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public void A_member_that_gives_up_in_time_may_take_long_over_the_next_step()
+    public void A_timely_revocation_cancels_the_rebalance_timeout()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
         _bench.JoinConsumer("b");
@@ -148,7 +148,7 @@ public sealed class ReconciliationTests
     [InlineData(3, false, ErrorCode.FencedMemberEpoch)]
     [InlineData(1, true, ErrorCode.FencedMemberEpoch)]
     [InlineData(2, true, ErrorCode.None)]
-    public void Other_epochs_than_its_own_fence_a_member(int epoch, bool withTooMuch, ErrorCode expected)
+    public void A_member_with_a_wrong_epoch_is_fenced(int epoch, bool withTooMuch, ErrorCode expected)
     {
         var (first, second) = _bench.TwoShare();
 
@@ -183,7 +183,7 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public void A_member_that_joins_again_while_it_gives_up_has_given_up()
+    public void Rejoining_completes_a_pending_revocation()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
         _bench.JoinConsumer("b");
@@ -222,7 +222,7 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public void A_new_coordinator_goes_on_in_the_middle()
+    public void A_new_coordinator_resumes_a_reconciliation_in_progress()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
         _bench.JoinConsumer("b");
@@ -241,7 +241,7 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public void A_new_coordinator_still_fences_who_does_not_give_up()
+    public void A_new_coordinator_still_fences_a_member_that_does_not_revoke()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
         _bench.JoinConsumer("b");

@@ -37,7 +37,7 @@ public sealed class SubscribedTopicsTests
     [Theory]
     [InlineData("u", null)]
     [InlineData(null, "u.*")]
-    public void A_member_that_waits_for_its_topic_comes_often_until_it_has_something_to_read(
+    public void A_member_waiting_for_its_topic_gets_a_short_heartbeat_interval_until_assigned(
         string? topic,
         string? pattern
     )
@@ -55,7 +55,7 @@ public sealed class SubscribedTopicsTests
     }
 
     [Fact]
-    public void A_topic_that_is_missing_beside_others_hurries_nobody()
+    public void One_missing_topic_among_others_does_not_shorten_the_heartbeat_interval()
     {
         _bench.Topics = TestTopics.View(("t", 1));
 
@@ -63,7 +63,7 @@ public sealed class SubscribedTopicsTests
     }
 
     [Fact]
-    public void A_topic_that_goes_and_comes_again_is_another_topic()
+    public void A_recreated_topic_is_treated_as_a_new_topic()
     {
         _bench.Topics = TestTopics.View(("t", 1));
         var had = _bench.JoinConsumer("a").Assigned()!;
@@ -79,7 +79,7 @@ public sealed class SubscribedTopicsTests
     }
 
     [Fact]
-    public void Changes_elsewhere_change_nothing()
+    public void Unrelated_metadata_changes_do_not_affect_the_group()
     {
         _bench.Topics = TestTopics.View(("t", 1));
         _bench.JoinConsumer("a");
@@ -169,7 +169,7 @@ public sealed class SubscribedTopicsTests
     }
 
     [Fact]
-    public void Names_and_an_expression_add_up_and_an_empty_expression_is_none()
+    public void Topic_names_and_a_regex_are_combined_and_an_empty_regex_is_ignored()
     {
         _bench.Topics = TestTopics.View(("t", 1), ("orders-a", 1));
         var all = _bench.JoinConsumer("a", ["t"], "orders-.*").Assigned()!;
@@ -186,7 +186,7 @@ public sealed class SubscribedTopicsTests
     }
 
     [Fact]
-    public void An_expression_ends_with_its_last_subscriber()
+    public void A_regex_is_removed_with_its_last_subscriber()
     {
         _bench.Topics = TestTopics.View(("orders-a", 2));
         _bench.JoinConsumer("a", pattern: "orders-.*");
@@ -200,7 +200,7 @@ public sealed class SubscribedTopicsTests
     }
 
     [Fact]
-    public void A_changed_expression_that_is_none_is_refused_and_changes_nothing()
+    public void A_change_to_an_invalid_regex_is_rejected_without_side_effects()
     {
         _bench.Topics = TestTopics.View(("t", 1));
         _bench.JoinConsumer("a");

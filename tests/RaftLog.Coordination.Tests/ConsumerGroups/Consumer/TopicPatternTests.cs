@@ -75,7 +75,7 @@ public sealed class TopicPatternTests
     public void Syntax_that_RE2_lacks_is_rejected(string text) => Assert.NotNull(ProblemOf(text));
 
     [Fact]
-    public void An_expression_that_would_backtrack_for_ever_does_not() =>
+    public void A_pathological_regex_causes_no_catastrophic_backtracking() =>
         Assert.Null(PatternResult.Of("(a+)+b", [new string('a', 249)], stepsMax: 2500).Problem);
 
     [Fact]
