@@ -59,7 +59,7 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task Describe_shows_the_rest_when_a_partition_has_no_leader()
     {
-        await using var own = await LiveCluster.StartAsync(3);
+        await using var own = await LiveCluster.StartAsync(3, isSteady: true);
         var scene = new CliScenario(own);
         await scene.DoAsync("topic create orders -p 3 -r 1");
 

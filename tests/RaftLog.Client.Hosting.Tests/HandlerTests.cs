@@ -228,7 +228,10 @@ public sealed class HandlerTests
         );
         await journal.HasAsync("quick");
 
-        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
+        await Waiting.UntilAsync(async () =>
+            (await application.CheckHealthAsync()) is { Status: HealthStatus.Degraded, Description: { } text }
+            && !text.Contains("at offset 1", StringComparison.Ordinal)
+        );
         Assert.Matches(
             "^Work may be stuck. It has been working on orders-0 at offset 0 for 00:0[0-9]:[0-9]{2}$",
             (await application.CheckHealthAsync()).Description

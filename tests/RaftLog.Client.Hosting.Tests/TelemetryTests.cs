@@ -148,15 +148,22 @@ public sealed class TelemetryTests
         await broker.SendAsync("measured", "one", "two", "three");
         broker.Faults.FailNext("Produce", "TOPIC_AUTHORIZATION_FAILED");
         await Assert.ThrowsAsync<RaftLogException>(() => broker.SendAsync("measured", "four"));
-        await using var client = new RaftLogClient(broker.BootstrapServers);
-        await using var producer = client.CreateProducer<string, string>(
-            new() { DeliveryTimeout = TimeSpan.FromSeconds(1) }
+        var (clock, timeout) = (new ClockAhead(), TimeSpan.FromMinutes(1));
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                RequestTimeout = TimeSpan.FromHours(1),
+                TimeProvider = clock,
+            }
         );
+        await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = timeout });
         broker.Faults.FailNext("Produce", "NOT_ENOUGH_REPLICAS", times: 10_000);
-        await Assert.ThrowsAsync<RaftLogException>(async () =>
-            await producer.SendAsync("measured", "key", "five", ct: Cancel)
-        );
-        await broker.Faults.HealAsync();
+        var expiring = producer.SendAsync("measured", "key", "five", ct: Cancel).AsTask();
+        // A retry shows that the producer has received the first error.
+        await Waiting.UntilAsync(() => broker.Faults.CountLeft("Produce") <= 10_000 - 2);
+        clock.Ahead = timeout;
+        await Assert.ThrowsAsync<RaftLogException>(() => expiring);
         var journal = new Journal();
 
         await using (
@@ -199,4 +206,11 @@ public sealed class TelemetryTests
 
     [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
     public sealed class Alone;
+
+    private sealed class ClockAhead : TimeProvider
+    {
+        internal TimeSpan Ahead { get; set; }
+
+        public override long GetTimestamp() => base.GetTimestamp() + (long)(Ahead.TotalSeconds * TimestampFrequency);
+    }
 }

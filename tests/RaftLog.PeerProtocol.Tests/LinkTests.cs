@@ -181,7 +181,9 @@ public class LinkTests
         proxy.Target = again.Address;
         again.Introduce(a);
         await a.Pulse.UntilAsync(
-            () => a.Status.LastFailure?.Contains("restarted", StringComparison.Ordinal) == true,
+            () =>
+                a.Status is { IsConnected: false, IsBulkConnected: false, LastFailure: { } failure }
+                && failure.Contains("restarted", StringComparison.Ordinal),
             "the former connections' end"
         );
         proxy.Heal();

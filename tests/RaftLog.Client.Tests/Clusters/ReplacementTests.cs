@@ -30,8 +30,8 @@ public class ReplacementTests
             return (await admin.DescribeTopicAsync("t", Ct)).Partitions[0] is { Leader: 4, Replicas: [4, 1, 2] };
         });
 
-        await Waiting.UntilAsync(async () => (await admin.DescribeQuorumAsync(Ct)).Observers.Count == 1);
         var quorum = await admin.DescribeQuorumAsync(Ct);
+        await Waiting.UntilAsync(async () => (quorum = await admin.DescribeQuorumAsync(Ct)).Observers.Count == 1);
         await admin.AddVoterAsync(new NewVoter(4, quorum.Observers[0].DirectoryId), Ct);
         await admin.RemoveVoterAsync(3, quorum.Voters[2].DirectoryId, Ct);
         await Waiting.UntilAsync(async () =>

@@ -194,13 +194,15 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         var words = Enumerable.Repeat("word", 30).ToArray();
         var topic = await FillAsync(client, 2, words);
         var (release, lost) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var stuck = client.CreateConsumer(
             Options(topic) with
             {
                 ProcessingTimeMax = TimeSpan.FromSeconds(1),
                 OnPartitionsLost = (_, _) =>
                 {
-                    lost.TrySetResult();
+                    if (begun.Task.IsCompleted)
+                        lost.TrySetResult();
                     return ValueTask.CompletedTask;
                 },
             }
@@ -208,11 +210,18 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await using var running = new Background(async ct =>
         {
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-                stuck.RunAsync((_, _) => new ValueTask(release.Task), new() { MaxConcurrency = 1 }, ct)
+                stuck.RunAsync(
+                    (_, _) =>
+                    {
+                        begun.TrySetResult();
+                        return new ValueTask(release.Task);
+                    },
+                    new() { MaxConcurrency = 1 },
+                    ct
+                )
             );
         });
-        while (stuck.Partitions.Count == 0)
-            await Task.Yield();
+        await begun.Task.WaitAsync(Ct);
         while ((await client.Admin.DescribeGroupAsync(topic, Ct)).Members.Count > 0)
             await Task.Yield();
 

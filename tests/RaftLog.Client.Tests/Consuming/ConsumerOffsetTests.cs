@@ -87,8 +87,10 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var admin = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0]);
         await using var client = broker.Connect(o =>
-            (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1))
-        );
+        {
+            (o.TimeProvider, o.RequestTimeout, o.CallTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1));
+            o.ConnectionIdleMax = Timeout.InfiniteTimeSpan;
+        });
         await using var consumer = client.CreateConsumer(Options(topic));
         var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => first.IsCompleted);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Consuming;
@@ -14,6 +15,12 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
     {
         await using var client = broker.Connect();
         string[] topics = [await client.CreateFilledAsync(2, [0, 1, 2]), await client.CreateFilledAsync(2, [0, 1, 2])];
+        // With committed offsets, no partition starts late because of a slow ListOffsets request.
+        foreach (var topic in topics)
+        {
+            var starts = new Dictionary<TopicPartition, long> { [new(topic, 0)] = 0, [new(topic, 1)] = 0 };
+            await client.Admin.AlterGroupOffsetsAsync(topics[0], starts, Ct);
+        }
         await using var consumer = client.CreateConsumer(
             Options(topics[0]) with
             {

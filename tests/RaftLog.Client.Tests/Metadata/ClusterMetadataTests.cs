@@ -14,7 +14,9 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
     public async Task A_topic_unknown_to_one_broker_is_kept_and_another_broker_is_asked()
     {
         await using var second = new FaultProxy { Broker = broker.Proxy.Broker };
-        await using var client = broker.Connect(o => o.BootstrapServers = second.Address);
+        await using var client = broker.Connect(o =>
+            (o.BootstrapServers, o.TimeProvider) = (second.Address, new ClockAhead())
+        );
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         var before = second.Requests[ApiKey.Metadata];
@@ -87,6 +89,6 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
     {
         internal TimeSpan Ahead { get; set; }
 
-        public override long GetTimestamp() => base.GetTimestamp() + (long)(Ahead.TotalSeconds * TimestampFrequency);
+        public override long GetTimestamp() => (long)(Ahead.TotalSeconds * TimestampFrequency);
     }
 }

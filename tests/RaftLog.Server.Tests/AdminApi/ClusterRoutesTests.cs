@@ -64,10 +64,8 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
             );
         }
 
-        Assert.Contains(
-            "\"endOffset\":\"3\"",
-            (await cluster.Api.SendAsync("topics/shown")).Text,
-            StringComparison.Ordinal
+        await Waiting.UntilAsync(async () =>
+            (await cluster.Api.SendAsync("topics/shown")).Text.Contains("\"endOffset\":\"3\"", StringComparison.Ordinal)
         );
     }
 

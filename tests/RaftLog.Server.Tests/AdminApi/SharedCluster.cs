@@ -33,6 +33,11 @@ public sealed class SharedCluster : IAsyncLifetime
                         options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
                     }))
         );
+        await TestCluster.EventuallyAsync(() =>
+            Kafka.Nodes.Brokers.All(static broker =>
+                broker.Member.Metadata.Image.Brokers.Values.Count(static each => !each.IsFenced) == 3
+            )
+        );
         _clients.AddRange(Kafka.Nodes.Brokers.Select(static broker => new ApiClient(broker)));
     }
 

@@ -56,10 +56,7 @@ public sealed class GrowthTests
             },
             0
         );
-        var removed = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-            new RemoveRaftVoterRequest { VoterId = 1, VoterDirectoryId = cluster[1].Node.Identity.NodeUuid },
-            0
-        );
+        var removed = await RemoveVoterAsync(client, cluster[1]);
         Assert.Equal((ErrorCode.None, ErrorCode.None), (added.ErrorCode, removed.ErrorCode));
 
         // Of voters 2, 3 and 4, only the new broker 4 is left. It needs the vote of broker 3, whose metadata does not
@@ -74,16 +71,16 @@ public sealed class GrowthTests
     public async Task Removing_a_live_voter_is_rejected_while_another_is_down()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
+        await TestCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers.Count == 3)
+        );
         await cluster.StopAsync(3);
         await TestCluster.EventuallyAsync(() =>
             cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers[3].IsFenced)
         );
         using var client = await RawClient.ConnectAsync(cluster[await cluster.ControllerAsync()].KafkaEndpoints[0]);
 
-        var removed = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-            new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = cluster[2].Node.Identity.NodeUuid },
-            0
-        );
+        var removed = await RemoveVoterAsync(client, cluster[2]);
 
         Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);
         Assert.EndsWith("Start or remove these voters first: 3.", removed.ErrorMessage, StringComparison.Ordinal);
@@ -104,5 +101,23 @@ public sealed class GrowthTests
         var created = await cluster[1]
             .Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         Assert.Equal(ErrorCode.None, created["orders"].Error);
+    }
+
+    /// <summary>Retries while several voters are reported as down: a running broker can miss heartbeats.</summary>
+    private static async Task<RemoveRaftVoterResponse> RemoveVoterAsync(RawClient client, BrokerServer voter)
+    {
+        var identity = voter.Node.Identity;
+        var request = new RemoveRaftVoterRequest
+        {
+            VoterId = identity.Node.Value,
+            VoterDirectoryId = identity.NodeUuid,
+        };
+        RemoveRaftVoterResponse response = new();
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            response = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(request, 0);
+            return response.ErrorMessage?.Split("voters first: ") is not [_, var down] || down.Split(',').Length == 1;
+        });
+        return response;
     }
 }

@@ -87,9 +87,11 @@ public sealed class LimitTests
         var (broker, time) = await StartWithFakeTimeAsync();
         await using var _ = broker;
         using var client = await broker.ConnectAsync();
-        await AskAsync(client);
 
-        await client.SendRawAsync(new byte[] { 0, 0, 1, 0, 0, 3 });
+        // The response to the first request shows that the broker has read the beginning of the second.
+        byte[] incomplete = [0, 0, 1, 0, 0, 3];
+        await client.SendRawAsync((byte[])[.. client.Encode(new ApiVersionsRequest(), 0).Span, .. incomplete]);
+        await client.ReadAsync<ApiVersionsResponse>();
         await AdvanceUntilAsync(time, broker, ConnectionCloseReason.Idle, atMost: TimeSpan.FromMinutes(2));
 
         await client.AssertClosedAsync();
