@@ -123,7 +123,7 @@ rolls_back_to_an_empty_broker() {
   plan there alone 3
   execute there back || return 1
   completed there alone || return 1
-  until_expect "moved away" grep -h "alone-0 was reassigned" "$work/err-1" "$work/out-1" || return 1
+  until_expect "to other brokers" grep -h "alone-0 was reassigned" "$work/err-1" "$work/out-1" || return 1
   execute back again --throttle 1 || return 1
   crash 3
   pending back || return 1

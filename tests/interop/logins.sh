@@ -114,7 +114,7 @@ refusal_of() { # CLIENT
 # the second one extended the session.
 logs_in_thrice() { # NAME
   local end=$((SECONDS + 60))
-  until grep -oE "127\.0\.0\.1:[0-9]+ \(client.id '$1'[^)]*\) is User:" "$work/err" | cut -d ' ' -f 1 | sort | uniq -c | awk '$1 >= 3 { found = 1 } END { exit !found }'; do
+  until grep -oE "127\.0\.0\.1:[0-9]+ \(client.id '$1'[^)]*\) as User:" "$work/err" | cut -d ' ' -f 1 | sort | uniq -c | awk '$1 >= 3 { found = 1 } END { exit !found }'; do
     [ $SECONDS -lt $end ] || { grep -F "'$1'" "$work/err"; return 1; }
     sleep 0.2
   done
