@@ -11,7 +11,7 @@ public sealed class TlsTests : IDisposable
 {
     private readonly X509Certificate2 _authority = Create("CN=test authority", issuer: null);
     private readonly X509Certificate2 _broker;
-    private readonly X509Certificate2 _stranger = Create("CN=stranger", issuer: null);
+    private readonly X509Certificate2 _untrusted = Create("CN=untrusted", issuer: null);
 
     public TlsTests() => _broker = Create("CN=broker", _authority);
 
@@ -35,7 +35,7 @@ public sealed class TlsTests : IDisposable
     [Fact]
     public async Task An_untrusted_certificate_is_rejected()
     {
-        await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _stranger));
+        await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _untrusted));
         await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker));
         a.Introduce(b);
 
@@ -122,7 +122,7 @@ public sealed class TlsTests : IDisposable
     public async Task While_tls_is_being_enabled_a_rejected_certificate_is_reported_but_blocks_no_peer()
     {
         await using var a = await TestPeer.StartAsync(1, configure: options =>
-            With(options, _stranger) with
+            With(options, _untrusted) with
             {
                 IsTlsRequired = false,
             }
@@ -176,7 +176,7 @@ public sealed class TlsTests : IDisposable
     {
         _authority.Dispose();
         _broker.Dispose();
-        _stranger.Dispose();
+        _untrusted.Dispose();
     }
 
     private static X509Certificate2 Create(string name, X509Certificate2? issuer)

@@ -24,7 +24,7 @@ public sealed partial class Cluster
         ProduceFor(3 * ElectionTimeoutMs);
         if (!_nodes.TrueForAll(static node => node.IsUp))
             return;
-        _world.Statistics.Sometimes("majority lost for good");
+        _world.Statistics.Sometimes("majority lost permanently");
         _reassignments.Forget();
         for (var group = 0; group < _groups.Count; group++)
             ChooseSurvivor(group, survivor);

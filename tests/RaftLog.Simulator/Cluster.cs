@@ -250,7 +250,7 @@ public sealed partial class Cluster
     private void Joined(Node node, Formation formation)
     {
         if (node.WasWiped && !formation.IsVoter(node.Member.Node, node.Member.ReplicaUuid))
-            _world.Statistics.Sometimes("wiped node joined as a stranger");
+            _world.Statistics.Sometimes("wiped node joined as a new node");
         if (!_formation.Formed(node, formation))
             return;
         _world.Note("formed", node.Id, formation.Voters.Length, 0, 0);

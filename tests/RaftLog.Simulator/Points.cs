@@ -44,7 +44,7 @@ internal static class Points
         "cluster formed after a restart",
         "forming went on after a restart",
         "look without an answer",
-        "wiped node joined as a stranger",
+        "wiped node joined as a new node",
         "leader fell asleep",
         "leader woke",
         "suspect replica",

@@ -94,7 +94,7 @@ if command -v kcat >/dev/null; then
     for kind in "${refused[@]}"; do
       check "kcat: is refused with a $kind password ($mechanism)" kcat_is_refused "$mechanism" $user "$kind-secret"
     done
-    check "kcat: gets the same error for an unknown user ($mechanism)" kcat_is_refused "$mechanism" stranger $password
+    check "kcat: gets the same error for an unknown user ($mechanism)" kcat_is_refused "$mechanism" unknown $password
   done
   check "kcat: gets nothing without a login" kcat_without_a_login_is_refused
 else

@@ -58,10 +58,10 @@ credits() {
 
 # refuses_library XML: asserts that packaging fails for a library with this XML in its nuspec.
 refuses_library() {
-  mkdir -p "$work/stranger/1.0"
-  echo "<package><metadata>$1</metadata></package>" >"$work/stranger/1.0/stranger.nuspec"
-  jq -n --arg work "$work" '{targets: {any: {"Stranger/1.0": {type: "package", runtime: {"Stranger.dll": {}}}}}, packageFolders: {($work): {}}, project: {frameworks: {}}}' >"$work/assets.json"
-  ! python3 "$repository/clients/packing/notices/notices.py" any "$work/assets.json" 2>"$work/refusal" && grep '^notices.py: Stranger ' "$work/refusal"
+  mkdir -p "$work/unknown/1.0"
+  echo "<package><metadata>$1</metadata></package>" >"$work/unknown/1.0/unknown.nuspec"
+  jq -n --arg work "$work" '{targets: {any: {"Unknown/1.0": {type: "package", runtime: {"Unknown.dll": {}}}}}, packageFolders: {($work): {}}, project: {frameworks: {}}}' >"$work/assets.json"
+  ! python3 "$repository/clients/packing/notices/notices.py" any "$work/assets.json" 2>"$work/refusal" && grep '^notices.py: Unknown ' "$work/refusal"
 }
 check "notices: a library without a licence is refused" refuses_library ""
 check "notices: so is one whose licence is new to us" refuses_library '<license type="expression">AGPL-3.0-only</license>'

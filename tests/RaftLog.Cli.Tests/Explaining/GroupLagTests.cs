@@ -170,7 +170,7 @@ public class GroupLagTests(LiveCluster live)
         );
         Assert.Contains("poison", (await scene.Shell.DoAsync(seen.Command)).Out, StringComparison.Ordinal);
         await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
-        await using var mended = BackgroundProgram.Member(scene, scene.Orders, "worker", BackgroundProgram.Reads());
+        await using var repaired = BackgroundProgram.Member(scene, scene.Orders, "worker", BackgroundProgram.Reads());
         await ExplainOutput.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records.");
 
         static async Task SeekAsync(

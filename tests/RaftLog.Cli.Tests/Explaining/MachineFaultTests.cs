@@ -78,14 +78,14 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
             seen.Evidence.Contains("refused", StringComparison.Ordinal)
         );
 
-        var starting = _machines[2].StartAsync(_machines, other.Issue("stranger"), other.CaFile, giveUp.Token);
+        var starting = _machines[2].StartAsync(_machines, other.Issue("untrusted"), other.CaFile, giveUp.Token);
 
         var seen = await ExplainOutput.ByAsync(_shell, Question, "certificate", static seen =>
-            seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal)
+            seen.Evidence.Contains("CN=untrusted", StringComparison.Ordinal)
         );
         Assert.Equal("Broker 3 is disconnected from its peers, because a TLS certificate was rejected.", seen.Problem);
         Assert.Contains(
-            "its certificate is refused: CN=stranger is not trusted",
+            "its certificate is refused: CN=untrusted is not trusted",
             seen.Evidence,
             StringComparison.Ordinal
         );

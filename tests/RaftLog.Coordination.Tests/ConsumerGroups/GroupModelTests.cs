@@ -37,7 +37,7 @@ public sealed class GroupModelTests
         private readonly GroupHarness _bench = new(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
         private readonly GroupModel _model = new();
         private readonly List<(RecordedRequest Asked, Expected Expected)> _waiting = [];
-        private readonly List<string> _everSeen = ["stranger"];
+        private readonly List<string> _everSeen = ["unknown"];
         private long _committed;
 
         internal void Step(int kind, int which, int jitterMs)

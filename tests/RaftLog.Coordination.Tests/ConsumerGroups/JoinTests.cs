@@ -135,9 +135,9 @@ public sealed class JoinTests
     {
         var bench = new GroupHarness();
 
-        Assert.Equal(ErrorCode.UnknownMemberId, bench.Join("stranger").Join.ErrorCode);
+        Assert.Equal(ErrorCode.UnknownMemberId, bench.Join("unknown").Join.ErrorCode);
         bench.StableGroup();
-        Assert.Equal(ErrorCode.UnknownMemberId, bench.Join("stranger").Join.ErrorCode);
+        Assert.Equal(ErrorCode.UnknownMemberId, bench.Join("unknown").Join.ErrorCode);
     }
 
     [Fact]

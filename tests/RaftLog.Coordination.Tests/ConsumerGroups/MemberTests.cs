@@ -37,7 +37,7 @@ public sealed class MemberTests
         var (follower, _) = bench.JoinTwice();
         bench.Advance(9000);
 
-        bench.Sync(leader, 1, assignments: [(leader, "all"), ("stranger", "some")]);
+        bench.Sync(leader, 1, assignments: [(leader, "all"), ("unknown", "some")]);
 
         Assert.Equal(0, bench.Sync(follower, 1).Sync.Assignment.Length);
     }
@@ -59,7 +59,7 @@ public sealed class MemberTests
         var bench = new GroupHarness();
         var members = bench.StableGroup();
 
-        Assert.Equal(ErrorCode.UnknownMemberId, bench.Sync("stranger", 1).Sync.ErrorCode);
+        Assert.Equal(ErrorCode.UnknownMemberId, bench.Sync("unknown", 1).Sync.ErrorCode);
         Assert.Equal(ErrorCode.IllegalGeneration, bench.Sync(members[0], 2).Sync.ErrorCode);
         Assert.Equal(ErrorCode.InconsistentGroupProtocol, Sync(bench, members[0], "consumer", "sticky"));
         Assert.Equal(ErrorCode.InconsistentGroupProtocol, Sync(bench, members[0], "connect", "range"));
@@ -120,7 +120,7 @@ public sealed class MemberTests
         bench.Sync(leader, 1, assignments: [(leader, "a")]);
         Assert.Equal(ErrorCode.None, bench.Heartbeat(leader, 1));
         Assert.Equal(ErrorCode.IllegalGeneration, bench.Heartbeat(leader, 0));
-        Assert.Equal(ErrorCode.UnknownMemberId, bench.Heartbeat("stranger", 1));
+        Assert.Equal(ErrorCode.UnknownMemberId, bench.Heartbeat("unknown", 1));
         bench.JoinTwice();
         Assert.Equal(ErrorCode.RebalanceInProgress, bench.Heartbeat(leader, 1));
     }
@@ -212,7 +212,7 @@ public sealed class MemberTests
         var members = bench.StableGroup(3);
         var rebalances = bench.Rebalances.Count;
 
-        var response = bench.Leave((members[1], null), ("stranger", null), (members[2], "no-instance"));
+        var response = bench.Leave((members[1], null), ("unknown", null), (members[2], "no-instance"));
 
         Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal(
@@ -229,7 +229,7 @@ public sealed class MemberTests
         var bench = new GroupHarness();
         var members = bench.StableGroup();
 
-        Assert.Equal(ErrorCode.UnknownMemberId, LeaveOld(bench, "stranger").ErrorCode);
+        Assert.Equal(ErrorCode.UnknownMemberId, LeaveOld(bench, "unknown").ErrorCode);
         var left = LeaveOld(bench, members[0]);
 
         Assert.Equal(ErrorCode.None, left.ErrorCode);

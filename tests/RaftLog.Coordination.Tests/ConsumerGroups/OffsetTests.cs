@@ -43,7 +43,7 @@ public sealed class OffsetTests
         Assert.Equal(ErrorCode.None, bench.Commit(1, members[0], 1));
         Assert.Equal(ErrorCode.IllegalGeneration, bench.Commit(2, members[0], 0));
         Assert.Equal(ErrorCode.IllegalGeneration, bench.Commit(2, members[0], 2));
-        Assert.Equal(ErrorCode.UnknownMemberId, bench.Commit(2, "stranger", 1));
+        Assert.Equal(ErrorCode.UnknownMemberId, bench.Commit(2, "unknown", 1));
         Assert.Equal(ErrorCode.UnknownMemberId, bench.Commit(2));
         Assert.Equal(1, bench.FetchOne().CommittedOffset);
     }

@@ -9,7 +9,7 @@ namespace RaftLog.Raft.Tests.Harness;
 /// and after <c>----</c> the transcript they give. Commands:
 /// <list type="bullet">
 /// <item>
-/// <c>cluster voters=3 [learners=] [strangers=] [prevote=off] [window=]</c> · <c>preload n term t1 t2 …</c>
+/// <c>cluster voters=3 [learners=] [nonmembers=] [prevote=off] [window=]</c> · <c>preload n term t1 t2 …</c>
 /// </item>
 /// <item>
 /// <c>elect n</c> (delivers everything) · <c>campaign n</c> · <c>propose n text…</c> · <c>tick [n]</c> · <c>quiet
@@ -176,7 +176,7 @@ internal sealed class ScriptRunner
         _cluster = new RaftTestCluster(
             number("voters"),
             number("learners"),
-            nonMembers: number("strangers"),
+            nonMembers: number("nonmembers"),
             configure: options =>
                 options with
                 {

@@ -66,7 +66,7 @@ public sealed class AdminAccessTests : IDisposable
     [InlineData("Bearer", "0123456789abcdee", "its token does not match admin.tokenFile")]
     [InlineData("Bearer", "", "its token does not match admin.tokenFile")]
     [InlineData("Basic", "YWRtaW46d3Jvbmctc2VjcmV0", "as 'admin' on listener admin: wrong user or password")]
-    [InlineData("Basic", "c3RyYW5nZXI6Zmlyc3Qtc2VjcmV0", "on listener admin: wrong user or password")]
+    [InlineData("Basic", "dW5rbm93bjpmaXJzdC1zZWNyZXQ=", "on listener admin: wrong user or password")]
     [InlineData("Basic", "no base64", "on listener admin: malformed PLAIN message")]
     [InlineData("Digest", "YWRtaW46Zmlyc3Qtc2VjcmV0", "on listener admin: malformed PLAIN message")]
     public async Task Wrong_credentials_get_no_access_and_no_information(string scheme, string parameter, string said)
@@ -81,7 +81,7 @@ public sealed class AdminAccessTests : IDisposable
 
         Assert.True(_log.HasMessage(said), string.Join('\n', _log.Lines));
         Assert.False(_log.HasMessage("secret"));
-        Assert.False(_log.HasMessage("'stranger'"));
+        Assert.False(_log.HasMessage("'unknown'"));
     }
 
     [Fact]

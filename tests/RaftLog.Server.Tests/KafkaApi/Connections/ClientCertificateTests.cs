@@ -43,7 +43,7 @@ public sealed class ClientCertificateTests : IDisposable
 
         using var client = await RawClient.ConnectAsync(
             broker.EndPoint,
-            TlsHandshake.StrangerDialling(_authority.Issue("Billing"))
+            TlsHandshake.ClientPresenting(_authority.Issue("Billing"))
         );
         await client.CreateTopicAsync("t");
 
@@ -72,10 +72,10 @@ public sealed class ClientCertificateTests : IDisposable
         {
             using var client = await RawClient.ConnectAsync(
                 broker.KafkaEndpoints[0],
-                TlsHandshake.StrangerDialling(_authority.Issue("a", extension: names.Build()))
+                TlsHandshake.ClientPresenting(_authority.Issue("a", extension: names.Build()))
             );
             await AskAsync(client);
-            await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("b")), SslProtocols.None);
+            await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(_authority.Issue("b")), SslProtocols.None);
         }
 
         AssertLogged($"{principal} at ");
@@ -93,8 +93,8 @@ public sealed class ClientCertificateTests : IDisposable
         await using (var broker = await StartAsync(Listener(TlsClientAuth.Require, "RULE:CN=b.*/b/")))
         {
             await AssertRefusedAsync(broker, Nobody(), version);
-            await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(theirs.Issue("billing")), version);
-            await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("audit")), version);
+            await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(theirs.Issue("billing")), version);
+            await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(_authority.Issue("audit")), version);
         }
 
         AssertLogged(
@@ -117,7 +117,7 @@ public sealed class ClientCertificateTests : IDisposable
             for (var i = 0; i < 10; i++)
             {
                 using var theirs = new TestAuthority($"{i}, DC={new string('x', 5000)}");
-                await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(theirs.Self), SslProtocols.Tls13);
+                await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(theirs.Self), SslProtocols.Tls13);
             }
         }
 
@@ -137,12 +137,12 @@ public sealed class ClientCertificateTests : IDisposable
         using var nobody = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], Nobody());
         using var billing = await RawClient.ConnectAsync(
             broker.KafkaEndpoints[0],
-            TlsHandshake.StrangerDialling(_authority.Issue("billing"))
+            TlsHandshake.ClientPresenting(_authority.Issue("billing"))
         );
         await AskAsync(nobody);
         await AskAsync(billing);
 
-        await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(theirs.Issue("billing")), SslProtocols.None);
+        await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(theirs.Issue("billing")), SslProtocols.None);
     }
 
     [Fact]
@@ -217,7 +217,7 @@ public sealed class ClientCertificateTests : IDisposable
     private static SslClientAuthenticationOptions Nobody()
     {
         using var any = new TestAuthority("any");
-        var options = TlsHandshake.StrangerDialling(any.Issue("any"));
+        var options = TlsHandshake.ClientPresenting(any.Issue("any"));
         options.ClientCertificateContext = null;
         return options;
     }

@@ -63,10 +63,10 @@ public sealed class RevokedCertificateTests : IDisposable
             new TestBrokerOptions { Tls = tls, ConnectionTime = time }
         );
         var stolen = _partner.Issue("billing");
-        using var thief = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(stolen));
+        using var thief = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.ClientPresenting(stolen));
         using var other = await RawClient.ConnectAsync(
             broker.EndPoint,
-            TlsHandshake.StrangerDialling(department.Issue("audit"), department.Pem)
+            TlsHandshake.ClientPresenting(department.Issue("audit"), department.Pem)
         );
         await AskAsync(thief);
         await AskAsync(other);
@@ -87,7 +87,7 @@ public sealed class RevokedCertificateTests : IDisposable
         Assert.NotNull(
             await Record.ExceptionAsync(async () =>
             {
-                using var again = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(stolen));
+                using var again = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.ClientPresenting(stolen));
                 await AskAsync(again);
             })
         );
@@ -118,9 +118,9 @@ public sealed class RevokedCertificateTests : IDisposable
         var stolen = _ours.Issue("billing");
         using var client = await RawClient.ConnectAsync(
             broker.KafkaEndpoints[0],
-            TlsHandshake.StrangerDialling(stolen)
+            TlsHandshake.ClientPresenting(stolen)
         );
-        using var scraper = await RawClient.ConnectAsync(broker.AdminEndpoint, TlsHandshake.StrangerDialling(stolen));
+        using var scraper = await RawClient.ConnectAsync(broker.AdminEndpoint, TlsHandshake.ClientPresenting(stolen));
         await AskAsync(client);
         await scraper.SendRawAsync("HEAD /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
         using var response = new StreamReader(scraper.Tls, leaveOpen: true);

@@ -31,8 +31,8 @@ public sealed class CertificateTrustTests : IDisposable
         var shown = issuer.Issue("other", issuerAddress: $"http://{listener.LocalEndpoint}/issuer.crt");
         var broker = Open(_folder.Write("broker", root));
 
-        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(shown), broker.ServerOptions());
-        var (dialling, _) = await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(shown));
+        var (_, accepting) = await ShakeHandsAsync(ClientPresenting(shown), broker.ServerOptions());
+        var (dialling, _) = await ShakeHandsAsync(broker.Dialling(), ServerPresenting(shown));
         var own = Record.Exception(() => Open(_folder.Write("other", shown, root.Pem)));
 
         listener.Stop();
@@ -59,14 +59,14 @@ public sealed class CertificateTrustTests : IDisposable
 
         Assert.IsType<AuthenticationException>(
             (
-                await ShakeHandsAsync(StrangerDialling(theirs.Issue("a"), theirs.Pem, root.Pem), one.ServerOptions())
+                await ShakeHandsAsync(ClientPresenting(theirs.Issue("a"), theirs.Pem, root.Pem), one.ServerOptions())
             ).Accepting
         );
         Assert.IsType<AuthenticationException>(
-            (await ShakeHandsAsync(StrangerDialling(root.Issue("b"), root.Pem), one.ServerOptions())).Accepting
+            (await ShakeHandsAsync(ClientPresenting(root.Issue("b"), root.Pem), one.ServerOptions())).Accepting
         );
         Assert.IsType<PeerCertificateException>(
-            (await ShakeHandsAsync(one.Dialling(), StrangerAccepting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling
+            (await ShakeHandsAsync(one.Dialling(), ServerPresenting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling
         );
     }
 
@@ -95,11 +95,11 @@ public sealed class CertificateTrustTests : IDisposable
         {
             Assert.IsType<AuthenticationException>(
                 (
-                    await ShakeHandsAsync(StrangerDialling(forged.Issue("intruder"), chain), broker.ServerOptions())
+                    await ShakeHandsAsync(ClientPresenting(forged.Issue("intruder"), chain), broker.ServerOptions())
                 ).Accepting
             );
             Assert.IsType<PeerCertificateException>(
-                (await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(forged.Issue("intruder"), chain))).Dialling
+                (await ShakeHandsAsync(broker.Dialling(), ServerPresenting(forged.Issue("intruder"), chain))).Dialling
             );
         }
     }
@@ -117,7 +117,7 @@ public sealed class CertificateTrustTests : IDisposable
 
         Assert.IsType<AuthenticationException>(
             (
-                await ShakeHandsAsync(StrangerDialling(made, stolen.Certificate, ours.Pem), broker.ServerOptions())
+                await ShakeHandsAsync(ClientPresenting(made, stolen.Certificate, ours.Pem), broker.ServerOptions())
             ).Accepting
         );
     }
@@ -159,9 +159,9 @@ public sealed class CertificateTrustTests : IDisposable
             @"its extended key usage does not allow both server and client authentication.*$"
         );
 
-        void AssertRefused((string, string) own, TestAuthority believed, string why)
+        void AssertRefused((string, string) own, TestAuthority trusted, string why)
         {
-            var files = _folder.Write("a", own, believed.Pem);
+            var files = _folder.Write("a", own, trusted.Pem);
             var rejection = Assert.Throws<BrokerStartException>(() => Open(files));
             Assert.StartsWith(
                 $"cluster.listener.tls.certificate: {files.Certificate} cannot be used: ",

@@ -35,7 +35,7 @@ public sealed class PeerTlsTests : IDisposable
         var acceptor = Open(_folder.Write("broker", authority));
 
         var (_, accepting) = await ShakeHandsAsync(
-            StrangerDialling(outsider.Issue("intruder")),
+            ClientPresenting(outsider.Issue("intruder")),
             acceptor.ServerOptions()
         );
 
@@ -55,7 +55,7 @@ public sealed class PeerTlsTests : IDisposable
         using var outsider = new TestAuthority("theirs");
         var dialler = Open(_folder.Write("broker", authority));
 
-        var (dialling, _) = await ShakeHandsAsync(dialler.Dialling(), StrangerAccepting(outsider.Issue("intruder")));
+        var (dialling, _) = await ShakeHandsAsync(dialler.Dialling(), ServerPresenting(outsider.Issue("intruder")));
 
         Assert.IsType<PeerCertificateException>(dialling);
         var line = Assert.Single(_log.Lines);
@@ -96,7 +96,7 @@ public sealed class PeerTlsTests : IDisposable
         var acceptor = Open(_folder.Write("broker", authority));
 
         var (_, accepting) = await ShakeHandsAsync(
-            StrangerDialling(authority.Issue("late", until: -1)),
+            ClientPresenting(authority.Issue("late", until: -1)),
             acceptor.ServerOptions()
         );
 

@@ -11,10 +11,10 @@ internal sealed class TlsFolder : IDisposable
 
     /// <summary>
     /// Writes the TLS files of a broker that has a certificate from <paramref name="issuer"/> and trusts
-    /// <paramref name="believed"/>.
+    /// <paramref name="trusted"/>.
     /// </summary>
-    internal PeerTlsOptions Write(string name, TestAuthority issuer, TestAuthority? believed = null) =>
-        Write(name, issuer.Issue(name), (believed ?? issuer).Pem);
+    internal PeerTlsOptions Write(string name, TestAuthority issuer, TestAuthority? trusted = null) =>
+        Write(name, issuer.Issue(name), (trusted ?? issuer).Pem);
 
     /// <summary>The files of a broker with this certificate.</summary>
     internal PeerTlsOptions Write(

@@ -18,7 +18,7 @@ internal static class TlsHandshake
         broker.ClientOptions(new PeerAddress("localhost", 1));
 
     /// <summary>Options for a TLS client that presents this certificate.</summary>
-    internal static SslClientAuthenticationOptions StrangerDialling(
+    internal static SslClientAuthenticationOptions ClientPresenting(
         (string Certificate, string Key) shown,
         params string[] chain
     ) =>
@@ -32,7 +32,7 @@ internal static class TlsHandshake
         };
 
     /// <summary>Options for a TLS server that presents this certificate.</summary>
-    internal static SslServerAuthenticationOptions StrangerAccepting(
+    internal static SslServerAuthenticationOptions ServerPresenting(
         (string Certificate, string Key) shown,
         params string[] chain
     ) => new() { ServerCertificateContext = Context(shown, chain) };
