@@ -47,9 +47,8 @@ internal sealed class GroupFailoverSuite(
         for (var i = 0; i < kills; i++)
         {
             Require(view);
-            var victim = (await many.CoordinatorsAsync())
-                .Values.Where(static node => node > 0)
-                .GroupBy(static node => node)
+            var victim = (await many.CoordinatorsAsync(RecoveryMax))
+                .Values.GroupBy(static node => node)
                 .OrderByDescending(static g => g.Count())
                 .First();
             var clock = Stopwatch.StartNew();

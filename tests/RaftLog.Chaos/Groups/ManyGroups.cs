@@ -21,6 +21,15 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
     ];
     private long _position;
 
+    /// <summary>Retries until every group has a coordinator: a restarted broker may not know the leaders yet.</summary>
+    internal async Task<Dictionary<string, int>> CoordinatorsAsync(TimeSpan atMost)
+    {
+        Dictionary<string, int> found = [];
+        return await Polling.UntilAsync(async () => !(found = await CoordinatorsAsync()).ContainsValue(-1), atMost)
+            ? found
+            : throw new TimeoutException($"Some groups have no coordinator after {atMost}.");
+    }
+
     /// <summary>Returns each group's coordinator node id according to one broker; -1 if there is none.</summary>
     internal async Task<Dictionary<string, int>> CoordinatorsAsync(IReadOnlyCollection<string>? of = null)
     {
