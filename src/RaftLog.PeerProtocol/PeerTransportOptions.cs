@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 
@@ -146,9 +147,9 @@ public sealed record PeerTransportOptions
         Require(PendingHandshakesMax > 0 && CallsInProgressMax > 0, nameof(PendingHandshakesMax));
     }
 
-    private static void Require(bool holds, string name)
+    private static void Require(bool holds, string name, [CallerArgumentExpression(nameof(holds))] string? condition = null)
     {
         if (!holds)
-            throw new ArgumentException("The value is out of range.", name);
+            throw new ArgumentException($"Invalid peer transport options: expected {condition}.", name);
     }
 }

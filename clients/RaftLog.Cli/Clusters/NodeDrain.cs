@@ -29,7 +29,7 @@ internal sealed class NodeDrain()
         // A new broker is indistinguishable from one that was just drained.
         run.Terminal.WriteInfo(
             runner.EmptyTargets.Select(static target =>
-                $"Broker {target} has no replicas and will receive some. If you plan to remove it too, stop it first."
+                $"This drain will reassign replicas to broker {target}, which is empty. If you plan to remove that broker too, stop it first."
             )
         );
 

@@ -13,7 +13,8 @@ internal sealed class TopicDiscardCorrupt : Verb
     private const string Kind = "CorruptRangeDiscard";
 
     private const string MarkerWarning =
-        "A discarded batch may have been a transaction marker. That transaction may then hang, or share the outcome of its producer's next transaction.";
+        "A discarded batch may have been a transaction marker. Without its marker, a transaction stays open, "
+ + "or is committed or aborted together with its producer's next transaction.";
 
     private const int ListingsMax = 5;
 

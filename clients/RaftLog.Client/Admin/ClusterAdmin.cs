@@ -210,7 +210,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
                 throw retryDeadline.Failure(
                     new Problem(
                         ErrorCode.InvalidUpdateVersion,
-                        Detail: $"Feature {name} is at level {feature.Level}, above {level}."
+                        Detail: $"Feature {name} is at level {feature.Level} and cannot be downgraded to {level}."
                     )
                 );
         }

@@ -44,7 +44,7 @@ public sealed class ConsumedBatch<TKey, TValue> : IReadOnlyList<ConsumedRecord<T
     internal BatchOrigin Origin =>
         _origin
         ?? throw new InvalidOperationException(
-            "This batch was not read by a consumer. A transaction needs a batch of ReadBatchesAsync."
+            "This batch was not read by a consumer. Pass the transaction a batch returned by ReadBatchesAsync."
         );
 
     /// <summary>Gets the record at an index.</summary>

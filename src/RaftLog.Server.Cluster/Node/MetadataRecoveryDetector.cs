@@ -91,7 +91,9 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
                 return;
             var location = BrokerStorage.PathOf(_node.Options.Node);
             throw new BrokerStartException(
-                $"The metadata recovery in {location} was interrupted. Finish it: raftlog broker metadata recover {location}. If you have recovered another directory since, start that broker first."
+                $"The metadata recovery in {location} was interrupted. "
+ + $"Finish it: raftlog broker metadata recover {location}. "
+ + "If you have since run that command on another broker's data directory, start that broker first."
             );
         }
     }

@@ -17,7 +17,7 @@ internal static partial class ConnectionLog
     [LoggerMessage(
         5002,
         LogLevel.Warning,
-        "Rejected a connection from {Address} on listener {Listener}: connection limit reached (network.{Limit} is {Allowed})."
+        "Rejected a connection from {Address} on listener {Listener}: connection limit reached ({Limit} is {Allowed})."
     )]
     internal static partial void ConnectionRefused(
         ILogger logger,

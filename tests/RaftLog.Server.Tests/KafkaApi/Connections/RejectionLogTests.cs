@@ -125,7 +125,7 @@ public sealed class RejectionLogTests : IDisposable
 
         AssertSaid(
             "Rejected a connection from 127.0.0.1:",
-            "on listener external: connection limit reached (network.connectionsMax is 1)."
+            "on listener external: connection limit reached (connectionsMax is 1)."
         );
     }
 

@@ -40,6 +40,6 @@ public sealed class WaitingConnectionTests
             await Task.WhenAny(first.ReadFrameAsync(), second.ReadFrameAsync());
         });
 
-        Assert.True(log.HasMessage("connection limit reached (network.connectionsMax is 1)"));
+        Assert.True(log.HasMessage("connection limit reached (connectionsMax is 1)"));
     }
 }
