@@ -170,7 +170,7 @@ public sealed class BrokerProcessTests : IDisposable
     public void The_sample_systemd_unit_matches_the_requirements_of_the_broker()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        // the tests run inside of the repository
+        // The tests run inside of the repository.
         while (!File.Exists(Path.Combine(folder.FullName, "RaftLog.sln")))
             folder = folder.Parent!;
         var unit = File.ReadLines(Path.Combine(folder.FullName, "docs", "deploy", "raftlog-broker.service"))

@@ -52,7 +52,7 @@ public class EveryVerbTests(LiveCluster live)
         Assert.DoesNotContain(LiveCluster.Password, outcome.Out + outcome.Error, StringComparison.Ordinal);
         Assert.DoesNotMatch(@"\A(\{|\[|kind: )", outcome.Out); // JSON or YAML
         Assert.DoesNotMatch(@"[\p{Cc}-[\n\t]]|[^\n]\z", outcome.Out); // colour codes, or no final newline
-        // the name of a type in place of a value
+        // The name of a type in place of a value.
         Assert.DoesNotMatch(@"RaftLog\.Cli\.|System\.[\w.]+(`|\[\])", outcome.Out + outcome.Error);
         if (All[verb].Name is "list" or "nodes" or "lag" && outcome.Lines is [var headings, .. var rows])
         {

@@ -181,7 +181,7 @@ public sealed class ExactlyOnceTests
         await Waiting.UntilAsync(async () =>
             (invoices = await cluster[1].ReadRecordsAsync("invoices")).Count(r => r.Value == sent[^1]) >= Partitions
         );
-        // no tombstones
+        // No tombstones.
         Assert.All(invoices.GroupBy(static r => r.Key, static r => r.Value!), values => Assert.Equal(sent, values));
     }
 

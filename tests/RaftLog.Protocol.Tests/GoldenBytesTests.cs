@@ -342,7 +342,7 @@ public sealed class GoldenBytesTests
             TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed,
         };
         var created = new CreateTopicsResponse { Topics = [topic] };
-        // partitions and configs came with v5
+        // Partitions and configs came with v5.
         Check(2, created, "00000000 00000001 0001 74 0000 ffff", compareFields: false);
         Check(
             7,

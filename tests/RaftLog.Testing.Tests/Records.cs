@@ -22,7 +22,7 @@ internal static class Records
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var reader = client.CreateReader<string, string>(topic);
         var values = new List<string>();
-        // the tests send no tombstones
+        // The tests send no tombstones.
         await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel))
             values.Add(record.Value!);
         return values;

@@ -81,7 +81,7 @@ public sealed class TestClusterTests
     {
         await using var reader = client.CreateReader<string, string>("orders");
         var values = new List<string>();
-        // the tests send no tombstones
+        // The tests send no tombstones.
         await foreach (var record in reader.ReadAsync(Position.Earliest, until: Position.End, Cancel))
             values.Add(record.Value!);
         return values;

@@ -113,7 +113,7 @@ internal sealed class Ledger(History history)
 /// <summary>A record and its position.</summary>
 internal readonly record struct Entry(Item Item, int Partition, long Offset)
 {
-    // there are no tombstones
+    // There are no tombstones.
     internal static Entry Of(in ConsumedRecord<string, Item> record) =>
         new(record.Value!, record.Partition, record.Offset);
 

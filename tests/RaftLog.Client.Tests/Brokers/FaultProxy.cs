@@ -270,7 +270,7 @@ internal sealed class FaultProxy : IAsyncDisposable
             DecodeStatus.Done,
             ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body)
         );
-        // not null after decoding
+        // Not null after decoding.
         foreach (var partition in ((ProduceResponse)body!).Responses.SelectMany(static t => t.PartitionResponses))
             (partition.ErrorCode, partition.BaseOffset) = (ErrorCode.RequestTimedOut, -1);
         return Encode(api, version, header.CorrelationId, body);

@@ -121,7 +121,7 @@ public sealed class CoordinatorLifecycleTests
             .. Enumerable
                 .Range(0, OffsetsPartitions)
                 .SelectMany(partition => Client.ReadToEnd(bootstrap, "__consumer_offsets", partition))
-                // all have keys
+                // All have keys.
                 .Select(static record => GroupRecordCodec.Read(record.Message.Key!, record.Message.Value))
                 .OfType<OffsetRecord>(),
         ];

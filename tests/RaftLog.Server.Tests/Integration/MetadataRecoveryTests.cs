@@ -115,7 +115,7 @@ public sealed class MetadataRecoveryTests
         Assert.True(cluster.Log.HasMessage("does not list the topic of the folders late-0."));
         Assert.Contains(OldLog, scene.Quarantined(7));
         Assert.Contains(scene.Quarantined(7), static folder => folder.StartsWith("grown-1.", StringComparison.Ordinal));
-        // the lost reassignment is undone
+        // The lost reassignment is undone.
         await scene.PartitionAsync("moved", static partition => partition is { HasTarget: false, Leader.Value: 2 });
         Assert.Equal(1, await scene.ProduceAsync("moved"));
         var (newId, error) = await cluster[1].Member.Metadata.NextProducerIdAsync(Token);

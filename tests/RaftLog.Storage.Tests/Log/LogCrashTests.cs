@@ -204,7 +204,7 @@ public class LogCrashTests
         var disk = new SimulatedDisk(42);
         Run? run = null;
         var explored = CrashExplorer.Explore(
-            // set before the first change
+            // Set before the first change.
             disk,
             statesPerPoint,
             d => scenario(run = new Run(d)),

@@ -284,7 +284,7 @@ public sealed class StateJournalTests
 
         using (var file = disk.Open(StateJournal.Path, DiskOpenMode.ReadWrite))
         {
-            // the first of the two never reached the disk
+            // The first of the two never reached the disk.
             file.Write(new byte[JournalFormat.SlotBytes], JournalFormat.SlotBytes);
         }
 

@@ -164,7 +164,7 @@ public sealed class ConsumerGroupTests
         Assert.Equal(ErrorCode.None, committed);
         // A join response always has an assignment.
         Assert.Single((await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).Assignment!.TopicPartitions);
-        // the leave did not overtake the join
+        // The leave did not overtake the join.
         Assert.Equal(ErrorCode.None, (await subscriber.ReadAsync<ConsumerGroupHeartbeatResponse>()).ErrorCode);
     }
 

@@ -96,7 +96,7 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
                 _ when type == typeof(string) => filling == Filling.LongNames ? LongName
                 : index == 0 ? Name
                 : $"{index}".PadLeft(Name.Length, 'n'),
-                // equal hash codes
+                // Equal hash codes.
                 _ when type == typeof(Guid) => index == 0
                     ? topicId
                     : new Guid(index, 0, 0, BitConverter.GetBytes((long)index)),
@@ -135,7 +135,7 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
                 && longArray?.DeclaringType != element
             )
                 return new List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow>(); // a join requires it
-            // the request has arrays
+            // The request has arrays.
             if (
                 field != longArray
                 && (field.DeclaringType == ElementOf(longArray!) || !ArraysOf(element).Contains(longArray))

@@ -55,7 +55,7 @@ public sealed class RequestLimitTests
                 Partitions = [new()],
             }),
         };
-        // must not make the later partitions count more
+        // Must not make the later partitions count more.
         commit.Topics[0].Partitions[0].CommittedMetadata = new('m', 4096);
         var fetch = new FetchRequest();
         foreach (var name in names)
