@@ -18,7 +18,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     private readonly Queue<CatchUpRange> _ranges = new();
     private readonly Dictionary<RaftGroupId, Group> _groups = [];
     private readonly List<LogEntry> _entries = [];
-    private CatchUpRange? _unfinished;
+    private CatchUpRange? _current;
     private int _groupCount;
     private bool _isScheduled;
     private bool _isStopped;
@@ -58,7 +58,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     {
         lock (_gate)
         {
-            if (_isScheduled || _isStopped || (_ranges.Count == 0 && _unfinished is null))
+            if (_isScheduled || _isStopped || (_ranges.Count == 0 && _current is null))
                 return;
             if (link.Bulk.RaftConnection is not { } connection || !connection.Sender.HasDataCapacity)
                 return;
@@ -71,14 +71,18 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     /// <summary>Reads and sends one chunk. Blocks; called only on the reader thread.</summary>
     internal void ReadNext()
     {
-        if (TryTake(out var range))
+        if (CurrentOrNext() is { } range)
         {
             var rest = Read(range);
             lock (_gate)
             {
-                _unfinished = rest;
-                if (rest is null)
-                    Finish(range.Group);
+                // If Clear has dropped the range during the read, it no longer counts towards its group.
+                if (_current is not null)
+                {
+                    _current = rest;
+                    if (rest is null)
+                        Finish(range.Group);
+                }
             }
         }
 
@@ -110,9 +114,9 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         int dropped;
         lock (_gate)
         {
-            dropped = _ranges.Count + (_unfinished is null ? 0 : 1);
+            dropped = _ranges.Count + (_current is null ? 0 : 1);
             _ranges.Clear();
-            _unfinished = null;
+            _current = null;
             _groups.Clear();
             Volatile.Write(ref _groupCount, 0);
         }
@@ -128,18 +132,13 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         Clear();
     }
 
-    private bool TryTake(out CatchUpRange range)
+    private CatchUpRange? CurrentOrNext()
     {
         lock (_gate)
         {
-            if (_unfinished is { } unfinished)
-            {
-                _unfinished = null;
-                range = unfinished;
-                return true;
-            }
-
-            return _ranges.TryDequeue(out range!);
+            if (_current is null)
+                _ranges.TryDequeue(out _current);
+            return _current;
         }
     }
 
