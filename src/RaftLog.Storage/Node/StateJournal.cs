@@ -226,10 +226,10 @@ public sealed class StateJournal : IFlushable, IDisposable
             last = _lastTicket;
         while (SyncedTicket < last)
         {
-            Flush();
+            var canContinue = Flush();
             lock (_gate)
                 ThrowIfFailed();
-            if (IsStalledByFullDisk)
+            if (IsStalledByFullDisk && !canContinue)
                 throw new DiskException(
                     DiskFailure.Full,
                     Path,

@@ -329,6 +329,24 @@ public sealed class StateJournalTests
     }
 
     [Fact]
+    public void On_a_full_disk_the_reserve_lets_the_state_of_a_new_replica_become_durable()
+    {
+        var disk = new SimulatedDisk(1);
+        using var directory = DataDirectory.Open(disk, new() { Location = "memory", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
+        using var journal = StateJournal.Open(directory, new ManualFlushScheduler(), new() { ExtensionRecords = 4 });
+        directory.Reserve.TargetBytes = 1 << 20;
+        directory.Reserve.Refill(long.MaxValue);
+        disk.CapacityBytes = disk.UsedBytes;
+        for (var i = 0; i < 6; i++)
+            journal.Save(Group(i), State(1), null);
+
+        journal.MakeDurable();
+
+        Assert.Equal(6, journal.SyncedTicket);
+        Assert.True(directory.Reserve.IsInUse);
+    }
+
+    [Fact]
     public void A_full_disk_holds_saves_up_and_they_go_through_once_there_is_room()
     {
         var (disk, scheduler, listener) = (NewDisk(), new ManualFlushScheduler(), new Listener());
