@@ -45,8 +45,8 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     {
         var status = await CheckAccessAsync(context);
 
-        // A probe with credentials must not fail where an anonymous probe succeeds, or the orchestrator would kill the
-        // broker.
+        // If a health probe with credentials would get 403 or 503, treat it as an anonymous probe. It must not fail
+        // where an anonymous probe succeeds, or the orchestrator would kill the broker.
         if (
             status is StatusCodes.Status403Forbidden or StatusCodes.Status503ServiceUnavailable
             && AdminEndpoints.IsProbe(context.Request)
@@ -118,7 +118,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         var (client, presented) = await IdentifyAsync(context);
         return presented switch
         {
-            // The scraper token has no principal, so it is read-only.
+            // The scraper token has no principal, so it grants read access only.
             Credential.Token => isReading ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
             Credential.Password or Credential.Certificate => Authorize(
                 client,
@@ -155,7 +155,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         CancellationToken cancellationToken
     )
     {
-        // checked by the caller
+        // _users is not null: the caller has checked it.
         var authenticator = new SaslAuthenticator(_users!.Authentication, SaslSettings, client, cancellationToken);
         authenticator.SelectMechanism(SaslMechanisms.Plain, 1);
         await authenticator.AuthenticateAsync(PlainTokenOf(presented));

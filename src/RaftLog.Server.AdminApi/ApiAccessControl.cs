@@ -7,8 +7,8 @@ namespace RaftLog.Server.AdminApi;
 
 /// <summary>
 /// Controls access to the admin API. The API exposes records and changes the cluster, so access to metrics is not
-/// enough. Neither the scraper's token nor <c>admin.insecure</c> grants API access, and neither does loopback if any
-/// listener authenticates its clients (ADR 0025).
+/// enough. Neither the scraper's token nor <c>admin.insecure</c> grants API access. If any listener authenticates its
+/// clients, connecting over loopback does not grant access either (ADR 0025).
 /// </summary>
 /// <param name="options">The broker's options.</param>
 /// <param name="access">Authenticates the caller.</param>
@@ -22,8 +22,8 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
         options.Admin.Anonymous || (IsOnLoopback && !AdminChecks.RequiresAuthentication(options));
 
     /// <summary>
-    /// True if a Kafka listener validates client certificates with the same settings. A CA trusted only for metrics
-    /// must not authenticate Kafka principals.
+    /// True if a Kafka listener validates client certificates with the same TLS settings as the admin endpoint. A CA
+    /// trusted only for metrics must not authenticate Kafka principals.
     /// </summary>
     private bool AcceptsCertificates =>
         options.Listeners.Exists(listener =>

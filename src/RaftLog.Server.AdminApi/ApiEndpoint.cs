@@ -51,7 +51,7 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
         }
         catch (Exception e) when (!context.Response.HasStarted)
         {
-            // The request's only catch-all for unexpected exceptions.
+            // This is the only place that catches a request's unexpected exceptions.
             AdminApiLog.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
             await WriteProblemAsync(
                 context,

@@ -148,7 +148,8 @@ internal sealed class ApiRequest(
         if (json.StartsWith(Encoding.UTF8.Preamble))
             json = json[Encoding.UTF8.Preamble.Length..];
 
-        // A short body cannot exceed the limit. It goes straight to the serializer, whose errors have a path.
+        // A body of at most valuesMax bytes cannot hold too many values, so it is not scanned here. The serializer then
+        // reports any syntax error, and includes the JSON path.
         var reader = new Utf8JsonReader(json);
         var values = 0;
         while (json.Length > valuesMax && reader.Read())

@@ -30,7 +30,7 @@ internal sealed record ApiServices
     /// <summary>Looks up partition end offsets.</summary>
     public required HighWatermarkFetcher HighWatermarks { get; init; }
 
-    /// <summary>Bounds large requests.</summary>
+    /// <summary>The memory and concurrency limits for large requests.</summary>
     public required BulkLimits Bulk { get; init; }
 
     /// <summary>The maximum decompressed size of a batch that the record browser reads.</summary>

@@ -22,8 +22,8 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
     internal ClientIdentity Client => client;
 
     /// <summary>
-    /// Log lines reveal users, addresses and resource names. Reading them requires Alter on the cluster, which already
-    /// allows granting any ACL.
+    /// True if the caller may read the broker's log lines, which reveal users, addresses and resource names. This
+    /// requires Alter on the cluster, because a caller with that ACL could grant itself any other ACL.
     /// </summary>
     internal bool CanReadLog() => IsAuthorized(AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
 

@@ -24,8 +24,8 @@ internal sealed class HostCheck(BrokerOptions options)
         );
 
     /// <summary>
-    /// Checks the Host header of metrics and health requests on loopback. Probes with any other host name pass, but get
-    /// no details.
+    /// Checks the Host header of metrics and health requests on loopback. Probes with an untrusted host name are still
+    /// served, but get no details.
     /// </summary>
     internal Task InvokeAsync(HttpContext context, RequestDelegate next)
     {

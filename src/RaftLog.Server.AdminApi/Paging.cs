@@ -7,7 +7,7 @@ namespace RaftLog.Server.AdminApi;
 
 /// <summary>
 /// Keyset pagination. A token identifies the last item of a page rather than a count, so added or removed items do not
-/// shift the next page, and each broker can select its candidates before sending them.
+/// shift the next page. Each broker can also use the token to send only the items that could be on the page.
 /// </summary>
 /// <param name="Sort">The sort key, prefixed with <c>-</c> for descending order.</param>
 /// <param name="Limit">The maximum page size.</param>

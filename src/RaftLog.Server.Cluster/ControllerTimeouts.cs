@@ -7,7 +7,7 @@ namespace RaftLog.Server.Cluster;
 internal static class ControllerTimeouts
 {
     /// <summary>
-    /// For requests without a timeout of their own, in milliseconds; clients wait 30 s unless configured otherwise.
+    /// The timeout in milliseconds for requests without a timeout field. Clients wait 30 s by default.
     /// </summary>
     internal const int DefaultMs = 30_000;
 

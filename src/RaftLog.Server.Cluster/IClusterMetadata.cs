@@ -69,7 +69,7 @@ internal interface IClusterMetadata
 
     /// <summary>
     /// Waits until the local replicas of these topics' new partitions know their leaders, or until the timeout. A
-    /// client that creates a topic therefore waits only for that topic's leaders.
+    /// client that creates a topic therefore does not wait for the leaders of other topics.
     /// </summary>
     /// <param name="before">The metadata before the change.</param>
     /// <param name="topics">The changed topics.</param>

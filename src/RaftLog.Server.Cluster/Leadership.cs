@@ -37,11 +37,12 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
     /// The sources are the leader's report in the metadata and the local replica. The higher term wins, because Raft
     /// has one leader per term (ADR 0008). Both sources are monotonic, so responses never regress to an older epoch or
     /// to no leader. As in Kafka, a failed leader is advertised until its successor is known. Clients then retry
-    /// quickly, whereas some back off for a second or two if there is no leader. There are three exceptions: a fenced
-    /// broker (see <c>PartitionView</c>); this broker, if its replica is corrupt or failed and no other replica can
-    /// take over; and this broker, if it no longer leads and its metadata is stale, because it may never learn of the
-    /// successor (see <c>StaleMetadata</c>). Look up the leader just before writing the response
-    /// (<c>RequestContext.RespondDeferred</c>), or the result could be older than preceding responses.
+    /// quickly, whereas some back off for a second or two if there is no leader. There are three exceptions. A fenced
+    /// broker is not advertised (see <c>PartitionView</c>). This broker does not advertise itself if its replica is
+    /// corrupt or failed and no other replica can take over. Nor does it advertise itself if it no longer leads and its
+    /// metadata is stale, because it may never learn of the successor (see <c>StaleMetadata</c>). Look up the leader
+    /// just before writing the response (<c>RequestContext.RespondDeferred</c>), or the result could be older than
+    /// preceding responses.
     /// </remarks>
     internal KnownLeader Of(MetadataImage image, RaftGroupId group) =>
         Of(image, group, image.TryGetPartition(group, out var partition) ? partition : null);
@@ -82,11 +83,13 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
             || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsReplicaLive(voter));
     }
 
-    /// <summary>Returns the minimum number of the last reported voters needed to elect a leader.</summary>
+    /// <summary>
+    /// Returns the minimum number of votes needed to elect a leader, based on the last reported voters.
+    /// </summary>
     internal static int VotesNeeded(PartitionImage partition)
     {
-        // In joint consensus the list includes outgoing and incoming voters, so half of it may be a majority of each
-        // set.
+        // In joint consensus, Voters lists both the outgoing and the incoming voters. Half of that list may then be
+        // enough for a majority of both sets.
         var voters = partition.State.Voters.Length;
         var isJoint = voters > Math.Max(partition.Assignment.Length, partition.Target.Length);
         return (voters / 2) + (isJoint ? 0 : 1);

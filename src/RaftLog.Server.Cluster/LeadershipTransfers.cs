@@ -23,7 +23,8 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     private const int RowBytes = 28;
 
     /// <summary>
-    /// Covers the election timeout after which Raft aborts a transfer, plus time for the new leader to announce itself.
+    /// The maximum wait for a transfer. It covers the election timeout after which Raft aborts a transfer, plus time
+    /// for the new leader to announce itself.
     /// </summary>
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(5);
 

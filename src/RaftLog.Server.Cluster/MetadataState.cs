@@ -26,18 +26,18 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     /// </summary>
     internal event Action<MetadataImage, LogIndex>? Advanced;
 
-    /// <summary>The machine, for decisions on the pump.</summary>
+    /// <summary>The metadata state machine. Use it only for decisions on the metadata group's pump.</summary>
     internal MetadataMachine Machine => machine;
 
-    /// <summary>The committed image; any thread.</summary>
+    /// <summary>The committed image. Thread-safe.</summary>
     internal MetadataImage Committed => Volatile.Read(ref _committed);
 
     /// <summary>
-    /// The last index known to be committed (inclusive), which <see cref="Committed"/> covers; any thread.
+    /// The last index known to be committed (inclusive), which <see cref="Committed"/> covers. Thread-safe.
     /// </summary>
     internal LogIndex CommittedIndex => new(Volatile.Read(ref _committedIndex));
 
-    /// <summary>Completes when <see cref="Committed"/> covers <paramref name="index"/>; any thread.</summary>
+    /// <summary>Completes when <see cref="Committed"/> covers <paramref name="index"/>. Thread-safe.</summary>
     internal Task ReachedAsync(LogIndex index)
     {
         lock (_waitersLock)

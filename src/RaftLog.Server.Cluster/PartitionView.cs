@@ -84,7 +84,7 @@ internal readonly record struct PartitionView(
     }
 
     /// <summary>
-    /// Applies the v0 rules: lists only reachable brokers, with REPLICA_NOT_AVAILABLE if any were omitted.
+    /// Applies the rules of Metadata v0: lists only reachable brokers, with REPLICA_NOT_AVAILABLE if any were omitted.
     /// </summary>
     private PartitionView Reachable(MetadataImage image, string listener)
     {

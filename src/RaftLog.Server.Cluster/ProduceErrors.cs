@@ -17,7 +17,7 @@ internal static class ProduceErrors
             ProduceStatus.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
             ProduceStatus.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
             ProduceStatus.StorageError => ErrorCode.KafkaStorageError,
-            // Retriable, and does not trigger a useless metadata refresh.
+            // Clients retry after NOT_ENOUGH_REPLICAS without refreshing their metadata, which would not help here.
             ProduceStatus.Overloaded => ErrorCode.NotEnoughReplicas,
             ProduceStatus.Deleted => ErrorCode.UnknownTopicOrPartition,
             ProduceStatus.Unverified => ErrorCode.NotEnoughReplicas,

@@ -72,7 +72,7 @@ internal sealed class TopicChangeLogger(ILogger logger, ConfigLookup configs)
 
     /// <summary>
     /// True for a compacted topic while the format level is too low for compaction. Internal topics are excluded
-    /// because their coordinators log this.
+    /// because their coordinators log their own warning.
     /// </summary>
     private bool AwaitsCompaction(MetadataImage image, TopicImage topic) =>
         image.FormatLevel < ClusterFeatures.CompactionLevel

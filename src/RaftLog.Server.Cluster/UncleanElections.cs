@@ -38,7 +38,8 @@ internal sealed class UncleanElections(
 )
 {
     /// <summary>
-    /// The survey timeout. A live broker responds within milliseconds unless it must open a log first.
+    /// The timeout for asking brokers to describe their replicas. A live broker responds within milliseconds unless it
+    /// must open a log first.
     /// </summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
@@ -137,7 +138,8 @@ internal sealed class UncleanElections(
         var responses = await Task.WhenAll(
             image.Brokers.Values.Select(async broker =>
             {
-                // Older releases do not support the call; the decision reports that.
+                // Older releases do not support DescribeReplicas. The controller's decision returns the error for that
+                // case.
                 if (image.FormatLevel < ClusterFeatures.UncleanElectionLevel && broker.Id != cluster.SelfId)
                     return (Broker: broker, Logs: []);
                 List<RaftGroupId> groups =

@@ -16,7 +16,8 @@ internal static class AdminChecks
         !admin.Insecure && (admin.TokenFile is not null || !BrokerOptionsChecks.IsLoopback(admin.Address));
 
     /// <summary>
-    /// True if this endpoint or a listener admits authenticated clients only. The admin API then does the same.
+    /// True if the admin endpoint or a Kafka listener accepts only authenticated clients. The admin API then requires
+    /// authentication too.
     /// </summary>
     internal static bool RequiresAuthentication(BrokerOptions options) =>
         EndpointRequiresAuthentication(options.Admin)

@@ -111,7 +111,8 @@ internal static class AuthenticationChecks
         var hasAdministrator = options.Security.Administrator.Name is not null;
         if (!options.Listeners.Exists(static l => l.Security.UsesSasl()))
         {
-            // Only a warning: SASL is enabled one listener at a time, and the administrator may be configured first.
+            // An unused administrator is only a warning: operators enable SASL one listener at a time, and may
+            // configure the administrator first.
             if (hasAdministrator && !AcceptsPasswords(options))
                 warnings.Add(
                     $"{Administrator} has no effect, because no listener uses SASL; set a listener's security to saslTls or saslPlaintext"

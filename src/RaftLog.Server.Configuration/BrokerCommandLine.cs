@@ -78,7 +78,9 @@ public sealed record BrokerCommandLine(
             : (argument[..equals], argument[(equals + 1)..]);
     }
 
-    /// <summary>The value of a misspelled or misplaced setting may be a secret.</summary>
+    /// <summary>
+    /// Removes the value from an argument, because the value of a misspelled or misplaced setting may be a secret.
+    /// </summary>
     private static string WithoutValue(string argument) =>
         argument.Split('=', 2) is [var name, _] ? $"{name}=..." : argument;
 

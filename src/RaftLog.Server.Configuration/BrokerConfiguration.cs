@@ -35,7 +35,7 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     /// The file to read; null for <see cref="DefaultFileName"/> when it exists in the working directory.
     /// </param>
     /// <param name="environment">
-    /// The environment variables. Those starting with <c>RAFTLOG__</c> apply, and so do Kafka's if
+    /// The environment variables. Those starting with <c>RAFTLOG__</c> apply, and so do the <c>KAFKA_*</c> variables if
     /// <c>RAFTLOG_KAFKA_VARIABLES=true</c>.
     /// </param>
     /// <param name="settings"><c>key=value</c> from the command line.</param>

@@ -281,8 +281,8 @@ public static class BrokerOptionsChecks
     }
 
     /// <summary>
-    /// Reports an error for <paramref name="path"/> at that key's source location, or at the other key's if it was not
-    /// set.
+    /// Reports an error for <paramref name="path"/> at that key's source location. If that key was not set, uses the
+    /// location of the other given key.
     /// </summary>
     private static void AddAtConfiguredKey(ConfigErrors errors, string path, string otherPath, string problem) =>
         errors.Add(errors.ExactOriginOf(path) ?? errors.ExactOriginOf(otherPath), path, problem);

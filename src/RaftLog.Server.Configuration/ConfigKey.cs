@@ -1,7 +1,8 @@
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// One key of the configuration. The tree of these drives binding, unknown-key detection, overrides and the reference.
+/// One key of the configuration. The tree of keys is used for binding, unknown-key detection, overrides and the
+/// reference documentation.
 /// </summary>
 internal abstract class ConfigKey(string name, string doc)
 {
@@ -16,7 +17,7 @@ internal abstract class ConfigKey(string name, string doc)
     /// <summary>The name, followed by the alias if there is one.</summary>
     public string[] AcceptedNames => Alias is null ? [Name] : [Name, Alias];
 
-    /// <summary>One or two sentences for the reference.</summary>
+    /// <summary>The key's description in the reference documentation, in one or two sentences.</summary>
     public string Doc => doc;
 
     public abstract KeyShape Shape { get; }
@@ -106,7 +107,10 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
 
     public static string Join(string path, string name) => path.Length == 0 ? name : $"{path}.{name}";
 
-    /// <summary>In <c>{ password: a,b }</c>, YAML reads the rest of the password as a key.</summary>
+    /// <summary>
+    /// True if a key follows a password, and so may be part of it. In <c>{ password: a,b }</c>, YAML reads the rest of
+    /// the password as a key.
+    /// </summary>
     private static bool FollowsPassword(RawNode mapping, RawNode child) =>
         mapping.Children.GetValueOrDefault("password")?.Origin is { Source: ConfigSource.File } password
         && child.Origin.Source == ConfigSource.File
@@ -117,7 +121,7 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
         [.. keys.Where(k => k.Shape != KeyShape.NotSupported).Select(k => k.Name)];
 }
 
-/// <summary>A key as the reference shows it.</summary>
+/// <summary>A key as the reference documentation shows it.</summary>
 /// <param name="Path">The full path, with <c>N</c> for an index: <c>listeners.N.port</c>.</param>
 /// <param name="Shape">The structure of the value.</param>
 /// <param name="Default">The default in configuration syntax; null for a required key.</param>
@@ -255,7 +259,8 @@ internal sealed class ListKey<TOwner, TItem>(
     public int ItemsMin { get; init; }
 
     /// <summary>
-    /// The number of items in the default list. An override may set the next index without defining these items.
+    /// The number of items in the default list. An override may add an item after the default items without defining
+    /// them again.
     /// </summary>
     public int ItemsByDefault { get; init; }
 
@@ -369,6 +374,6 @@ internal sealed class NotSupportedKey<TOwner>(string name, string reason) : Conf
 
     public override void Describe(TOwner owner, string path, Action<KeyDescription> visit)
     {
-        // The reference lists only supported keys.
+        // The reference documentation lists only supported keys.
     }
 }

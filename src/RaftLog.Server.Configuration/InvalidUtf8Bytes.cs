@@ -67,7 +67,8 @@ internal static class InvalidUtf8Bytes
         var before = text.AsSpan(0, index);
         var invalidByte = text[index] - First;
 
-        // Most such files are Latin-1 or Windows-1252, which agree in this range.
+        // Most files with invalid UTF-8 are Latin-1 or Windows-1252. Both encodings have the same characters starting
+        // at 0xA0.
         var hint = invalidByte >= 0xa0 ? $" (in Windows-1252 it is '{(char)invalidByte}')" : "";
         return new UnreadableTextException(
             before.Count('\n') + 1,

@@ -219,7 +219,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
 
     private void Put(RawNode parent, ConfigKey key, bool isLast, string path, RawNode value)
     {
-        // an override replaces the file's value under either name
+        // An override also replaces a value that the file sets under the key's alias.
         if (key.Alias is { } alias)
             parent.Children.Remove(alias);
         if (!isLast && key.Shape == KeyShape.Value)

@@ -10,7 +10,9 @@ internal abstract class ValueType<T>
     /// <summary>The type's description, worded to follow "is not": "a whole number".</summary>
     public abstract string Label { get; }
 
-    /// <summary>A description of the bounds for the reference, or null if there are none to document.</summary>
+    /// <summary>
+    /// A description of the bounds for the reference documentation, or null if there are none to document.
+    /// </summary>
     public virtual string? Bounds => null;
 
     /// <summary>The JSON schema of the value, without its description and default.</summary>
@@ -84,7 +86,7 @@ internal sealed class WholeNumber(int min, int max = int.MaxValue) : ValueType<i
             : $"must be between {min} and {max}, is {value}";
 }
 
-/// <summary>Bytes between two bounds, both inclusive.</summary>
+/// <summary>A size in bytes between two bounds, both inclusive.</summary>
 internal sealed class Size(long min, long max) : ValueType<long>
 {
     public override string Label =>

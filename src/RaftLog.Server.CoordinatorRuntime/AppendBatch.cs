@@ -5,8 +5,8 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// The records of one or more decisions, appended as one batch. Decisions from one mailbox drain share a batch, so a
-/// busy coordinator appends fewer, larger entries.
+/// The records of one or more decisions, appended as one batch. Decisions made in one run of the shard's drain loop
+/// share a batch, so a busy coordinator appends fewer, larger entries.
 /// </summary>
 internal sealed class AppendBatch(CoordinatorShard shard, ITransactionWriter? writer = null) : PendingAppend(shard)
 {
@@ -32,7 +32,9 @@ internal sealed class AppendBatch(CoordinatorShard shard, ITransactionWriter? wr
 
     internal void Add(byte[] key, byte[]? value, long timestampMs) => _builder.Append(timestampMs, key, value);
 
-    /// <summary>Submits the batch to the partition, which accepts it only in the term of its decisions.</summary>
+    /// <summary>
+    /// Submits the batch to the partition, which accepts the batch only in the term in which the decisions were made.
+    /// </summary>
     internal void Produce(Partition partition, PayloadPool payloads, Term term)
     {
         var batch = new ProducedBatch

@@ -28,7 +28,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private const int OperationsPerDrainMax = 64;
 
     /// <summary>
-    /// A batch of this size is closed between two requests, so that the records of one request commit together.
+    /// Once a batch reaches this size, it is closed before the next request. Closing it between requests lets the
+    /// records of one request commit together.
     /// </summary>
     private const int BatchBytesTarget = 256 << 10;
 
@@ -36,8 +37,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private const int BatchBytesMax = 1_000_000;
 
     /// <summary>
-    /// Requests are rejected with a retriable error while more than this many bytes are uncommitted. Well below the
-    /// partition's own limit.
+    /// Requests are rejected with a retriable error while more than this many bytes are uncommitted. This limit is well
+    /// below the partition's own limit.
     /// </summary>
     private const long InFlightBytesMax = 16L << 20;
 
@@ -87,7 +88,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     internal long NextTimerMs => Volatile.Read(ref _nextTimerMs);
 
     /// <summary>
-    /// The leader epoch for which the state was loaded. Records are appended only in this epoch. Drain loop only.
+    /// The leader epoch for which the state was loaded. Records are appended only in this epoch. Use only in the
+    /// shard's drain loop.
     /// </summary>
     internal Term Term => _term;
 
@@ -169,7 +171,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         ApplyMetadata();
         if (_open?.Bytes >= BatchBytesTarget)
             Flush();
-        call.Serve(_machine!, _services.Now); // non-null while active
+        // _machine is not null while the shard is active.
+        call.Serve(_machine!, _services.Now);
     }
 
     /// <summary>
@@ -206,7 +209,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// </summary>
     internal void Respond(ShardCall call, object response)
     {
-        // The open batch is submitted after this decision, so its commit satisfies both conditions.
+        // The open batch is submitted after this decision. Its commit therefore proves both that all earlier records
+        // are committed and that this broker was still the leader.
         if (_open is { } open)
             open.AddResponse(new CoordinatorResponse(call, response));
         else
@@ -299,8 +303,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         if (!_unconfirmed.TryTake(round))
             return;
 
-        // Leadership within a term is continuous. If this broker still leads the term, it got the confirmation as
-        // leader, not as a follower of another leader.
+        // A broker cannot lose and regain leadership within one term. So if this broker still leads in the loaded term,
+        // it received the confirmation as the leader, and not as a follower of another leader.
         var status = _partition.Status;
         if (!round.IsConfirmed || !IsServable(status) || status.LeaderEpoch != _term)
         {
@@ -322,14 +326,14 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     internal void FireTimers()
     {
         var now = _services.Now;
-        // a due timer implies an active shard
+        // _machine is not null: IsTimerDue is true only while the shard is active.
         for (var i = 0; i < OperationsPerDrainMax && IsTimerDue(now); i++)
             _machine!.FireNextTimer(now);
         if (IsTimerDue(now))
             Post(new MoreTimers());
     }
 
-    // non-null while active
+    // _machine is not null while the shard is active.
     private bool IsTimerDue(in DecisionTime now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs;
 
     private static bool IsServable(in PartitionStatus status) =>
@@ -420,8 +424,9 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>
-    /// True if records were committed that the load did not read. An append that failed on a full disk stays in the log
-    /// beyond the next load's end offset, and commits once there is space.
+    /// True if records were committed that the load did not read. This can happen after an append fails on a full disk.
+    /// The batch stays in the log, beyond the offset at which the next load stops, and commits once there is disk
+    /// space.
     /// </summary>
     private bool HasMissedRecords(in PartitionStatus status) => status.HighWatermark > _unreadFrom;
 
@@ -537,7 +542,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     private void ArmTimer()
     {
-        // non-null while active
+        // _machine is not null while the shard is active.
         var next = State == ShardState.Active ? _machine!.NextTimerMs ?? long.MaxValue : long.MaxValue;
         Volatile.Write(ref _nextTimerMs, next);
         if (next == long.MaxValue)
@@ -576,7 +581,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
     }
 
-    /// <summary>Leadership may have changed.</summary>
+    /// <summary>Posted when the partition's leadership may have changed.</summary>
     private sealed class Reconcile : ShardOperation
     {
         internal override void Execute(CoordinatorShard shard) => shard.ReconcileNow();
@@ -636,7 +641,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             wheel.Add(this, TimeSpan.FromMilliseconds(delayMs));
         }
 
-        /// <summary>Marks the entry as fired. Drain loop only.</summary>
+        /// <summary>Marks the entry as fired. Use only in the shard's drain loop.</summary>
         internal void MarkFired() => _isArmed = false;
 
         protected override void Expired() => shard.Post(new TimerFired());

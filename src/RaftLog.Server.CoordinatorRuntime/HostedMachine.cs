@@ -6,9 +6,10 @@ using RaftLog.Records;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// A shard's interface to a decide-and-replay state machine (ADR 0009). An instance is loaded, activated and unloaded
-/// within one leader term. It executes decisions with <see cref="CoordinatorShard.Append"/>,
-/// <see cref="CoordinatorShard.Respond"/> and <see cref="CoordinatorShard.WhenCommitted"/>.
+/// A shard's interface to a coordinator state machine, which turns requests into records and changes its state by
+/// replaying those records (ADR 0009). An instance is loaded, activated and unloaded within one leader term. It
+/// executes decisions with <see cref="CoordinatorShard.Append"/>, <see cref="CoordinatorShard.Respond"/> and
+/// <see cref="CoordinatorShard.WhenCommitted"/>.
 /// </summary>
 /// <remarks>Not thread-safe. Owned first by the loader, then by the shard's drain loop, which must not block.</remarks>
 internal abstract class HostedMachine

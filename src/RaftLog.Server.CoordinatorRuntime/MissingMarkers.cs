@@ -5,8 +5,8 @@ namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
 /// Finds completed transactions whose marker the loader did not see. Compaction removes an old commit marker together
-/// with the last of its records, but the loader or a catching-up replica may have read those records earlier. Such
-/// records are superseded, and must not stay pending.
+/// with the transaction's last remaining record. The loader, or a replica that was catching up, may have read the
+/// records before they were removed. Such records are superseded, and must not stay pending.
 /// </summary>
 /// <param name="lastStableOffset">
 /// The last stable offset as of the load's end offset. No open transaction has a batch below it.

@@ -77,7 +77,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
                 return;
             }
 
-            // The I/O queue is full. Read the next piece here instead of dropping what was read before.
+            // If the I/O queue is full, read the next chunk on this thread instead of abandoning the load.
             if (_threads.TryRun(this))
                 return;
         }

@@ -5,8 +5,8 @@ namespace RaftLog.Server.CoordinatorRuntime;
 /// enqueue (docs/internals/group-coordinator.md, The shell).
 /// </summary>
 /// <remarks>
-/// The size is bounded by the posters: the in-flight requests of each connection, plus the shard's own completions,
-/// load and timer.
+/// The queue needs no limit, because it holds only the in-flight requests of each connection, plus the shard's own
+/// completions, load and timer.
 /// </remarks>
 internal sealed class ShardMailbox
 {

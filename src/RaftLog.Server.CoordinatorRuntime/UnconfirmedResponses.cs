@@ -5,9 +5,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
-/// Holds read-only responses until a quorum confirms leadership. They have no commit to prove that this broker still
-/// leads, and a new coordinator may have changed the state (trap 17). One quorum check covers all responses from one
-/// mailbox drain.
+/// Holds read-only responses until a quorum confirms leadership. A read-only request commits no record that would prove
+/// that this broker still leads, and a new coordinator may have changed the state (trap 17 in
+/// docs/internals/testing/raft-traps.md). One quorum check covers all responses from one mailbox drain.
 /// </summary>
 /// <remarks>Not thread-safe; only the shard's drain loop calls it.</remarks>
 internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition partition)

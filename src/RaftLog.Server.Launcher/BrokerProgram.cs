@@ -24,13 +24,14 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(13);
 
     /// <summary>
-    /// The drain before a restart that follows a metadata recovery. It is short, because the broker serves outdated
-    /// metadata meanwhile.
+    /// The drain timeout before a restart that follows a metadata recovery. It is short, because the broker serves
+    /// outdated metadata meanwhile.
     /// </summary>
     private static readonly TimeSpan RejoinDrainTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Read before the broker opens its files: on Linux it needs a file descriptor, and none may be left afterwards.
+    /// The process's start time. It is read before the broker opens its files, because on Linux reading it needs a file
+    /// descriptor, and none may be free later.
     /// </summary>
     private readonly DateTime _processStart = Process.GetCurrentProcess().StartTime.ToUniversalTime();
 

@@ -6,7 +6,9 @@ internal static class ExitCode
     /// <summary>Stopped on request.</summary>
     public const int Stopped = 0;
 
-    /// <summary>Could not start for a reason other than its configuration, or failed while it ran.</summary>
+    /// <summary>
+    /// The broker could not start for a reason other than its configuration, or failed while running.
+    /// </summary>
     public const int Failed = 1;
 
     /// <summary>Invalid arguments or configuration. No file was changed and no port was opened.</summary>

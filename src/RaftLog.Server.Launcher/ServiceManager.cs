@@ -12,7 +12,10 @@ internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider tim
     /// <summary>The startup timeout extension that each notification requests.</summary>
     private static readonly TimeSpan StartTimeoutExtension = TimeSpan.FromMinutes(1);
 
-    /// <summary>A fraction of the extension, because a busy machine may send a notification late.</summary>
+    /// <summary>
+    /// The interval between notifications. It is a fraction of the timeout extension, because a busy machine may send a
+    /// notification late.
+    /// </summary>
     private static readonly TimeSpan ReportInterval = StartTimeoutExtension / 6;
 
     private int _isFailureLogged;
@@ -40,7 +43,8 @@ internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider tim
         }
         catch (Exception e)
         {
-            // Catch everything: the socket address comes from the environment, and the broker does not depend on it.
+            // Catch everything: the socket address comes from the environment, and the broker does not depend on the
+            // notification.
             if (Interlocked.Exchange(ref _isFailureLogged, 1) == 0)
                 Log.ServiceManagerNotTold(logger, e.Message);
         }

@@ -9,11 +9,14 @@ internal static class StandardStreams
     private const int StderrDescriptor = 2;
 
     /// <summary>
-    /// Large enough to write most lines in one call, so they do not interleave with the output of other processes.
+    /// The buffer is large enough to write most lines in one call, so that lines do not interleave with the output of
+    /// other processes.
     /// </summary>
     private const int BufferChars = 4096;
 
-    /// <summary>Never closed: a file that reused one of these descriptors would receive console output.</summary>
+    /// <summary>
+    /// These handles are never closed: a file that reused one of these descriptors would receive console output.
+    /// </summary>
     private static readonly List<SafeFileHandle> Placeholders = [];
 
     /// <summary>

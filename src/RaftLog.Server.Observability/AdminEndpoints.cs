@@ -40,7 +40,8 @@ public static class AdminEndpoints
         IBrokerHealth health
     )
     {
-        // Plain RequestDelegates: binding by delegate signature would compile expressions at every start.
+        // Use plain RequestDelegates, because minimal API parameter binding would compile expression trees at every
+        // start.
         endpoints.MapMethods("/", ReadMethods, context => Respond(context, StatusCodes.Status200OK, Index));
         endpoints.MapMethods("/healthz", ReadMethods, context => Respond(context, StatusCodes.Status200OK, "ok\n"));
         endpoints.MapMethods("/startupz", ReadMethods, context => RespondStarted(context, health));

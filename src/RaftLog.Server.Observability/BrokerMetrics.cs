@@ -44,7 +44,8 @@ public sealed class BrokerMetrics
         Registry = Metrics.NewCustomRegistry();
         var factory = Metrics.WithCustomRegistry(Registry);
 
-        // Exemplars would look for a trace at every observation; nothing here is traced.
+        // Disable exemplars. They would look up the current trace for every observation, and the broker does no
+        // tracing.
         factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
 
         Identity = new IdentityMetrics(factory, Registry, time ?? TimeProvider.System);

@@ -13,6 +13,8 @@ public static class BuildIdentity
     /// <summary>The version without build metadata: <c>0.2.0</c>.</summary>
     public static string Version => Parts[0];
 
-    /// <summary>The commit it was built from, <c>unknown</c> when the build was not made from a repository.</summary>
+    /// <summary>
+    /// The commit that this assembly was built from, or <c>unknown</c> if it was not built from a repository.
+    /// </summary>
     public static string Commit => Parts.Length > 1 ? Parts[1] : "unknown";
 }

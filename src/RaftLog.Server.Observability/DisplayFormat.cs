@@ -7,11 +7,11 @@ internal static class DisplayFormat
 {
     private static readonly string[] Sizes = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
-    /// <summary><c>1 record</c>, <c>1,200 records</c></summary>
+    /// <summary>Formats a count with its noun, such as <c>1 record</c> or <c>1,200 records</c>.</summary>
     internal static string Count(long count, string noun, string? plural = null) =>
         string.Create(CultureInfo.InvariantCulture, $"{count:N0} {(count == 1 ? noun : plural ?? noun + "s")}");
 
-    /// <summary><c>512 B</c>, <c>1.5 MiB</c></summary>
+    /// <summary>Formats a size, such as <c>512 B</c> or <c>1.5 MiB</c>.</summary>
     internal static string Bytes(long bytes)
     {
         var (size, unit) = ((double)bytes, 0);
@@ -20,7 +20,7 @@ internal static class DisplayFormat
         return string.Create(CultureInfo.InvariantCulture, $"{size:0.#} {Sizes[unit]}");
     }
 
-    /// <summary><c>0.25 ms</c>, <c>1.5 s</c>, <c>7 d</c></summary>
+    /// <summary>Formats a duration, such as <c>0.25 ms</c>, <c>1.5 s</c> or <c>7 d</c>.</summary>
     internal static string Duration(TimeSpan time)
     {
         var (number, unit) = time.Duration() switch

@@ -47,8 +47,8 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
     private static bool IsRoutine(int eventId, LogLevel level, object? state) =>
         eventId switch
         {
-            // Inter-broker connections. They fail repeatedly while a broker is down, and the controller logs its
-            // return.
+            // Inter-broker connections. They fail repeatedly while a broker is down, and the controller already logs
+            // when that broker is back.
             >= 3000 and < 3100 => level == LogLevel.Information
                 || (level == LogLevel.Warning && ValueIn(state, "Repeated") is not null),
             _ when level > LogLevel.Information => false,
@@ -56,8 +56,8 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
             // Compaction passes, startup steps, coordinator changes after an election, and JWKS reloads.
             2100 or 4002 or 4010 or 4011 or 4021 or 4041 or 4200 or 4201 or 5100 => true,
 
-            // Audit events. The controller already logs topic creation, expansion and deletion. Metadata is audited
-            // when it auto-creates a topic.
+            // Audit events. The controller already logs topic creation, expansion and deletion. A Metadata request is
+            // audited when it auto-creates a topic.
             5150 => ValueIn(state, "Action")
                 is "Login"
                     or nameof(ApiKey.CreateTopics)

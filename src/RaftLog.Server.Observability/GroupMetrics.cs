@@ -135,7 +135,7 @@ public sealed class GroupMetrics : IGroupObserver
 
     private async Task CollectAsync(CancellationToken cancellationToken)
     {
-        // Concurrent scrapes share one collection; otherwise each would clear the other's values.
+        // Concurrent scrapes share one sampling pass; otherwise each scrape would clear the other's values.
         if (Volatile.Read(ref _source) is not { } source || Interlocked.Exchange(ref _isCollecting, 1) != 0)
             return;
         try

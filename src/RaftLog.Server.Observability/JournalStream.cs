@@ -20,7 +20,8 @@ internal static class JournalStream
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return false; // closed, or a system without /proc
+            // Either stderr is closed, or the system has no /proc.
+            return false;
         }
     }
 
@@ -31,6 +32,7 @@ internal static class JournalStream
     internal static bool IsSocket(string? journal, string? target)
     {
         var colon = journal?.IndexOf(':') ?? -1;
-        return colon > 0 && target == $"socket:[{journal![(colon + 1)..]}]"; // colon > 0 implies non-null
+        // journal is not null when colon > 0.
+        return colon > 0 && target == $"socket:[{journal![(colon + 1)..]}]";
     }
 }

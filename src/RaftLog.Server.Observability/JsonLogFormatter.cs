@@ -23,7 +23,7 @@ internal sealed class JsonLogFormatter(string formatterName, int nodeId, TimePro
 
     private static readonly string[] OwnKeys = ["ts", "level", "event", "id", "logger", "node", "msg", "exception"];
 
-    // Logs are read by machines and by people, not by browsers: quotes are escaped, 'ü' and '<' are not.
+    // Logs are not embedded in HTML, so use relaxed escaping: quotes are escaped, but 'ü' and '<' are not.
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public override void Write<TState>(

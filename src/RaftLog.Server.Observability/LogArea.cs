@@ -6,7 +6,8 @@ internal static class LogArea
     private const string OwnPrefix = "RaftLog.";
 
     /// <summary>
-    /// <c>RaftLog.Raft.RaftNode</c> is <c>raft</c>; <c>Microsoft.AspNetCore.Server.Kestrel</c> is <c>kestrel</c>.
+    /// Maps a logger category to its area. For example, <c>RaftLog.Raft.RaftNode</c> becomes <c>raft</c>, and
+    /// <c>Microsoft.AspNetCore.Server.Kestrel</c> becomes <c>kestrel</c>.
     /// </summary>
     public static string Of(string category)
     {

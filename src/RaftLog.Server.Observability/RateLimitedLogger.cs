@@ -99,7 +99,8 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
             _lines.Remove(old.Key);
         if (_lines.Count < LinesMax)
             return null;
-        var first = _lines.Values.MinBy(static l => l.Since)!; // the table is full, so not empty
+        // MinBy does not return null: the table is full.
+        var first = _lines.Values.MinBy(static l => l.Since)!;
         _lines.Remove(first.Key);
         return first.Repeats > 0 ? first : null;
     }

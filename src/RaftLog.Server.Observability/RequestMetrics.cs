@@ -114,8 +114,8 @@ public sealed class RequestMetrics
         public bool HasWaited => _phaseChildren[(int)RequestPhase.Wait] is not null;
 
         /// <summary>
-        /// Creates both result series on the first request. An alert would miss the first error if that error created
-        /// the series.
+        /// Creates both the success and the error series on the first request. An alert would miss the first error if
+        /// that error created the series.
         /// </summary>
         public Counter.Child Result(bool isOk)
         {

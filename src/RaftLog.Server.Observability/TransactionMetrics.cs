@@ -53,8 +53,8 @@ internal sealed class TransactionMetrics
     internal void ReadFrom(Func<Task<TransactionSample[]>> source) => Volatile.Write(ref _source, source);
 
     /// <summary>
-    /// Counts a transaction whose outcome is committed to the log. An inherited outcome is skipped: the coordinator
-    /// that decided it counts it.
+    /// Counts a transaction whose outcome is committed to the log. An outcome that a previous coordinator decided is
+    /// skipped, because that coordinator counts the transaction.
     /// </summary>
     internal void Ended(TransactionEndCause cause) => _ended.GetValueOrDefault(cause)?.Inc();
 

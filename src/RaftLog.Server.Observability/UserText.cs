@@ -29,7 +29,7 @@ internal static class UserText
 
     /// <summary>
     /// Escapes a JSON or YAML document whose ASCII control characters are already escaped. The remaining unsafe
-    /// characters occur only in quoted strings, so no value changes.
+    /// characters occur only in quoted strings, so escaping them does not change any value.
     /// </summary>
     internal static string EscapeDocument(string document) => Escape(document, static c => c >= 0x7F);
 

@@ -5,7 +5,10 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Security;
 
-/// <summary>The reason for closing a connection. The factory methods give text that follows "it sent".</summary>
+/// <summary>
+/// The reason for closing a connection. The factory methods return text that follows the words "it sent" in the log
+/// message.
+/// </summary>
 /// <param name="What">The kind of violation; identical for every occurrence.</param>
 /// <param name="Detail">Details of this occurrence, and the fix.</param>
 internal sealed record ProtocolViolation(string What, string Detail = "") : IRepeatKeySource

@@ -45,7 +45,8 @@ public sealed class BrokerDependencies
     internal string? BootId { get; init; }
 
     /// <summary>
-    /// True when the process runs nothing but this broker, which may then start garbage collections to return memory.
+    /// True when the process runs nothing but this broker. The broker may then trigger garbage collections to return
+    /// memory to the operating system.
     /// </summary>
     public bool OwnsProcess { get; init; }
 

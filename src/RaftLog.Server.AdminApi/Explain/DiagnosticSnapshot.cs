@@ -116,7 +116,9 @@ internal sealed class DiagnosticSnapshot(
     internal IEnumerable<(int Broker, ReplicaObservation Replica)> ReplicasOf(PartitionId partition) =>
         _replicas[partition];
 
-    /// <summary>The election state of a partition's replicas and witnesses, on the brokers that report it.</summary>
+    /// <summary>
+    /// The election state of a partition's replicas and witnesses, from the brokers that reported that state.
+    /// </summary>
     internal IEnumerable<ReplicaLog> LogsOf(PartitionId partition) => _logs[partition.Group];
 
     /// <summary>Returns the status of each observing broker's link to the given broker.</summary>

@@ -6,7 +6,7 @@ using static RaftLog.Server.DisplayFormat;
 namespace RaftLog.Server.AdminApi.Explain;
 
 /// <summary>
-/// Finds the causes of a consumer group's lag. Causes within its members are left to <c>MemberCauses</c>.
+/// Finds the causes of a consumer group's lag. <c>MemberCauses</c> finds the causes that lie in individual consumers.
 /// </summary>
 internal static class GroupCauses
 {
@@ -30,12 +30,12 @@ internal static class GroupCauses
             .. (coordinator is null ? [] : PartitionCauses.Of(coordinator)).Where(static cause =>
                 cause is { Severity: Severity.Error, Code: not ProblemCodes.DiskFull }
             ),
-            // set in these states
+            // Partition is not null when the progress is Leaderless or Unreadable.
             .. MostLagging(by[Progress.Leaderless])
                 .Concat(MostLagging(by[Progress.Unreadable]))
                 .SelectMany(static each => PartitionCauses.Of(each.Partition!)),
             .. MostLagging(by[Progress.Unreadable]).Select(each => Unreadable(group, each)),
-            // set in this state
+            // Partition is not null when the progress is Blocked.
             .. MostLagging(by[Progress.Blocked])
                 .Select(static each => TransactionCause.Of(each.Partition!))
                 .OfType<Cause>(),

@@ -55,7 +55,7 @@ internal sealed record GroupPartitionProgress(
 
     /// <summary>
     /// Classifies the progress. Commits are periodic, so rates are unreliable. Instead, a group keeps up if, by the
-    /// second sample, it has committed everything that existed at the first.
+    /// second sample, it has committed past every record that existed at the first sample.
     /// </summary>
     internal Progress Progress
     {
@@ -74,8 +74,8 @@ internal sealed record GroupPartitionProgress(
                 return Progress.OffsetOutOfRange;
             var hasMoved = committed != Before.CommittedOffset?.Value;
 
-            // A group past the last stable offset uses read_uncommitted. The last offset may be a transaction marker,
-            // which consumers never receive.
+            // A group that has committed past the last stable offset must be using read_uncommitted. The last offset
+            // may be a transaction marker, which consumers never receive.
             if (committed > figures.Stable)
                 return committed + 1 >= end ? Progress.CaughtUp
                     : hasMoved ? Progress.Lagging

@@ -11,7 +11,10 @@ namespace RaftLog.Server.AdminApi.Explain;
 /// </summary>
 internal static class MemberCauses
 {
-    /// <summary>The number of fetches of one offset that indicates retries. A rebalance alone can cause two.</summary>
+    /// <summary>
+    /// A consumer that fetches the same offset this many times counts as retrying. A rebalance alone can cause two such
+    /// fetches.
+    /// </summary>
     private const int RetriesMin = 3;
 
     /// <summary>Healthy consumers commit more often than this.</summary>

@@ -6,14 +6,14 @@ using static RaftLog.Server.DisplayFormat;
 
 namespace RaftLog.Server.AdminApi.Explain;
 
-/// <summary>Explains a partition without a leader, by the <see cref="ElectionForecast"/> for its voters.</summary>
+/// <summary>Explains why a partition has no leader, using the <see cref="ElectionForecast"/> for its voters.</summary>
 internal sealed class NoLeaderCause
 {
     private readonly PartitionAnalysis _partition;
     private readonly List<ReplicaLog> _reported;
     private readonly List<ReplicaIdentity> _voters;
 
-    // The log with the newest configuration; null when only the metadata has that.
+    // The replica log with the newest Raft configuration. Null if only the metadata has the newest configuration.
     private readonly ReplicaLog? _current;
 
     private NoLeaderCause(PartitionAnalysis partition)
@@ -154,7 +154,7 @@ internal sealed class NoLeaderCause
         voter.IsWitness ? null : _partition.ReplicaOn(voter.Node.Value)?.Trouble;
 
     /// <summary>
-    /// The best case for a voter whose state is unknown: it has every entry that any other voter has.
+    /// Assumes the best case for a voter whose state is unknown: it has every entry that any other voter has.
     /// </summary>
     private ReplicaLog AssumeClean(ReplicaIdentity voter)
     {

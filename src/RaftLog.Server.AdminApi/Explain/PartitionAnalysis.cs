@@ -27,7 +27,8 @@ internal sealed class PartitionAnalysis
                 .Order(),
         ];
 
-        // If the leader returned no observations, identify it from its followers' reports, or else from the metadata.
+        // If the leader returned no observations, identify the leader from the followers' reports, or else from the
+        // metadata.
         var claims = _replicas
             .Where(static each => each.Value.Led is not null)
             .OrderByDescending(static each => each.Value.Figures.Term)

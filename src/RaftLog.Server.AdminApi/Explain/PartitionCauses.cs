@@ -136,7 +136,7 @@ internal static class PartitionCauses
     /// <summary>Reports out-of-sync followers that no earlier cause explains.</summary>
     private static IEnumerable<Cause> LaggingFollowers(PartitionAnalysis partition, List<Cause> knownCauses)
     {
-        // the caller checked Led
+        // LeaderReplica is not null: the caller has checked that the leader returned observations.
         var (leading, seconds) = (partition.LeaderReplica!, partition.Snapshot.Duration.TotalSeconds);
         foreach (
             var broker in partition.Members.Where(broker =>
@@ -165,11 +165,13 @@ internal static class PartitionCauses
     }
 
     /// <summary>
-    /// Raises slow disks that block commits to errors. If no error explains the stall, reports the stall itself.
+    /// Raises the severity of a slow-disk cause to Error if that disk blocks commits. If no error explains why commits
+    /// have stalled, adds a cause for the stall itself.
     /// </summary>
     private static void Stalled(PartitionAnalysis partition, List<Cause> causes)
     {
-        var figures = partition.LeaderReplica!.Figures; // the caller checked Led
+        // LeaderReplica is not null: the caller has checked that the leader returned observations.
+        var figures = partition.LeaderReplica!.Figures;
         var seen =
             $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Snapshot.Duration)}, and its log ends at {figures.End}.";
         for (var i = 0; i < causes.Count; i++)

@@ -24,7 +24,7 @@ internal static class ReassignmentCauses
             return [NoQuorum(partition, awaited)];
         var adding = partition
             .Image.Target.Except(partition.Image.State.Voters)
-            // a witness receives no records
+            // Skip reachable witnesses, because a witness has no records to copy.
             .Where(each => !each.IsWitness || !partition.Snapshot.IsReachable(each.Node.Value))
             .Select(static each => each.Node.Value)
             .ToList();
@@ -44,7 +44,7 @@ internal static class ReassignmentCauses
 
     private static Cause NoQuorum(PartitionAnalysis partition, IReadOnlyList<int> awaited)
     {
-        // The controller's own changes, such as a new witness, cannot be cancelled.
+        // A membership change that the controller started itself, such as adding a witness, cannot be cancelled.
         var canCancel = partition.Image.IsReassigning;
         return new Cause(
             Severity.Warning,

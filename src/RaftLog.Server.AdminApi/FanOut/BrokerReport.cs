@@ -23,7 +23,8 @@ internal sealed record BrokerReport(
 /// <param name="Checks">The health check results.</param>
 /// <param name="Followers">The lag of this broker's followers.</param>
 /// <param name="UnderMinInSync">
-/// A description of the led partitions whose ISR is below <c>min.insync.replicas</c>, or null if there are none.
+/// A description of the partitions that the broker leads and whose ISR is below <c>min.insync.replicas</c>, or null if
+/// there are none.
 /// </param>
 /// <param name="MetadataTerm">The broker's term in the metadata group.</param>
 /// <param name="MetadataLastIndex">The last index of the broker's metadata log.</param>

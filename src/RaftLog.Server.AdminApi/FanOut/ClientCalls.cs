@@ -22,8 +22,8 @@ internal sealed class ClientCalls
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMilliseconds(ChangeTimeoutMs) + ReadTimeout;
 
     /// <summary>
-    /// The maximum throttle delay. With no connection to mute, throttling delays the response instead, and must stay
-    /// below the request timeout.
+    /// The maximum throttle delay. An admin API call has no Kafka connection to mute, so throttling delays the response
+    /// instead. The delay must stay below the request timeout.
     /// </summary>
     private static readonly TimeSpan ThrottleMax = TimeSpan.FromSeconds(3);
 
@@ -176,7 +176,7 @@ internal sealed class ClientCalls
 
         public void Retain(long bytes)
         {
-            // The response is copied immediately.
+            // There is nothing to track, because the response is copied immediately.
         }
 
         public TimeSpan Mute(TimeSpan duration)

@@ -11,12 +11,14 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>
-/// Lists and discards corrupt ranges on a partition's leader. The broker that received the HTTP request has authorized
-/// it.
+/// Lists and discards corrupt ranges on a partition's leader. The broker that received the HTTP request has already
+/// authorized the caller.
 /// </summary>
 internal sealed class CorruptionCalls
 {
-    /// <summary>A discard rewrites whole segments.</summary>
+    /// <summary>
+    /// The timeout for discarding corrupt ranges. It is long because the leader rewrites whole segments.
+    /// </summary>
     internal static readonly TimeSpan DiscardTimeout = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);

@@ -10,7 +10,8 @@ namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>
 /// Builds this broker's contribution to a page of consumer groups. As with ListGroups, Describe on the cluster reveals
-/// every group's name and state. Members require Describe on the group, and offsets also on the topic.
+/// every group's name and state. Seeing the members requires Describe on the group. Seeing offsets also requires
+/// Describe on their topic.
 /// </summary>
 internal sealed class LocalGroups(
     NodeId selfId,
@@ -21,8 +22,8 @@ internal sealed class LocalGroups(
 )
 {
     /// <summary>
-    /// Shorter than the requesting broker's timeout, so a hung leader leaves only the affected lags unknown and does
-    /// not fail the whole report.
+    /// The timeout for fetching high watermarks. It is shorter than the requesting broker's timeout, so a hung leader
+    /// does not fail the whole report. Only the lag in that leader's partitions stays unknown.
     /// </summary>
     private static readonly TimeSpan HighWatermarkTimeout = TimeSpan.FromSeconds(1);
 

@@ -28,7 +28,7 @@ internal sealed record HealthEvidence(
 /// <param name="Disks">The data directories.</param>
 /// <param name="Checks">The broker's own health checks, which the Kafka protocol does not expose.</param>
 /// <param name="UnderMinInSync">
-/// The names of the led partitions whose ISR is known to be below <c>min.insync.replicas</c>.
+/// The names of the partitions that the broker leads and whose ISR is known to be below <c>min.insync.replicas</c>.
 /// </param>
 internal sealed record BrokerEvidence(
     int Id,

@@ -9,8 +9,8 @@ namespace RaftLog.Server.AdminApi.Health;
 internal static class HealthRules
 {
     /// <summary>
-    /// The maximum time since a metadata replica was last caught up. Apache Kafka's leader reports that time no matter
-    /// how old it is.
+    /// A metadata replica counts as lagging if it was last caught up longer ago than this. Apache Kafka's quorum leader
+    /// reports the last caught-up time however old that time is.
     /// </summary>
     internal static readonly TimeSpan VoterLagMax = TimeSpan.FromSeconds(10);
 
@@ -19,7 +19,7 @@ internal static class HealthRules
     private const string DiskAdvice =
         "Free disk space: enlarge the volume, shorten a large topic's retention or trim it, or reassign partitions to other brokers.";
 
-    /// <returns>Errors first, and within each severity causes before their effects.</returns>
+    /// <returns>The findings, errors first. Within each severity, causes come before their effects.</returns>
     internal static List<Finding> Evaluate(HealthEvidence cluster) =>
         [
             .. OfQuorum(cluster)

@@ -10,14 +10,14 @@ internal static class Phrases
     /// </summary>
     internal const int ListedMax = 5;
 
-    /// <summary><c>broker 1</c>, <c>brokers 1, 2 and 3</c></summary>
+    /// <summary>Formats broker ids, such as <c>broker 1</c> or <c>brokers 1, 2 and 3</c>.</summary>
     internal static string Brokers(IEnumerable<int> brokers)
     {
         List<string> ids = [.. brokers.Order().Select(static id => id.ToString(CultureInfo.InvariantCulture))];
         return $"{(ids.Count == 1 ? "broker" : "brokers")} {List(ids)}";
     }
 
-    /// <summary><c>a, b and c</c>; <c>a, b, c, d, e and 7 more</c></summary>
+    /// <summary>Formats a list, such as <c>a, b and c</c> or <c>a, b, c, d, e and 7 more</c>.</summary>
     internal static string List(IEnumerable<string> items)
     {
         List<string> all = [.. items];
@@ -30,7 +30,7 @@ internal static class Phrases
 
     internal static string BatchCount(long count) => DisplayFormat.Count(count, "batch", "batches");
 
-    /// <summary><c>0.5</c>, <c>1,200</c></summary>
+    /// <summary>Formats a number, such as <c>0.5</c> or <c>1,200</c>.</summary>
     internal static string Number(double number) =>
         number.ToString(Math.Abs(number) < 10 ? "0.#" : "N0", CultureInfo.InvariantCulture);
 

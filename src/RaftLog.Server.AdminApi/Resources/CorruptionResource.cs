@@ -10,7 +10,7 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
-/// <summary><c>topics/{topic}/partitions/{partition}/corrupt-ranges</c>.</summary>
+/// <summary>Handles the <c>topics/{topic}/partitions/{partition}/corrupt-ranges</c> routes.</summary>
 internal static class CorruptionResource
 {
     internal static async Task<CorruptRangeList> ListAsync(ApiRequest request)

@@ -40,7 +40,7 @@ internal static class Diagnosis
             new(!controller.IsNone, [.. image.MetadataVoters], LaggingVoters: [], [.. brokers], unhealthy)
         );
 
-        // Version 1 of the API has one code for both levels.
+        // Version 1 of the admin API reports both DiskNearlyFull and DiskLow with the code DiskLow.
         return findings.ConvertAll(static each =>
             each.Code == ProblemCodes.DiskNearlyFull ? each with { Code = ProblemCodes.DiskLow } : each
         );

@@ -21,7 +21,8 @@ internal static class ExplainResource
     );
 
     /// <summary>
-    /// Defaults to twice the consumer's default commit interval of 5 s, so that rates do not depend on commit timing.
+    /// The observation window for a group. Defaults to twice the consumer's default commit interval of 5 s, so that
+    /// rates do not depend on commit timing.
     /// </summary>
     internal static readonly ApiParameter GroupSampleDuration = SampleDuration with
     {
@@ -86,7 +87,7 @@ internal static class ExplainResource
         var coordinator = coordinatorPartition is { } at ? PartitionAnalysis.Of(snapshot, at) : null;
         var (after, laterProblem) = await TryDescribeAsync(request, coordinatorPartition);
         if (before is null || after is null)
-            // one sample failed
+            // At least one of the two samples failed, so problem is not null if laterProblem is null.
             return GroupCauses.WithoutCoordinator(
                 snapshot,
                 request.Name,
@@ -113,7 +114,7 @@ internal static class ExplainResource
             topic?.Name
         );
 
-        // A second pass is needed, because only the first reveals which partitions are unhealthy.
+        // Observe the unhealthy partitions in a second pass, because they are known only after the first pass.
         var unhealthy = produces.UnhealthyPartitions();
         List<PartitionAnalysis> partitionAnalyses = [];
         if (unhealthy.Count > 0)

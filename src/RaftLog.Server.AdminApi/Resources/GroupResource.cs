@@ -24,7 +24,7 @@ internal static class GroupResource
 
     internal static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
     {
-        // Sort has a default
+        // request.Text(Sort) is not null: the Sort parameter has a default.
         var query = new GroupListQuery(
             request.Text(Paging.Search),
             request.Text(State),

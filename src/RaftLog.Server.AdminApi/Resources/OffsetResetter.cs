@@ -148,7 +148,8 @@ internal static class OffsetResetter
             );
         });
 
-        // Accept a step that is already applied, so that a request can be retried after a lost response.
+        // Accept a partition whose planned offset is already committed, so that a request can be retried after a lost
+        // response.
         long Planned(PlannedOffset step, long? now) =>
             now == step.Before?.Value || now == step.After.Value
                 ? step.After.Value

@@ -8,8 +8,8 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Handles the <c>overview</c> route. Its messages may name partitions of any topic, which DescribeLogDirs also reveals
-/// to callers with Describe on the cluster.
+/// Handles the <c>overview</c> route. Its messages may name partitions of any topic. That is safe, because
+/// DescribeLogDirs also reveals those names to callers with Describe on the cluster.
 /// </summary>
 internal static class OverviewResource
 {

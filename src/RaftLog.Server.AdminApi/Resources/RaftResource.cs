@@ -18,7 +18,8 @@ internal static class RaftResource
 
     internal static async Task<RaftOverview> GetAsync(ApiRequest request)
     {
-        var paging = Paging.Of(request, request.Text(Sort)!); // Sort has a default
+        // request.Text(Sort) is not null: the Sort parameter has a default.
+        var paging = Paging.Of(request, request.Text(Sort)!);
         var (search, onlyUnhealthy) = (request.Text(Paging.Search), request.Flag(UnhealthyOnly));
         var partitions = PartitionSummary
             .Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.CanDescribeTopic(topic.Name)))

@@ -12,7 +12,10 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// </summary>
 internal sealed class RecordBrowser
 {
-    /// <summary>Limited because the page token must fit in a URL.</summary>
+    /// <summary>
+    /// The maximum number of partitions in one query. The page token holds a position for each partition, and must fit
+    /// in a URL.
+    /// </summary>
     private const int PartitionsMax = 256;
 
     private static readonly TimeSpan ScanTimeMax = TimeSpan.FromSeconds(5);

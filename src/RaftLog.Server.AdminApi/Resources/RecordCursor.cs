@@ -68,7 +68,7 @@ internal sealed class RecordCursor(
     }
 
     /// <summary>
-    /// Fetches only read forwards, so a backward step estimates how many offsets fit in one fetch. A stride of one
+    /// Fetches only read forwards, so a backward step estimates how many offsets fit in one fetch. A step of one offset
     /// always fits.
     /// </summary>
     private async Task<RecordWindow> StepBackAsync(int fetchBytes)

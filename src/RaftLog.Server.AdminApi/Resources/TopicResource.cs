@@ -12,7 +12,7 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>topics</c> routes.</summary>
 internal static class TopicResource
 {
-    // always registered
+    // Find does not return null: cleanup.policy is always registered.
     private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!;
     private static readonly ApiParameter Sort = Paging.SortBy("partitions", "bytes", "records");
     private static readonly ApiParameter Internal = ApiParameter.Flag(
@@ -24,7 +24,8 @@ internal static class TopicResource
 
     internal static async Task<Page<TopicSummary>> ListAsync(ApiRequest request)
     {
-        var paging = Paging.Of(request, request.Text(Sort)!); // Sort has a default
+        // request.Text(Sort) is not null: the Sort parameter has a default.
+        var paging = Paging.Of(request, request.Text(Sort)!);
         var (search, withInternal) = (request.Text(Paging.Search), request.Flag(Internal));
         var topics = request
             .Image.TopicsByName.Values.Where(topic =>

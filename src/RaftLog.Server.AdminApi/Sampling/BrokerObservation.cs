@@ -8,7 +8,7 @@ using RaftLog.Server.KafkaApi.Taps;
 namespace RaftLog.Server.AdminApi.Sampling;
 
 /// <summary>
-/// A broker's observations for a <see cref="ObservationRequest"/>. Counts cover the observation window; states are
+/// A broker's observations for an <see cref="ObservationRequest"/>. Counts cover the observation window; states are
 /// sampled at its end. The data is not filtered by the caller's ACLs.
 /// </summary>
 internal sealed record BrokerObservation
@@ -82,7 +82,8 @@ internal sealed record ClientThrottleTime(
 /// </param>
 /// <param name="Refusals">The most frequent errors.</param>
 /// <param name="Stuck">
-/// A bounded list of led partitions whose ISR is too small, or whose records stayed uncommitted throughout the window.
+/// A bounded list of partitions that this broker leads and whose ISR is too small, or whose records stayed uncommitted
+/// throughout the window.
 /// </param>
 internal sealed record ProduceObservation(
     BatchTally Batches,

@@ -13,8 +13,8 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.AdminApi.Sampling;
 
 /// <summary>
-/// Observes this broker: takes two samples some time apart, and taps produces and fetches in between. It keeps no state
-/// afterwards and wakes no quiesced group.
+/// Observes this broker: takes two samples some time apart, and records produce and fetch traffic in between. It keeps
+/// no state afterwards and wakes no quiesced group.
 /// </summary>
 internal sealed class LocalBrokerSampler(
     BrokerNode node,
@@ -44,7 +44,7 @@ internal sealed class LocalBrokerSampler(
             return null;
         try
         {
-            // A pump that hangs must not keep the tap open.
+            // Apply a timeout, so that a replica whose pump hangs cannot keep the traffic tap open.
             return await SampleAsync(request, tap, disk).WaitAsync(request.Duration + GracePeriod, node.Time);
         }
         finally

@@ -52,7 +52,7 @@ internal sealed record LeaderObservation(
 )
 {
     /// <summary>
-    /// The brokers that a reassignment needs for a quorum. Null from a release that does not report them.
+    /// The brokers that a reassignment needs for a quorum. Null if the leader's release does not report them.
     /// </summary>
     public IReadOnlyList<int>? AwaitedVoters { get; init; }
 }

@@ -52,7 +52,8 @@ internal sealed class BootstrapRules(
                 return new BootstrapStep.Reject(reason);
         }
 
-        // A complete formation wins: this broker joins it, as an original voter or as a new broker.
+        // A complete formation takes precedence: this broker joins that cluster, as an original voter or as a new
+        // broker.
         if (known.Count > 0 && known[0].Formation is { IsComplete: true } complete)
             return Join(own, complete);
         if (!seeds.Contains(self))
@@ -89,8 +90,8 @@ internal sealed class BootstrapRules(
 
     private BootstrapStep Join(Formation? own, Formation complete)
     {
-        // Every voter persisted the formation before it was completed, so a voter's directory without it is an old
-        // copy.
+        // A formation is completed only after every voter has persisted it. If a voter's data directory lacks the
+        // formation, the directory must be an old copy.
         return own is null && complete.IsVoter(self, selfUuid)
             ? new BootstrapStep.Reject(
                 $"this broker helped to form cluster {complete.ClusterId}, but its data directory has no record of that: the directory is an old copy, which must not vote."

@@ -81,7 +81,7 @@ internal sealed class ClusterFormation
         var interval = PollInterval;
         while (true)
         {
-            // A complete formation needs no other seed, so a restart does not wait.
+            // A broker with a complete formation does not poll the other seeds, so its restart does not wait for them.
             var others = _self.Formation is { IsComplete: true }
                 ? new SeedPollResult([], [])
                 : await PollSeedsAsync(seeds, cancellationToken);

@@ -15,8 +15,9 @@ internal sealed record SeedDescription(NodeId Node, Guid NodeUuid, Formation? Fo
     private const int VotersMax = 1024;
 
     /// <summary>
-    /// node int32 · uuid 16 bytes · known int8 (-1 for none, then nothing follows) · cluster id string · complete int8
-    /// · voters: count, then node int32 and uuid each. Big-endian, strings and counts in Kafka's compact form.
+    /// Encodes the description. Wire format: node int32 · uuid 16 bytes · known int8 (-1 for none, then nothing
+    /// follows) · cluster id string · complete int8 · voters: count, then node int32 and uuid each. Big-endian, strings
+    /// and counts in Kafka's compact form.
     /// </summary>
     internal ReadOnlyMemory<byte> Encode()
     {

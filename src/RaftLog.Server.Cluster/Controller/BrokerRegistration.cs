@@ -47,8 +47,8 @@ internal sealed class BrokerRegistration(
     internal LogIndex RegisteredAt { get; private set; }
 
     /// <summary>
-    /// Registers the broker. Waits indefinitely for a controller, and for a limited time for another process with the
-    /// same id to expire.
+    /// Registers the broker. Waits indefinitely for a controller. If another process is registered with the same broker
+    /// id, waits a limited time for that process's session to expire.
     /// </summary>
     /// <exception cref="BrokerStartException">The cluster rejects this broker.</exception>
     internal async Task RegisterAsync(BrokerImage broker, CancellationToken cancellationToken)
@@ -150,7 +150,7 @@ internal sealed class BrokerRegistration(
     {
         try
         {
-            // set before anything is registered
+            // _broker is not null: it is set before the first registration attempt.
             var request = new RegistrationRequest(self.Incarnation, _broker!).Encode();
             var response = await calls.CallAsync(
                 PeerCallKind.RegisterBroker,
@@ -215,7 +215,8 @@ internal sealed record SessionOptions
     internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The time that startup waits for another broker with the same id to expire. Longer than <see cref="Timeout"/>.
+    /// The time that startup waits for the session of another broker with the same id to expire. Longer than
+    /// <see cref="Timeout"/>.
     /// </summary>
     internal TimeSpan DuplicateRegistrationTimeout { get; init; } = TimeSpan.FromSeconds(12);
 }

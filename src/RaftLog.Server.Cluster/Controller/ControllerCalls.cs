@@ -13,8 +13,8 @@ namespace RaftLog.Server.Cluster.Controller;
 /// </summary>
 /// <remarks>
 /// A member of the metadata group learns the leader from its replica; a non-member queries the other brokers. A request
-/// is resent if its connection breaks, so it may execute twice. The controller's decisions tolerate that, and the
-/// result flags the retry for callers that do not.
+/// is resent if its connection breaks, so it may execute twice. The controller's decisions tolerate duplicates. The
+/// result shows whether the request was resent, for callers that need to know.
 /// </remarks>
 internal sealed class ControllerCalls(
     PeerIdentity self,
@@ -31,14 +31,15 @@ internal sealed class ControllerCalls(
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromSeconds(1);
 
-    // The controller that another broker reported. The local replica's leader takes precedence unless calling it
-    // failed, because a removed member never learns of later leaders.
+    // The controller's id as reported by another broker. The leader known to the local metadata replica is preferred,
+    // unless a call to that leader has failed. This fallback is needed because a replica that was removed from the
+    // metadata group never learns of later leaders.
     private int _hint = NodeId.None.Value;
     private int _lastFailedController = NodeId.None.Value;
 
     /// <summary>
-    /// Runs before a registration is sent to another broker, so that no broker registers with the controller of another
-    /// metadata history (ADR 0030).
+    /// Runs before a registration is sent to another broker. It prevents registering with a controller whose metadata
+    /// has diverged from this broker's through a metadata recovery (ADR 0030).
     /// </summary>
     internal required Func<NodeId, CancellationToken, Task> BeforeRegistering { get; init; }
 
@@ -162,8 +163,8 @@ internal sealed class ControllerCalls(
 
     /// <summary>
     /// Learns broker addresses from a peer. A non-seed broker may lead the metadata group, or need this broker's vote,
-    /// and its address is only in the metadata. Without that address, this broker could never reach it to get the
-    /// metadata.
+    /// and its address is only in the metadata. Without that address, this broker could never reach the non-seed broker
+    /// to get the metadata.
     /// </summary>
     private async Task DiscoverBrokersAsync(NodeId other, CancellationToken cancellationToken)
     {

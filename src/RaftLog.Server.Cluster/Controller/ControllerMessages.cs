@@ -7,7 +7,9 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Server.Cluster.Controller;
 
-/// <summary>A broker registration request. Bytes: incarnation 16 · the registration as one metadata record.</summary>
+/// <summary>
+/// A broker registration request. Wire format: incarnation uuid · the registration as one metadata record.
+/// </summary>
 internal sealed record RegistrationRequest(Guid Incarnation, BrokerImage Broker)
 {
     private const int UuidBytes = 16;
@@ -32,7 +34,7 @@ internal sealed record RegistrationRequest(Guid Incarnation, BrokerImage Broker)
     }
 }
 
-/// <summary>Encodes the registered brokers. Bytes: one metadata record each.</summary>
+/// <summary>Encodes the registered brokers. Wire format: one metadata record per broker.</summary>
 internal static class RegisteredBrokersCodec
 {
     internal static ReadOnlyMemory<byte> Encode(IEnumerable<BrokerImage> brokers)
@@ -47,7 +49,9 @@ internal static class RegisteredBrokersCodec
         MetadataRecordCodec.Read(bytes).OfType<RegisterBrokerRecord>().Select(static record => record.Broker);
 }
 
-/// <summary>Encodes a Kafka error code and message. Bytes: error int16 · message, a nullable compact string.</summary>
+/// <summary>
+/// Encodes a Kafka error code and message. Wire format: error int16 · message, a nullable compact string.
+/// </summary>
 internal static class ResultCodec
 {
     internal static ReadOnlyMemory<byte> Encode(MetadataResult result)
@@ -68,8 +72,8 @@ internal static class ResultCodec
 }
 
 /// <summary>
-/// A broker heartbeat. Bytes: uuid 16 · incarnation 16 · applied int64 · state int8 · clock int64, ms since the Unix
-/// epoch. Earlier releases neither write nor read the clock.
+/// A broker heartbeat. Wire format: node uuid · incarnation uuid · applied int64 · state int8 · clock int64, ms since
+/// the Unix epoch. Earlier releases neither write nor read the clock.
 /// </summary>
 /// <param name="NodeUuid">The id of the broker's data directory.</param>
 /// <param name="Incarnation">The id of the broker's process.</param>
@@ -135,7 +139,7 @@ internal enum BrokerHeartbeatStatus : byte
     Unknown = 2,
 }
 
-/// <summary>Producer ids. Bytes: error int16 · first int64 · count int32.</summary>
+/// <summary>Encodes a block of producer ids. Wire format: error int16 · first int64 · count int32.</summary>
 internal static class ProducerIdBlockCodec
 {
     internal static ReadOnlyMemory<byte> Encode(ProducerIdBlock block)
@@ -156,7 +160,7 @@ internal static class ProducerIdBlockCodec
     }
 }
 
-/// <summary>Encodes the names of topics to create. Bytes: count, then a compact string each.</summary>
+/// <summary>Encodes the names of topics to create. Wire format: count, then one compact string per topic.</summary>
 internal static class TopicNamesCodec
 {
     internal static ReadOnlyMemory<byte> Encode(IReadOnlyCollection<string> names)
@@ -181,8 +185,8 @@ internal static class TopicNamesCodec
 }
 
 /// <summary>
-/// Encodes topic creation results. Bytes: count, then name · id 16 · error int16 · message · partitions int32 ·
-/// replicas int16 each.
+/// Encodes topic creation results. Wire format: count, then per topic: name · id (16 bytes) · error int16 · message ·
+/// partitions int32 · replicas int16.
 /// </summary>
 internal static class CreatedTopicsCodec
 {
@@ -228,7 +232,9 @@ internal static class CreatedTopicsCodec
     }
 }
 
-/// <summary>Encodes the ids of deleted topics that a broker has fully removed. Bytes: count, then 16 each.</summary>
+/// <summary>
+/// Encodes the ids of deleted topics that a broker has fully removed. Wire format: count, then 16 bytes per id.
+/// </summary>
 internal static class TopicIdsCodec
 {
     internal static ReadOnlyMemory<byte> Encode(IReadOnlyCollection<Guid> ids)

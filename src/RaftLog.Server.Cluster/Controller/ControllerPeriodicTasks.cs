@@ -16,7 +16,7 @@ namespace RaftLog.Server.Cluster.Controller;
 /// <param name="seeds">The broker ids in <c>cluster.seeds</c>.</param>
 /// <param name="state">The metadata.</param>
 /// <param name="group">The metadata Raft group.</param>
-/// <param name="decider">Decides while this broker is the controller.</param>
+/// <param name="decider">Runs metadata decisions while this broker is the controller.</param>
 /// <param name="sessions">The heartbeat sessions.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
@@ -34,8 +34,8 @@ internal sealed class ControllerPeriodicTasks(
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// The longest sleep on a non-controller. If the broker is elected, the first entry of its term wakes it
-    /// immediately.
+    /// The longest time between runs on a broker that is not the controller. If the broker becomes the controller, the
+    /// first metadata entry of its term wakes the loop immediately.
     /// </summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
 
@@ -49,7 +49,7 @@ internal sealed class ControllerPeriodicTasks(
     /// <summary>Completes when the loop has ended.</summary>
     internal Task StoppedAsync() => _loop;
 
-    /// <summary>One round; does nothing unless this broker is the controller.</summary>
+    /// <summary>Runs each task once. Does nothing unless this broker is the controller.</summary>
     internal async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var status = group.Status;

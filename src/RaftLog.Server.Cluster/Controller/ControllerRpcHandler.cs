@@ -15,7 +15,7 @@ namespace RaftLog.Server.Cluster.Controller;
 /// </summary>
 /// <param name="state">The metadata.</param>
 /// <param name="group">The metadata Raft group.</param>
-/// <param name="decider">Decides while this broker is the controller.</param>
+/// <param name="decider">Runs metadata decisions while this broker is the controller.</param>
 /// <param name="sessions">The heartbeat sessions; null for a standalone broker, which sends no heartbeats.</param>
 /// <param name="clocks">Tracks clock skew between brokers.</param>
 /// <param name="voters">The brokers the cluster was formed with.</param>
@@ -88,8 +88,8 @@ internal sealed class ControllerRpcHandler(
     }
 
     /// <summary>
-    /// The intended number of voters. Creating an internal topic waits for that many registered brokers, up to its
-    /// replication factor.
+    /// Returns the intended number of metadata voters. An internal topic is created only once that many brokers have
+    /// registered, or as many as the topic's replication factor if that is lower.
     /// </summary>
     private int SeedsOf(MetadataMachine machine) =>
         Math.Max(1, machine.Image.MetadataVoters.IsEmpty ? voters.Count : machine.Image.MetadataVoters.Count);

@@ -167,14 +167,14 @@ internal sealed class LeaderReports : IDisposable
                 return false;
             if (!result.Succeeded && batch.Length > 1)
             {
-                // One bad row fails the whole batch, so bisect to find it.
+                // One invalid report fails the whole batch, so split the batch in half to find that report.
                 batches.Push(batch[..(batch.Length / 2)]);
                 batches.Push(batch[(batch.Length / 2)..]);
                 continue;
             }
 
-            // A single row is rejected when another leader has already reported. Drop it; the new leader sends its own
-            // reports.
+            // The controller rejects a single report if another leader has already reported the partition. Drop the
+            // rejected report; the new leader sends its own reports.
             if (!result.Succeeded)
                 ControllerLog.ReportRefused(_logger, batch[0].Group, result.Message ?? result.Error.ToString());
             foreach (var report in batch)

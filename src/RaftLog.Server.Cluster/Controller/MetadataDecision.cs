@@ -20,7 +20,7 @@ internal sealed class MetadataDecision<TResult>(
     private readonly TaskCompletionSource<TResult> _completion = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private TResult _result = default!; // set by Decide, read only after it
+    private TResult _result = default!; // Decide sets _result before it is read.
     private bool _hasFailed;
 
     /// <summary>
@@ -41,7 +41,8 @@ internal sealed class MetadataDecision<TResult>(
             MetadataRecordCodec.Write(bytes, decision.Records);
             return payloads.Copy(bytes.WrittenSpan);
         }
-        // Deciding changes no state. An exception must not crash this controller, and then each successor on retry.
+        // Catching is safe, because making a decision changes no state. An uncaught exception would crash this
+        // controller, and then each new controller that receives the retried request.
 #pragma warning disable CA1031
         catch (Exception e)
 #pragma warning restore CA1031

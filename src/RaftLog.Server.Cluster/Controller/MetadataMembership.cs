@@ -6,7 +6,7 @@ namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
 /// Chooses the metadata group's next membership change, one step at a time, until every registered broker is a member
-/// and the intended brokers are voters. Pure.
+/// and the intended brokers are voters. Has no side effects.
 /// </summary>
 internal static class MetadataMembership
 {
@@ -33,12 +33,12 @@ internal static class MetadataMembership
             .. Demote(current, image, self),
         ];
 
-        // Skip changes that would lose the quorum. They must not block later changes, which may add the voters they
-        // need.
+        // Skip changes that would lose the quorum, instead of waiting for them. A later change in the list may add the
+        // voters that a skipped change needs.
         return Array.Find(due, change => change?.KeepsQuorum(current, IsAvailable) == true);
 
-        // A dead voter looks healthy for up to an election timeout. A voter that has the whole log was alive after the
-        // change was requested.
+        // A dead voter looks healthy for up to an election timeout, so also require the voter to have the whole log.
+        // That proves that the voter was alive after the change was requested.
         bool IsAvailable(Member voter) =>
             members.Any(m =>
                 m.Member == voter && m.IsHealthy && m.MatchIndex >= members.Max(static other => other.MatchIndex)
@@ -47,7 +47,7 @@ internal static class MetadataMembership
 
     /// <summary>
     /// Removes members whose broker has registered with a new data directory. The old member is removed first, in a
-    /// separate change, so that the new member inherits none of its acknowledgements.
+    /// separate change, so that the new member inherits none of the old member's acknowledgements.
     /// </summary>
     private static IEnumerable<RaftConfigurationChange> RemoveReplaced(
         RaftConfiguration current,

@@ -7,9 +7,9 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// Encodes leaders' partition reports. Bytes: count, then per report: topic id 16 · partition int32 · term int32 ·
-/// configuration index int64 · number int64 · ISR, a count and int32 each · voters and learners, a count and (node
-/// int32, uuid 16) each. Big-endian, counts in Kafka's compact form.
+/// Encodes leaders' partition reports. Wire format: count, then per report: topic id (16 bytes) · partition int32 ·
+/// term int32 · configuration index int64 · number int64 · ISR, a count and int32 each · voters and learners, a count
+/// and (node int32, uuid 16) each. Big-endian, counts in Kafka's compact form.
 /// </summary>
 internal static class PartitionReportsCodec
 {

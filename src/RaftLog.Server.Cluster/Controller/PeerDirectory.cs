@@ -38,7 +38,7 @@ internal sealed class PeerDirectory
         _peers = _seeds;
     }
 
-    /// <summary>The other brokers; any thread.</summary>
+    /// <summary>The other brokers. Thread-safe.</summary>
     internal IEnumerable<NodeId> Others => Volatile.Read(ref _peers).Keys;
 
     /// <summary>
@@ -79,8 +79,8 @@ internal sealed class PeerDirectory
     }
 
     /// <summary>
-    /// Drops the brokers learned from peers. Called once the local metadata is current, so any broker missing from it
-    /// has left. Thread-safe.
+    /// Drops the brokers learned from peers. Called once the local metadata is current, so any broker missing from the
+    /// metadata has left the cluster. Thread-safe.
     /// </summary>
     internal void ClearDiscovered()
     {

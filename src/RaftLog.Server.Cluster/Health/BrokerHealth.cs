@@ -42,8 +42,8 @@ internal sealed class BrokerHealth : IBrokerHealth
         return
         [
             new HealthCheck("metadata", isUsable, $"{metadata.Health}, term {metadata.Term}"),
-            // Not required: partitions work without a controller, and a controller failure would otherwise make every
-            // broker unready at once.
+            // This check does not affect readiness: partitions work without a controller, and a controller failure
+            // would otherwise make every broker unready at once.
             new HealthCheck("controller", !metadata.Leader.IsNone, $"{metadata.Leader}", IsRequired: false),
             new HealthCheck(
                 "cluster",
@@ -55,8 +55,8 @@ internal sealed class BrokerHealth : IBrokerHealth
                 member.IsCaughtUp,
                 member.IsCaughtUp ? "opened according to the metadata" : "the metadata is not applied yet"
             ),
-            // Not required: one failed partition must not take the others out of service, or block an orchestrator
-            // forever.
+            // These checks do not affect readiness: one failed partition must not take the others out of service, or
+            // block an orchestrator forever.
             .. OptionalChecks(replicaHealth),
             Clock(node, member),
         ];

@@ -31,7 +31,8 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     }
 
     /// <summary>
-    /// Computed in one pass for all queries, because CPU cache misses on quiesced partitions dominate the cost.
+    /// The problems of all local replicas. They are collected in one pass and then reused, because most of the cost is
+    /// CPU cache misses when visiting quiesced partitions.
     /// </summary>
     private List<(TopicPartition Name, ReplicaProblem Trouble)> Problems => field ??= FindProblems();
 

@@ -141,8 +141,8 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     }
 
     /// <summary>
-    /// Checks a partition witnessed here. While one full replica is down, the witness is as essential as the other
-    /// replica.
+    /// Checks a partition for which this broker is the witness. While one full replica is down, the witness is as
+    /// essential as the other replica.
     /// </summary>
     private string? ExplainWitness(RaftGroupId group) =>
         _image.TryGetTopic(group.TopicId, out var topic) && _image.TryGetPartition(group, out var partition)

@@ -4,7 +4,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Cluster.Limits;
 
-/// <summary>A connection limit that is derived from a resource.</summary>
+/// <summary>A connection limit derived from an available resource, such as memory or file descriptors.</summary>
 /// <param name="Count">The number of connections.</param>
 /// <param name="Source">The setting that an operator has to raise.</param>
 internal sealed record ConnectionLimit(int Count, string Source)

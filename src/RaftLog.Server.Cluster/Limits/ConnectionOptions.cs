@@ -61,7 +61,7 @@ internal sealed record ConnectionOptions
 
     /// <summary>
     /// The time allowed from a frame's first byte to its last. One second is added for each
-    /// <see cref="FrameBytesPerSecondMin"/> of its length.
+    /// <see cref="FrameBytesPerSecondMin"/> bytes of the frame's length.
     /// </summary>
     public TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -6,8 +6,8 @@ namespace RaftLog.Server.Cluster.Limits;
 internal static class ContainerMemory
 {
     /// <summary>
-    /// Returns the limit, or null if there is none. The runtime caps its heap at 75 % of the container limit, so an
-    /// explicit heap limit is also treated as 75 % of the budget.
+    /// Returns the limit, or null if there is none. The runtime caps its heap at 75 % of the container limit, so the
+    /// result is derived from the heap limit. An explicitly configured heap limit is treated in the same way.
     /// </summary>
     internal static long? ReadLimit() => ReadHeapLimit() / 3 * 4;
 

@@ -18,7 +18,8 @@ internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBy
     {
         try
         {
-            // Produces stop with up to 1/20 of the volume free, which holds the records in flight from three leaders.
+            // Produces are rejected when free space falls below a threshold of at most 1/20 of the volume. That 1/20
+            // has room for the in-flight records of three leaders, at 1/64 of the volume each.
             var total = disk.GetSpace().Total;
             return total > 0
                 ? new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64)

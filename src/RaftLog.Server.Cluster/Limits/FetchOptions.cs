@@ -11,8 +11,8 @@ internal sealed record FetchOptions
     public int ResponseBytesMax { get; init; } = 2 << 20;
 
     /// <summary>
-    /// The retained memory above which a response reads no more partitions. Even a small disk read retains a buffer of
-    /// up to 64 KiB.
+    /// Once a response holds this much buffer memory, no more partitions are read for it. Even a small disk read holds
+    /// a buffer of up to 64 KiB.
     /// </summary>
     public long RetainedBytesMax { get; init; } = 64 << 20;
 

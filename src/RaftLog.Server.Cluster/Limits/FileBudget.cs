@@ -6,14 +6,17 @@ namespace RaftLog.Server.Cluster.Limits;
 /// <param name="Limit">The broker's part of <c>RLIMIT_NOFILE</c>.</param>
 internal readonly record struct FileBudget(int Limit)
 {
-    /// <summary>The limit that is assumed where the system has none, or a higher one.</summary>
+    /// <summary>The open file limit to assume if the operating system sets no limit, or a higher limit.</summary>
     internal const int LimitMax = 1 << 20;
 
     private const int PoolMin = 16;
 
     internal int AdminConnections => Math.Max(PoolMin, Limit / 32);
 
-    /// <summary>Connections from other brokers. The same number is left free for connections to them.</summary>
+    /// <summary>
+    /// The maximum number of inbound connections from other brokers. The same number of file descriptors is left free
+    /// for outbound connections to brokers.
+    /// </summary>
     internal int PeerConnections => Math.Clamp(Limit / 16, PoolMin, 512);
 
     internal int SegmentFiles => Math.Max(PoolMin, Remainder * 2 / 5);

@@ -7,8 +7,8 @@ using RaftLog.Replication;
 namespace RaftLog.Server.Cluster.Limits;
 
 /// <summary>
-/// Divides the broker's memory between its pools, queues and caches (docs/operating/limits.md). A share only ever
-/// lowers a default or a configured value.
+/// Divides the broker's memory between its pools, queues and caches (docs/operating/limits.md). A component's share can
+/// lower its default or configured limit, but never raises that limit.
 /// </summary>
 /// <remarks>
 /// The shares overlap, because one batch can be part of a request, the uncommitted backlog, the tail cache and a peer's
@@ -20,16 +20,16 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
 {
     private const long MiB = 1 << 20;
 
-    /// <summary>The objects of one connection, excluding its socket buffers.</summary>
+    /// <summary>The memory used by the objects of one connection, excluding its socket buffers.</summary>
     private const int ConnectionOverheadBytes = 8 << 10;
 
     /// <summary>The buffers of OpenSSL and SslStream for one busy connection.</summary>
     private const int TlsOverheadBytes = 80 << 10;
 
-    /// <summary>The live objects for one topic, partition or group of a request and its response.</summary>
+    /// <summary>The memory used for one topic, partition or group of a request and its response.</summary>
     private const int RequestElementBytes = 1 << 10;
 
-    /// <summary>The state of one idle replica.</summary>
+    /// <summary>The memory used by one idle replica.</summary>
     private const int ReplicaBytes = 16 << 10;
 
     internal int? Replicas => Bytes is null ? null : (int)Share(2 * ReplicaBytes, int.MaxValue);

@@ -7,7 +7,7 @@ namespace RaftLog.Server.Cluster.Limits;
 
 /// <summary>
 /// Returns memory to the operating system after a burst, and when the budget is nearly used. The garbage collector
-/// would not: it runs only on allocation, and does not know the <c>memory</c> key.
+/// would not do this by itself: it runs only on allocation, and is unaware of the broker's <c>memory</c> setting.
 /// </summary>
 internal sealed class MemoryReclaimer : IDisposable
 {
@@ -15,19 +15,19 @@ internal sealed class MemoryReclaimer : IDisposable
     private const long ReclaimedBytesMin = 16 << 20;
     private const int WindowIntervals = 10;
 
-    /// <summary>Allocations in one interval above which the broker counts as busy.</summary>
+    /// <summary>The broker counts as busy if it allocates more than this many bytes in one interval.</summary>
     private const long BusyBytesMin = 256 << 10;
     private const int QuietIntervalsMin = 3;
 
     /// <summary>
-    /// A collection is repeated once after this many quiet intervals: memory that was still in use, such as
-    /// compaction's key map, is garbage by then.
+    /// After this many quiet intervals, garbage is collected once more. Memory that was still in use during the first
+    /// collection, such as compaction's key map, is garbage by then.
     /// </summary>
     private const int SettledIntervals = 15;
 
     /// <summary>
-    /// A compacting collection stops all threads. With more small objects than this, the pause would come near the
-    /// election timeout.
+    /// A compacting garbage collection stops all threads. With more bytes of small objects than this, the pause would
+    /// come close to the election timeout.
     /// </summary>
     private const long CompactedBytesMax = 64 << 20;
 
@@ -52,7 +52,9 @@ internal sealed class MemoryReclaimer : IDisposable
     /// <param name="tailCache">The cache of recently appended entries.</param>
     /// <param name="socketBlocks">The buffers of socket pipes.</param>
     /// <param name="budget">The broker's budget.</param>
-    /// <param name="ownsProcess">False inside an application, whose garbage collector the broker leaves alone.</param>
+    /// <param name="ownsProcess">
+    /// False if the broker is embedded in an application. The broker then triggers no garbage collections.
+    /// </param>
     /// <param name="logger">Gets a warning when the budget is exceeded.</param>
     internal MemoryReclaimer(
         PayloadPool buffers,
@@ -98,8 +100,8 @@ internal sealed class MemoryReclaimer : IDisposable
             return;
         (_isRepeatDue, _quietIntervals) = (!hasSettled, 0);
 
-        // After a burst the cached entries are scattered, and each keeps a whole slab alive. Late readers use the page
-        // cache.
+        // After a burst, the tail cache's entries are scattered over the buffer pool, and each entry keeps a whole slab
+        // alive. Consumers that need the evicted entries later read them from the page cache.
         if (hasSettled)
             _tailCache.EvictDownTo(0);
         Collect();

@@ -2,7 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace RaftLog.Server.Cluster.Limits;
 
-/// <summary>.NET loads OpenSSL on first use, and aborts the process if no file descriptor is free then.</summary>
+/// <summary>
+/// Preloads OpenSSL. Otherwise .NET loads it on first use, and aborts the process if no file descriptor is free at that
+/// moment.
+/// </summary>
 internal static class NativeLibraries
 {
     /// <summary>Loads the library without initialising it. A missing library is ignored.</summary>

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Cluster.Network;
 /// </remarks>
 internal enum PeerCallKind : byte
 {
-    /// <summary>Not a call.</summary>
+    /// <summary>An unset value, which identifies no RPC.</summary>
     None = 0,
 
     /// <summary>Bootstrap: returns the seed's identity and how its cluster was formed.</summary>
@@ -18,19 +18,19 @@ internal enum PeerCallKind : byte
     FindController = 2,
 
     /// <summary>
-    /// Stores the generation of the caller's data directory on the receiver. Earlier releases reject it, which is
-    /// harmless.
+    /// Stores the generation of the caller's data directory on the receiver. Earlier releases reject this call, which
+    /// is harmless.
     /// </summary>
     RememberAge = 3,
 
     /// <summary>
-    /// Returns the registered brokers known to the receiver, with their addresses. Earlier releases reject it, which is
-    /// harmless.
+    /// Returns the registered brokers known to the receiver, with their addresses. Earlier releases reject this call,
+    /// which is harmless.
     /// </summary>
     ListBrokers = 4,
 
     /// <summary>
-    /// Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases reject it.
+    /// Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases reject this call.
     /// </summary>
     CompareMetadataHistory = 5,
 
@@ -77,7 +77,7 @@ internal enum PeerCallKind : byte
     DescribeReplicas = 35,
 
     /// <summary>
-    /// To a leader: append broker-generated records. Earlier releases reject it, and the records stay queued.
+    /// To a leader: append broker-generated records. Earlier releases reject this call, and the records stay queued.
     /// </summary>
     AppendOwnRecords = 36,
 
@@ -94,20 +94,20 @@ internal enum PeerCallKind : byte
     AppendMarkers = 38,
 
     /// <summary>
-    /// Handles a Kafka request on behalf of an admin API caller. Earlier releases reject it, and the caller gets an
-    /// error.
+    /// Handles a Kafka request on behalf of an admin API caller. Earlier releases reject this call, and the caller gets
+    /// an error.
     /// </summary>
     HandleAsClient = 39,
 
     /// <summary>
-    /// Returns the receiver's status for the admin API. Brokers on earlier releases reject it and are omitted from the
-    /// API response.
+    /// Returns the receiver's status for the admin API. Brokers on earlier releases reject this call and are omitted
+    /// from the API response.
     /// </summary>
     Report = 40,
 
     /// <summary>
-    /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject it, and the admin API returns
-    /// 503.
+    /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject this call, and the admin API
+    /// returns 503.
     /// </summary>
     CorruptRanges = 48,
 }

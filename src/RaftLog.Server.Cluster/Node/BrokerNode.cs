@@ -176,7 +176,7 @@ internal sealed class BrokerNode
     /// <summary>The peer network; null for a standalone broker.</summary>
     internal IPeerNetwork? Network => _network;
 
-    /// <summary>Opens the data directory. Blocks.</summary>
+    /// <summary>Opens the data directory. Blocks the calling thread.</summary>
     internal static BrokerNode Open(
         BrokerOptions options,
         ResourceLimits limits,
@@ -214,7 +214,8 @@ internal sealed class BrokerNode
     /// <summary>Starts connecting to other brokers and serving their calls.</summary>
     internal async Task ConnectAsync()
     {
-        // no peers to compare with: a standalone broker's directory may be moved or restored freely
+        // Skip rollback detection on a standalone broker. It has no peers to compare with, so its data directory may be
+        // moved or restored freely.
         if (_network is null)
             return;
         await _rollbacks.StartAsync(Host);
@@ -242,28 +243,30 @@ internal sealed class BrokerNode
         return member;
     }
 
-    /// <summary>Called once all partitions assigned to this broker are open. Blocks.</summary>
+    /// <summary>Called once all partitions assigned to this broker are open. Blocks the calling thread.</summary>
     internal void OnPartitionsOpened()
     {
         if (!IsStandalone)
             _rollbacks.Complete();
     }
 
-    /// <summary>Starts writing to the data directory, after all startup checks on it have passed. Blocks.</summary>
+    /// <summary>
+    /// Starts writing to the data directory, after all startup checks on it have passed. Blocks the calling thread.
+    /// </summary>
     internal void StartWriting()
     {
         _storage.StartWriting();
         _isWriting = true;
         Host.ScheduleTrashPurge();
 
-        // Allocates the reserve and measures the free space before the first produce.
+        // Allocates the disk reserve and measures the free space before the first produce.
         if (_storage.Budget.ReserveBytes > 0)
             _ = Host.RunMaintenanceAsync();
     }
 
     /// <summary>
-    /// Writes <c>meta.properties</c> for Kafka's tools. Blocks. A write failure affects only those tools, so it is just
-    /// logged.
+    /// Writes <c>meta.properties</c> for Kafka's tools. Blocks the calling thread. A write failure affects only those
+    /// tools, so it is just logged.
     /// </summary>
     internal void WriteMetaProperties(string clusterId, BrokerEndpoint endpoint)
     {

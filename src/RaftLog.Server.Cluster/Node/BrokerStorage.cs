@@ -136,8 +136,8 @@ internal sealed class BrokerStorage : IDisposable
     }
 
     /// <summary>
-    /// Starts the run and invalidates the previous clean-shutdown marker. Call after the metadata and directory checks
-    /// have passed, and before any partition is opened. Blocks.
+    /// Records that the broker has started, and invalidates the previous clean-shutdown marker. Call after the metadata
+    /// and directory checks have passed, and before any partition is opened. Blocks the calling thread.
     /// </summary>
     internal void StartWriting()
     {
@@ -149,8 +149,8 @@ internal sealed class BrokerStorage : IDisposable
     }
 
     /// <summary>
-    /// Marks memory-durability replicas as suspect after the machine went down uncleanly, because they may have lost
-    /// acknowledged records. Must run before the new boot is recorded.
+    /// Marks replicas that acknowledge records from memory as suspect after the machine went down uncleanly, because
+    /// they may have lost acknowledged records. Must run before the new boot is recorded.
     /// </summary>
     private void MarkMemoryReplicasSuspect()
     {

@@ -34,7 +34,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILogger _logger;
 
-    /// <summary>Opens this broker's replica of the metadata. Blocks.</summary>
+    /// <summary>Opens this broker's replica of the metadata. Blocks the calling thread.</summary>
     /// <param name="node">The broker.</param>
     /// <param name="formation">The cluster's completed formation.</param>
     /// <param name="sessions">Heartbeat and session timing.</param>
@@ -170,8 +170,9 @@ internal sealed class ClusterMember : IAsyncDisposable
             cancellationToken
         );
 
-        // A metadata log that is being refilled passes through old images, whose election floors would let a stale
-        // replica lead.
+        // Wait for the controller if the local metadata may be old. A metadata log that is being refilled replays old
+        // images. Partitions opened from those images would get outdated election floors (ADR 0028), which would let a
+        // stale replica become leader.
         _applier.Start(
             awaitsController: !_node.IsStandalone
                 && (_node.Host.Rollback.MayHaveLostReplicas || _group.Status.IsSuspect)

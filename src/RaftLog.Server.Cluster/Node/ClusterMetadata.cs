@@ -53,7 +53,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
             calls,
             registration
         );
-        // the cluster id is known before metadata is opened
+        // ClusterId is not null: the cluster id is known before the metadata is opened.
         (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!);
         _producerIds = new ProducerIds(AllocateProducerIdsAsync);
     }
@@ -71,7 +71,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     public string ClusterId { get; }
 
     /// <inheritdoc/>
-    /// <remarks>A learner has no election timeout, so its replica keeps naming a leader that is gone.</remarks>
+    /// <remarks>
+    /// A learner has no election timeout, so its replica keeps reporting the last leader even after that leader has
+    /// failed.
+    /// </remarks>
     public NodeId Controller => IsStale ? NodeId.None : _group.Status.Leader;
 
     /// <inheritdoc/>

@@ -7,14 +7,14 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Cluster.Node;
 
 /// <summary>
-/// Periodically advances the data directory's generation while the broker writes, and sends it to the peers. They can
-/// then detect a restored disk snapshot even if it was taken after the last start.
+/// Periodically advances the data directory's generation while the broker writes, and sends the generation to the
+/// peers. The peers can then detect a restored disk snapshot even if it was taken after the last start.
 /// </summary>
 internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
 {
     /// <summary>
-    /// A rollback that loses only this much recent data may go undetected. Each advance costs every broker a small
-    /// write.
+    /// The interval at which the generation advances. A rollback that loses only the writes of the last interval may go
+    /// undetected. Each advance costs every broker a small disk write.
     /// </summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -132,8 +132,8 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
             throw new PeerCallException("A directory generation must have 8 bytes.");
         var generation = BinaryPrimitives.ReadInt64LittleEndian(request.Span);
 
-        // The handshake detects rollbacks. Ignore a rolled-back directory's generation until it exceeds the remembered
-        // value.
+        // Rollbacks are detected in the peer handshake, not here. If the peer's directory was rolled back, ignore its
+        // generation until that exceeds the generation that this broker remembers.
         if (generation > _storage.Generation.HighestBefore(from.NodeUuid, from.Incarnation))
             await Task.Run(
                 () => _storage.Generation.RecordPeer(from.NodeUuid, from.Incarnation, generation),

@@ -52,7 +52,8 @@ internal static class EffectiveBrokerConfigs
         if (mechanisms.Count > 0)
             pairs[BrokerConfigs.SaslEnabledMechanisms] = string.Join(',', mechanisms);
 
-        // One value covers all listeners, so report the weakest setting to avoid overstating security.
+        // This Kafka config has one value for all listeners, so report the weakest setting to avoid overstating
+        // security.
         var encrypted = options.Listeners.Where(static l => l.Security.IsEncrypted()).ToList();
         if (encrypted.Count > 0)
             pairs[BrokerConfigs.SslClientAuth] = KafkaName(encrypted.Min(static l => l.Tls.ClientAuth));

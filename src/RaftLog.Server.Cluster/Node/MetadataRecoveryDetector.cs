@@ -12,7 +12,7 @@ namespace RaftLog.Server.Cluster.Node;
 
 /// <summary>
 /// Detects that the metadata was recovered from another broker, by comparing metadata terms with the peers (ADR 0030).
-/// A superseded replica is closed at once, and quarantined at the next start. Any thread.
+/// A superseded replica is closed at once, and quarantined at the next start. Thread-safe.
 /// </summary>
 internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 {
@@ -50,7 +50,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         _storage.Journal.TryGet(RaftGroupId.ClusterMetadata, out var replica) ? replica.Term : Term.Zero;
 
     /// <summary>
-    /// The term to report. The term of an interrupted recovery is not reported, since no controller will have it.
+    /// The metadata term to report to peers. The term of an interrupted recovery is not reported, because no controller
+    /// will ever lead in that term.
     /// </summary>
     private Term KnownTerm => !_marker.IsSurvivor && _marker.Term > OwnTerm ? _marker.Term : OwnTerm;
 
@@ -98,7 +99,9 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         }
     }
 
-    /// <summary>Watches the metadata replica, which was just opened, until this object is disposed. Blocks.</summary>
+    /// <summary>
+    /// Watches the metadata replica, which was just opened, until this object is disposed. Blocks the calling thread.
+    /// </summary>
     internal void Watch(StateMachineReplica group, MetadataState state)
     {
         if (_node.IsStandalone)
@@ -152,7 +155,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         await _stopping.CancelAsync();
         await _polling;
 
-        // Taking the lock waits for any marker write started by a peer's request.
+        // Taking the lock waits for any write of the recovery marker that a peer's request has started.
         lock (_gate)
             _open = null;
         _stopping.Dispose();
@@ -207,7 +210,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
                 ? state.Committed.Brokers.GetValueOrDefault(_node.Identity.Node.Value)
                 : null;
 
-            // A learner keeps naming a controller that is gone.
+            // A learner keeps reporting the last controller even after that controller has failed, so a known leader
+            // alone does not prove that there is a controller.
             return new MetadataHistory(
                 term,
                 status.CanServe || _node.Network?.Connected.Contains(status.Leader) == true,
@@ -216,7 +220,9 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         }
     }
 
-    /// <summary>Processes a peer's term, and closes the local replica if it is superseded. Blocks.</summary>
+    /// <summary>
+    /// Processes a peer's term, and closes the local replica if it is superseded. Blocks the calling thread.
+    /// </summary>
     private void ApplyPeerHistory(NodeId peer, MetadataHistory peerHistory)
     {
         lock (_gate)
@@ -226,7 +232,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             if (peerHistory.Sender is { } sender)
                 _node.Peers?.AddDiscovered([sender]);
 
-            // A replica in term 0 has no history to give up.
+            // A replica in term 0 has no metadata history that a recovery could supersede.
             if (OwnTerm > Term.Zero && peerHistory.Term.IsInOtherHistoryThan(KnownTerm))
             {
                 RecoveryLog.Superseded(_node.Logger, peer.Value, peerHistory.Term, OwnTerm);
@@ -259,11 +265,11 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         _superseded.TrySetResult();
     }
 
-    /// <summary>Moves the superseded metadata log to quarantine. Blocks.</summary>
+    /// <summary>Moves the superseded metadata log to quarantine. Blocks the calling thread.</summary>
     private void Quarantine(Term term)
     {
-        // Treat this as a rollback of the directory: no partition opens before the broker has caught up, and a replica
-        // that the lost entries had deleted returns as a suspect replica.
+        // Treat the quarantine as a rollback of the data directory, so no partition opens before the broker has caught
+        // up. If the lost metadata entries had deleted a replica, that replica is recreated as a suspect replica.
         _storage.Generation.Increment(wasRolledBack: true);
         _node.Host.Rollback.MayHaveLostReplicas = true;
         _node.Host.UncleanRecovery.QuarantineStateMachine(

@@ -24,8 +24,8 @@ internal sealed class RollbackDetector(
 ) : IDirectoryGenerations
 {
     /// <summary>
-    /// The maximum startup wait for the generations that peers remember. A slower peer reports its value on connecting,
-    /// and gets no vote from this broker before that.
+    /// The maximum time that startup waits for peers to report the generation that they remember for this directory. A
+    /// slower peer reports the generation when it connects, and gets no vote from this broker until then.
     /// </summary>
     private static readonly TimeSpan PeerResponseTimeout = TimeSpan.FromSeconds(2);
 
@@ -97,7 +97,8 @@ internal sealed class RollbackDetector(
         generation.RecordPeer(peer.NodeUuid, peer.Incarnation, reported);
 
     /// <summary>
-    /// Handles the generation that one peer remembers. Calls are serialized, because every connection reports one.
+    /// Handles the generation that one peer remembers. Calls are serialized, because every connection reports a
+    /// generation.
     /// </summary>
     private async Task PassAsync(Task before, PeerIdentity peer, long remembered)
     {

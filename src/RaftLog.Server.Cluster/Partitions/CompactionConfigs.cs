@@ -9,15 +9,16 @@ internal static class CompactionConfigs
 {
     private const int KeyMapBytesMin = 1 << 20;
 
-    /// <summary>About 50,000 committed offsets.</summary>
+    /// <summary>The maximum segment size of an internal topic. It holds about 50,000 committed offsets.</summary>
     private const int InternalSegmentBytesMax = 4 << 20;
 
     private const long InternalDeleteRetentionMsMax = 5 * 60_000;
 
     /// <summary>
     /// Caps the segment size and delete retention of internal topics. A new coordinator must read its whole partition,
-    /// including the data that compaction cannot remove: the active segment and one marker per recent transaction. With
-    /// Kafka's defaults, which existing topics have stored, that could be gigabytes.
+    /// including the data that compaction cannot remove: the active segment and one marker per recent transaction.
+    /// Existing topics have Kafka's defaults stored in their configs, and with those defaults that data could be
+    /// gigabytes.
     /// </summary>
     internal static TopicSettings CapInternalTopicSettings(TopicImage topic, TopicSettings settings, int formatLevel)
     {

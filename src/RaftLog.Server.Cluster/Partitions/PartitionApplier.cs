@@ -13,7 +13,7 @@ namespace RaftLog.Server.Cluster.Partitions;
 
 /// <summary>
 /// Reconciles the local partitions with the committed metadata. Opens assigned replicas, applies config changes, and
-/// trashes replicas that a committed record deleted or reassigned. Never deletes a replica merely because the metadata
+/// removes replicas that a committed record deleted or reassigned. Never deletes a replica merely because the metadata
 /// lacks it.
 /// </summary>
 /// <remarks>
@@ -86,8 +86,9 @@ internal sealed class PartitionApplier
 
     /// <summary>Starts the loop.</summary>
     /// <param name="awaitsController">
-    /// True if the local metadata may be so old that its replica sets could elect rival leaders. No partition is then
-    /// opened until the metadata reaches the index given to <see cref="SetRegistrationIndex"/>.
+    /// True if the local metadata may be so old that partitions opened with its outdated replica sets could elect a
+    /// second leader. No partition is then opened until the metadata reaches the index given to
+    /// <see cref="SetRegistrationIndex"/>.
     /// </param>
     internal void Start(bool awaitsController)
     {
@@ -111,8 +112,8 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>
-    /// Sets the controller's commit index at this broker's registration. Images at or after that index are no older
-    /// than this run.
+    /// Sets the controller's commit index at this broker's registration. Images at or after that index include every
+    /// change committed before this broker started.
     /// </summary>
     internal void SetRegistrationIndex(LogIndex index)
     {
@@ -204,7 +205,8 @@ internal sealed class PartitionApplier
             return;
         }
 
-        // Still publish the held image: its broker addresses are needed to reach the controller.
+        // The image is not applied yet, but still raise Applying: the image's broker addresses are needed to reach the
+        // controller.
         Applying?.Invoke(image);
         lock (_lock)
             _newest ??= (image, index);
@@ -261,8 +263,8 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>
-    /// Applies unclean elections before replicas are opened. The local replica either continues as the survivor or
-    /// gives up its log (ADR 0013).
+    /// Applies unclean elections before replicas are opened. The local replica either is the survivor (the replica
+    /// whose log the election chose) and continues as the only voter, or gives up its log (ADR 0013).
     /// </summary>
     private void ApplyUncleanElections(MetadataImage before, MetadataImage image)
     {
@@ -288,8 +290,8 @@ internal sealed class PartitionApplier
             _appliedPlacements.Remove(group);
         var hasLeader = partition.LeaderEpoch > survivor.Epoch;
 
-        // Once other replicas have the survivor's log, a survivor that has not taken over must be an old disk, such as
-        // a backup. Taking over now would fork the log.
+        // The unclean election is over once other replicas have copied the survivor's log. If the survivor's disk shows
+        // no takeover by then, the disk must be an old copy, such as a backup. Taking over again would fork the log.
         var isOver = hasLeader && partition.State.Voters.Copies().Any(copy => copy != _self);
         if (survivor.Replica == _self && !isOver)
             _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch);
@@ -337,8 +339,8 @@ internal sealed class PartitionApplier
     /// <summary>
     /// Runs once after startup, and deletes replicas that were reassigned while the broker was down. Waits for the
     /// metadata to catch up with the controller, because a later image may assign the replica here again. Each replica
-    /// is opened first: its log may hold a newer, unreported configuration that includes it. In that case it stays
-    /// open, and the next leader reports the configuration.
+    /// is opened first: its log may hold a newer, unreported configuration that still includes the replica. In that
+    /// case the replica stays open, and the next leader reports the configuration.
     /// </summary>
     private void SweepLeftovers(MetadataImage image, LogIndex index)
     {
@@ -365,7 +367,7 @@ internal sealed class PartitionApplier
 
     /// <summary>
     /// Deletes the remaining replicas of deleted topics that await this broker's confirmation. Covers deletions that
-    /// were missed while down, were interrupted or failed.
+    /// happened while the broker was down, were interrupted, or failed.
     /// </summary>
     private void DeleteLeftovers(MetadataImage image)
     {
@@ -378,7 +380,7 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>
-    /// Raises <c>Deleted</c> for deleted topics that await this broker and have no replicas left here.
+    /// Raises <c>Deleted</c> for deleted topics that await this broker's confirmation and have no replicas left here.
     /// </summary>
     private void ConfirmDeletions(MetadataImage image)
     {
@@ -506,7 +508,7 @@ internal sealed class PartitionApplier
 
     private Partition Open(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
-        // Retry the takeover in case it failed earlier.
+        // If an unclean election chose this replica, retry making it the only voter, in case an earlier attempt failed.
         if (partition.Survivor is { } survivor && survivor.Replica == _self)
             ApplyUncleanElection(topic, partition, survivor);
         return _host.OpenPartition(

@@ -67,8 +67,8 @@ internal sealed class WitnessApplier(
     }
 
     /// <summary>
-    /// Runs once after startup, and deletes witnesses that were removed while the broker was down. Each is opened
-    /// first, because its log may show that it is a member again.
+    /// Runs once after startup, and deletes witnesses that were removed while the broker was down. Each witness is
+    /// opened first, because its log may show that it is a member again.
     /// </summary>
     internal void SweepLeftovers(MetadataImage image)
     {

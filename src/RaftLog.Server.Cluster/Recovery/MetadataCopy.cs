@@ -18,7 +18,9 @@ internal enum MetadataCopyState
     /// <summary>The recovery command began on this directory and did not finish.</summary>
     Interrupted,
 
-    /// <summary>The recovery command finished on this directory, and the broker has not led since.</summary>
+    /// <summary>
+    /// The recovery command finished on this directory, and the broker has not led the metadata group since.
+    /// </summary>
     Recovered,
 
     /// <summary>The log holds no metadata.</summary>

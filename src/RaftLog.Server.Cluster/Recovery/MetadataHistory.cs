@@ -15,8 +15,8 @@ namespace RaftLog.Server.Cluster.Recovery;
 /// <param name="Term">The highest metadata term that the sender knows of.</param>
 /// <param name="HasController">True when the sender is, or is connected to, the controller of that term.</param>
 /// <param name="Sender">
-/// The sender's registration, after a recovery: a broker that has given up its metadata knows only the addresses of the
-/// seeds.
+/// The sender's registration, included after a recovery. It supplies the sender's address, because a broker that has
+/// given up its metadata knows only the addresses of the seeds.
 /// </param>
 internal sealed record MetadataHistory(Term Term, bool HasController, BrokerImage? Sender)
 {

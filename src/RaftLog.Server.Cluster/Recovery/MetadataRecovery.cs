@@ -33,7 +33,10 @@ internal static class MetadataRecovery
         return Describe(directory, replica, location);
     }
 
-    /// <summary>Recovers. After a crash at any step, a repeated call finishes the recovery.</summary>
+    /// <summary>
+    /// Recovers the metadata group from this data directory. After a crash at any step, a repeated call finishes the
+    /// recovery.
+    /// </summary>
     /// <returns>The term in which the metadata group continues.</returns>
     /// <exception cref="DataDirectoryException">The directory is in use, or its identity cannot be read.</exception>
     /// <exception cref="InvalidDataException">The metadata is empty or corrupt, or has no terms left.</exception>
@@ -54,7 +57,7 @@ internal static class MetadataRecovery
                 ? marker.Term
                 : NextTerm(copy, replica.Journaled.Term, marker.Term);
 
-        // The marker comes first: it keeps the broker from starting on a half-written recovery.
+        // Write the recovery marker first: it keeps the broker from starting on a half-written recovery.
         new RecoveryMarker(term, IsSurvivor: true).Write(disk);
         replica.ContinueAlone(term, SkipCounters(copy.Image, now), now);
         return term;
@@ -111,8 +114,9 @@ internal static class MetadataRecovery
     }
 
     /// <summary>
-    /// Chooses the recovery term, with a different jump for each broker. If the operator recovers two directories by
-    /// mistake, their terms are far apart, so the logs never mix and the higher term wins.
+    /// Chooses the recovery term, which is higher than the old term by a different amount on each broker. If the
+    /// operator recovers two directories by mistake, their terms are far apart, so the logs never mix and the higher
+    /// term wins.
     /// </summary>
     private static Term NextTerm(MetadataCopy copy, Term journaled, Term markerTerm)
     {

@@ -15,8 +15,8 @@ namespace RaftLog.Server.Cluster.Recovery;
 internal static partial class UnknownReplicas
 {
     /// <summary>
-    /// The partitions, such as <c>orders-0</c>, that have a replica's folder in a data directory and are neither listed
-    /// nor deleted in <paramref name="image"/>.
+    /// Lists the partitions, such as <c>orders-0</c>, that have a replica folder in the data directory, but that
+    /// <paramref name="image"/> neither contains nor records as deleted.
     /// </summary>
     internal static IEnumerable<string> List(IDisk disk, MetadataImage image)
     {
@@ -37,7 +37,8 @@ internal static partial class UnknownReplicas
     }
 
     /// <summary>
-    /// Reports the folders of unknown topics, and quarantines the unknown partitions of known topics. Blocks.
+    /// Reports the folders of unknown topics, and quarantines the unknown partitions of known topics. Blocks the
+    /// calling thread.
     /// </summary>
     /// <param name="host">This broker's replicas.</param>
     /// <param name="image">Metadata that is no older than this broker's registration.</param>
@@ -58,8 +59,8 @@ internal static partial class UnknownReplicas
             if (!image.TryGetTopic(group.TopicId, out var topic))
                 continue;
 
-            // If the operator adds this partition again, it gets the same folder but different voters, which would
-            // overwrite the old log.
+            // If the operator creates this partition again, the new partition gets the same folder but different
+            // voters. Those voters would overwrite the old log.
             tryApply(topic, group.Partition, () =>
             {
                 if (host.UncleanRecovery.QuarantineUnknown(group, new TopicPartition(topic.Name, group.Partition)))

@@ -13,8 +13,8 @@ internal sealed class KafkaEnvironment
     private readonly SortedSet<string> _unused = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Ignores empty variables, because compose files expand an unset <c>${NAME}</c> to an empty string. If a config
-    /// has both spellings, Bitnami's wins.
+    /// Ignores empty variables, because compose files expand an unset <c>${NAME}</c> to an empty string. If a config is
+    /// set as both <c>KAFKA_*</c> and Bitnami's <c>KAFKA_CFG_*</c>, the Bitnami variable wins.
     /// </summary>
     internal KafkaEnvironment(IEnumerable<KeyValuePair<string, string>> variables)
     {

@@ -22,7 +22,7 @@ internal sealed class KafkaListeners(
     internal ConfigOrigin? SecuredControllerOrigin { get; private set; }
 
     /// <summary>
-    /// Sets <c>cluster.listener</c>, and replaces the file's <c>listeners</c> when the variables have any.
+    /// Sets <c>cluster.listener</c>, and replaces the file's <c>listeners</c> when the variables define any listener.
     /// </summary>
     internal void Apply()
     {
@@ -138,7 +138,7 @@ internal sealed class KafkaListeners(
 
     /// <summary>
     /// Kafka resolves a host name and binds to the result. RaftLog binds only IP addresses, so a host name means all
-    /// interfaces; a container has few.
+    /// interfaces. That is acceptable because a container has few interfaces.
     /// </summary>
     private string AddressOf(KafkaListener listener)
     {

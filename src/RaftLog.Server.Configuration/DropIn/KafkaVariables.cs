@@ -166,9 +166,9 @@ internal sealed class KafkaVariables
     }
 
     /// <summary>
-    /// Clears the four unused bits in the last of the id's 22 characters. Java ignores them, and Confluent's and
-    /// Bitnami's sample ids have some set. Ids in other formats, which Kafka also accepts, are ignored: brokers need no
-    /// id to find each other.
+    /// Applies the cluster id, and clears the four unused bits in the last of its 22 characters. Java ignores those
+    /// bits, and Confluent's and Bitnami's sample ids have some of them set. Kafka also accepts ids in other formats.
+    /// Such ids are ignored here, because brokers need no cluster id to find each other.
     /// </summary>
     private void ApplyClusterId()
     {

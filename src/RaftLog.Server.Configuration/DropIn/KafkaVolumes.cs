@@ -81,8 +81,8 @@ internal sealed class KafkaVolumes(string root = "")
         + "without KAFKA_LOG_DIRS, and copy the records from a running Kafka with 'raftlog topic copy'";
 
     /// <summary>
-    /// Detects Kafka data, which Bitnami keeps one folder deeper. RaftLog also has meta.properties, so its other files
-    /// must be absent.
+    /// Detects Kafka data in the folder, or in its <c>data</c> subfolder, which Bitnami uses. RaftLog also writes
+    /// meta.properties, so a folder counts as Kafka's only if RaftLog's other files are absent.
     /// </summary>
     private bool HasKafkaData(string folder) =>
         Array.Exists([folder, $"{folder}/data"], each =>

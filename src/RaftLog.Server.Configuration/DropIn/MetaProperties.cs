@@ -7,8 +7,8 @@ namespace RaftLog.Server.Configuration.DropIn;
 
 /// <summary>
 /// Generates a Kafka-style <c>meta.properties</c> for the data directory. <c>kafka-metadata-quorum add-controller</c>
-/// reads the directory id from that file and everything else from the new voter's configuration file. This file serves
-/// as both.
+/// reads the directory id from that file and everything else from the new voter's configuration file. The generated
+/// file can be used as both of these files.
 /// </summary>
 internal static class MetaProperties
 {

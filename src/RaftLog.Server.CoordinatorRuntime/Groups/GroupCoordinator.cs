@@ -55,8 +55,9 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     }
 
     /// <summary>
-    /// An inactive shard misses this notification. Its stale offsets are ignored for a recreated topic with the same
-    /// name, and the next offset expiry check removes them.
+    /// Notifies a shard of deleted topics. An inactive shard misses the notification and keeps the topics' offsets.
+    /// Those offsets are ignored if a topic with the same name is created, and the next offset expiry check removes
+    /// them.
     /// </summary>
     private sealed class TopicsDeleted(IReadOnlyDictionary<Guid, string> topics) : ShardOperation
     {

@@ -8,7 +8,7 @@ namespace RaftLog.Server.CoordinatorRuntime.Groups;
 /// <summary>Logs group membership changes and rebalances, and forwards all events to metrics.</summary>
 internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) : IGroupObserver
 {
-    /// <summary>Truncates the client-supplied leave reason, which can be arbitrarily long.</summary>
+    /// <summary>The length limit for the client-supplied leave reason, which can be arbitrarily long.</summary>
     private const int ReasonLengthMax = 200;
 
     /// <inheritdoc/>

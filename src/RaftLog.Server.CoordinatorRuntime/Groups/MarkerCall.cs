@@ -20,7 +20,10 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
 
     internal Task<ProduceOutcome> Outcome => _outcome.Task;
 
-    /// <summary>False if the marker certainly belongs to a transaction from before this producer epoch.</summary>
+    /// <summary>
+    /// True if the marker may end a transaction of the given producer epoch. False if the marker certainly belongs to
+    /// an earlier transaction.
+    /// </summary>
     internal bool MayEnd(short producerEpoch) => kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > producerEpoch;
 
     /// <inheritdoc/>

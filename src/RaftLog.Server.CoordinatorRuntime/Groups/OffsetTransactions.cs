@@ -5,8 +5,9 @@ namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
 /// <summary>
 /// Ensures that a transaction's offsets are appended before its marker. Offsets appended after the marker would stay
-/// pending forever, or become part of the next transaction (KIP-890). So the first offsets wait until the transaction
-/// coordinator verifies that it will send a marker. The verification is valid only until a marker arrives.
+/// pending forever, or become part of the next transaction (KIP-890). So a transaction's first offset commit waits
+/// until the transaction coordinator verifies that it will send a marker. The verification is valid only until a marker
+/// arrives.
 /// </summary>
 /// <remarks>
 /// Partitions verify produced batches in the same way. Here verification must precede the decision, because records are
@@ -90,7 +91,8 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
 
     private void Verified(Producer producer, Verification verification, ErrorCode error)
     {
-        // A marker arrived before this response and invalidated it. Verification is repeated after the marker.
+        // A transaction marker arrived before this verification response, and made the verification invalid.
+        // Verification is repeated after the marker.
         if (producer.Verification != verification)
             return;
         if (error == ErrorCode.None)

@@ -20,7 +20,8 @@ internal sealed class SharedTopicView
         )
             return seen.View;
 
-        // A race is harmless: both threads build equal views, and a group that sees both only rechecks its topics.
+        // A race is harmless: both threads build equal views, and a group that sees both views merely rechecks its
+        // topics.
         var view = seen.View.Next(image);
         _seen = new CachedView(image, view);
         return view;

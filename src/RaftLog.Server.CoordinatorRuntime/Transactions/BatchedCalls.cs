@@ -9,9 +9,9 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
 /// <summary>
-/// The client and server of an inter-broker RPC that carries rows and returns an error code per row. A row is sent
-/// immediately while few calls to its broker are in flight. Beyond that, rows are batched, because a broker limits
-/// concurrent calls, and heartbeats count towards the limit. Thread-safe.
+/// The client and server of an inter-broker RPC that carries a list of requests (rows) and returns an error code per
+/// row. A row is sent immediately while few calls to its broker are in flight. Beyond that, rows are batched, because a
+/// broker limits concurrent calls, and heartbeats count towards the limit. Thread-safe.
 /// </summary>
 /// <remarks>
 /// The queue is bounded by its callers: one row per completing transaction or in-flight request.

@@ -79,8 +79,8 @@ internal sealed class HostedTransactions(
         foreach (var (handle, response) in decision.Responses)
             shard.Respond((ShardCall)handle, response);
 
-        // Send markers only after the decision is committed. Otherwise the next coordinator might not see it, and
-        // decide the opposite.
+        // Send markers only after the decision is committed. Otherwise the next coordinator might not see the decision,
+        // and might choose the opposite outcome.
         foreach (var write in decision.Markers)
             shard.WhenCommitted(() => _ = CompleteAsync(write));
     }

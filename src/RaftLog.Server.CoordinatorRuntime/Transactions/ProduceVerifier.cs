@@ -4,9 +4,9 @@ using RaftLog.Replication.Partitions;
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
 /// <summary>
-/// Verifies with the coordinator the partitions that get a transaction's first batch in a Produce request.
-/// Verifications requested while the batches are still being posted share one call and one coordinator record. That
-/// covers every partition that is not busy.
+/// Asks the transaction coordinator to verify each partition to which a Produce request writes a transaction's first
+/// batch. Verifications that partitions request while the handler is still posting batches share one call and one
+/// coordinator record. Every partition that is not busy requests its verification that early.
 /// </summary>
 /// <param name="transactions">The service that reaches the coordinator.</param>
 /// <param name="transactionalId">The request's transactional id.</param>

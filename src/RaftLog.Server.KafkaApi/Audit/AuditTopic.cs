@@ -10,7 +10,7 @@ namespace RaftLog.Server.KafkaApi.Audit;
 
 /// <summary>
 /// Writes audit events to a topic as JSON, in the background. While the topic is unavailable, events wait in a bounded
-/// queue; overflow is counted and appears only in the log. Retries can duplicate an event.
+/// queue. Events that do not fit are counted, and appear only in the broker's log. Retries can duplicate an event.
 /// </summary>
 internal sealed class AuditTopic : IAsyncDisposable
 {
@@ -122,7 +122,7 @@ internal sealed class AuditTopic : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // The broker is stopping. The unwritten events are still in the log.
+            // The broker is stopping. The unwritten events are still in the broker's log.
             for (var left = batch.Count + _queue.Reader.Count; left > 0; left--)
                 _dropped();
         }

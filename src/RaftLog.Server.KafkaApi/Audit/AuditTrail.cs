@@ -17,7 +17,7 @@ namespace RaftLog.Server.KafkaApi.Audit;
 /// <param name="time">The broker's clock.</param>
 internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IAuthenticationAudit
 {
-    /// <summary>The category in the log.</summary>
+    /// <summary>The logger category of audit events.</summary>
     internal const string Category = "RaftLog.Audit";
 
     /// <summary>
@@ -29,8 +29,8 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     private const string LoginAction = "Login";
 
     /// <summary>
-    /// The deduplication interval for repeated authentications, such as by scrapers, and for offset commits by
-    /// non-members, such as consumers with manual assignment.
+    /// The deduplication interval for successful authentications, which metrics scrapers repeat often. It also applies
+    /// to offset commits by clients outside the group, such as consumers with manual assignment.
     /// </summary>
     private static readonly TimeSpan SuccessInterval = TimeSpan.FromHours(1);
 
@@ -60,7 +60,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
             )
         );
 
-    /// <summary>Writes the pending counts, before the broker stops.</summary>
+    /// <summary>Writes the pending counts of omitted denials, before the broker stops.</summary>
     internal void Flush() => _omitted?.Flush();
 
     /// <summary>Audits a successful authentication.</summary>

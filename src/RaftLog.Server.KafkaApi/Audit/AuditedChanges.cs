@@ -24,7 +24,7 @@ internal static class AuditedChanges
             IncrementalAlterConfigsRequest r => !r.ValidateOnly,
             AlterClientQuotasRequest r => !r.ValidateOnly,
             UpdateFeaturesRequest r => !r.ValidateOnly,
-            // a commit by a non-member, such as an offset reset
+            // A negative generation means that the client is not a group member, as in an offset reset.
             OffsetCommitRequest r => r.GenerationIdOrMemberEpoch < 0,
             DeleteTopicsRequest
             or DeleteRecordsRequest
@@ -177,7 +177,7 @@ internal static class AuditedChanges
             errors[KeyOf(e.Entity.Select(static p => (p.EntityType, p.EntityName)))].FirstOrDefault()
         ));
 
-        // The lengths keep one entity's name from imitating another entity.
+        // Each part is prefixed with its length, so that a crafted name cannot produce the key of another entity.
         static string KeyOf(IEnumerable<(string Type, string? Name)> parts) =>
             string.Concat(
                 parts

@@ -106,7 +106,7 @@ internal sealed class ClientConnection
         _responses.DisableMuting();
     }
 
-    /// <summary>Returns the memory of a dispatched request. Any thread.</summary>
+    /// <summary>Releases a dispatched request's share of the request memory budget. Thread-safe.</summary>
     internal void ReleaseRequestMemory(long bytes)
     {
         Interlocked.Add(ref _dispatchedBytes, -bytes);
@@ -176,7 +176,9 @@ internal sealed class ClientConnection
         }
     }
 
-    /// <summary>Closes the connection if its client has stopped reading. For the registry's timer only.</summary>
+    /// <summary>
+    /// Closes the connection if its client has stopped reading. Only the connection registry's timer may call this.
+    /// </summary>
     /// <param name="isMemoryNeeded">False to only track the client's progress.</param>
     internal void CloseIfStalled(bool isMemoryNeeded)
     {
@@ -285,8 +287,8 @@ internal sealed class ClientConnection
         }
 
         var charged = IsUnauthenticated ? 0 : Math.Max(_frameChargedBytes, frame.Memory.Length);
-        // A complete frame is already in memory, so charge it even if that exceeds the budget. The next read then
-        // waits.
+        // A complete frame is already in memory, so count it against the request memory budget even if that exceeds the
+        // budget. The next read then waits.
         if (charged > _frameChargedBytes)
             _services.RequestMemory.Take(charged - _frameChargedBytes);
         _frameChargedBytes = 0;

@@ -123,8 +123,8 @@ internal sealed class ConnectionRegistry : IDisposable
 
     private void Sweep()
     {
-        // Read once: closing only enough connections to get below the limit would leave no memory for the clients that
-        // do read.
+        // Check the memory once per sweep, so that all stalled connections are closed. Closing only enough of them to
+        // get below the limit would leave no memory for the clients that do read their responses.
         var isMemoryNeeded = _isMemoryExhausted();
         foreach (var connection in Snapshot())
         {

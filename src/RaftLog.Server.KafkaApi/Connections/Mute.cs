@@ -4,7 +4,7 @@ namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>
 /// Pauses reading from a client that has exceeded a quota. Responses are still sent and carry the throttle time
-/// (KIP-219). Clients that support it stop sending; other clients' requests simply wait. Thread-safe.
+/// (KIP-219). Clients that support KIP-219 stop sending; other clients' requests simply wait. Thread-safe.
 /// </summary>
 /// <param name="queue">The response queue of the connection to mute.</param>
 /// <param name="time">The broker's clock.</param>

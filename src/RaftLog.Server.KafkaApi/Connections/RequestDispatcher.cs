@@ -111,9 +111,9 @@ internal static class RequestDispatcher
     }
 
     /// <summary>
-    /// Works around kafkajs, which ignores a rejected token and requests metadata. It would keep retrying a closed
-    /// connection, so return the authentication error for each topic. No handler runs, so the response reveals nothing
-    /// about the cluster.
+    /// Works around kafkajs, which ignores a rejected token and requests metadata. If the broker closed the connection,
+    /// kafkajs would keep retrying, so return the authentication error for each topic. No handler runs, so the response
+    /// reveals nothing about the cluster.
     /// </summary>
     private static ProtocolViolation? RepeatAuthenticationError(
         ResponseQueue responses,
@@ -124,7 +124,7 @@ internal static class RequestDispatcher
     )
     {
         const ErrorCode Error = ErrorCode.SaslAuthenticationFailed;
-        const int TopicsMax = 1000; // the client is not authenticated
+        const int TopicsMax = 1000; // Limits the work done for an unauthenticated client.
         responses.Enqueue(context);
         var isRead =
             RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _, TopicsMax)
@@ -152,7 +152,7 @@ internal static class RequestDispatcher
         ReadOnlySpan<byte> frame
     )
     {
-        // Detect SASL tokens first: parsed as a header, their credentials would be logged.
+        // Detect SASL tokens first. If a token were parsed as a request header, its credentials would be logged.
         if (ForeignProtocol.IsSaslToken(frame))
             return ProtocolViolation.Sasl(client);
         client.RecordClientId(header.ClientId);
@@ -208,7 +208,8 @@ internal static class RequestDispatcher
             );
         }
 
-        Handle(services, responses, api, context, request!, frame.Length); // decoded, so not null
+        // request is not null: it was decoded successfully.
+        Handle(services, responses, api, context, request!, frame.Length);
         return null;
     }
 

@@ -351,8 +351,8 @@ internal sealed class ResponseQueue : IResponseQueue
                 return true;
             }
 
-            // Responses that describe the cluster are built only now, which is most of their cost, so charge the time
-            // to the quota.
+            // Responses that describe the cluster are built only now. Building them is most of the request's cost, so
+            // charge the time to the client's request quota.
             var started = _services.Quotas.AreSet ? _services.Time.GetTimestamp() : (long?)null;
             if (request.Response is { } response)
             {
@@ -487,8 +487,9 @@ internal sealed class ResponseQueue : IResponseQueue
 
     private void WakeReaderLocked()
     {
+        // _waitingFor is not null when _waiting is not null: they are set together.
         if (_waiting is null || !_waitingFor!())
-            return; // set together with _waiting
+            return;
         _waiting.TrySetResult();
         _waiting = null;
         _waitingFor = null;

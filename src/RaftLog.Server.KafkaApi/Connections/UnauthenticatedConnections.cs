@@ -3,12 +3,13 @@ using Microsoft.AspNetCore.Connections;
 namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>
-/// The connections in a TLS handshake or a SASL exchange. Beyond the limit the oldest is closed: rejecting the newest
-/// would let idle connections lock out every client. Any thread.
+/// The connections in a TLS handshake or a SASL exchange. Above the limit, the oldest connection is closed: rejecting
+/// the newest would let idle connections lock out every client. Thread-safe.
 /// </summary>
 /// <remarks>
 /// When many clients reconnect at once, each would be evicted before it finished authenticating. So connections that
-/// arrive at the limit are exempt from eviction, up to half of the limit. Only their timeout closes them.
+/// arrive while the limit is reached are exempt from eviction, and only their timeout closes them. Exempt connections
+/// may use up to half of the limit.
 /// </remarks>
 internal sealed class UnauthenticatedConnections(int countMax)
 {

@@ -13,10 +13,10 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// polling, until a partition changes or the maximum wait expires (KP-27).
 /// </summary>
 /// <remarks>
-/// Every event sets a signal bit, and a signal that finds the operation idle starts a worker, so only one thread runs
-/// it at a time. The socket thread runs the first pass. Later passes run on the changed partition's thread if there is
-/// little to send, on an I/O thread for disk reads, and otherwise on the thread pool. A signal that arrives during a
-/// pass causes another pass.
+/// Every event sets a signal bit. A signal starts a worker only if the operation is idle, so only one thread runs the
+/// operation at a time. The socket thread runs the first pass. Later passes run on the changed partition's thread if
+/// there is little to send, on an I/O thread for disk reads, and otherwise on the thread pool. A signal that arrives
+/// during a pass causes another pass.
 /// </remarks>
 internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork, IThreadPoolWorkItem
 {
@@ -135,8 +135,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         {
             do
             {
-                // Clear Moved first, or a partition change during this pass would leave the bits unchanged and be
-                // missed.
+                // Clear the Changed bit first, or a partition change during this pass would leave the bits unchanged
+                // and be missed.
                 Interlocked.Or(ref _signals, Working);
                 _seen = Interlocked.And(ref _signals, ~Changed) & ~Changed;
                 if (!_isFinished && !HandleSignals())

@@ -103,7 +103,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
                 BytesReady += limit;
                 break;
             case ReadStatus.NotInMemory:
-                // Without room for a single byte there is nothing to fetch from the disk.
+                // If the response has no room left for records, no disk read is needed.
                 NeedsDisk |= limit > 0 || atLeastOne;
                 break;
             case ReadStatus.NotYetServing:
@@ -120,7 +120,8 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     {
         target.SetResult(read.Partition, read.Batches);
         var bytes = target.Bytes;
-        var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset; // not null when bytes > 0
+        // Batches is not null when bytes > 0.
+        var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset;
         Bytes += bytes;
         var readable = onlyStable ? read.Partition.LastStableOffset : read.Partition.HighWatermark;
         BytesReady += end < readable.Value ? Math.Max(bytes, limit) : bytes;

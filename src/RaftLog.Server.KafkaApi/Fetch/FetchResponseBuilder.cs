@@ -89,7 +89,8 @@ internal sealed class FetchResponseBuilder(
 
     private FetchResponse ResponseWithHints()
     {
-        foreach (var (row, group) in _needLeaderHint!) // called only when the list exists
+        // _needLeaderHint is not null: this method is called only when the list exists.
+        foreach (var (row, group) in _needLeaderHint!)
         {
             if (leadership.FindHint(group, listener) is { } hint)
                 AddLeaderHint(row, hint);

@@ -4,7 +4,9 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// A fetch session (KIP-227). Remembers a client's partitions, so that requests and responses carry only changes.
 /// Guarded by the cache's lock, except the targets, which are owned by the operation using the session.
 /// </summary>
-/// <param name="id">Positive; unguessable, as nothing ties a session to a connection.</param>
+/// <param name="id">
+/// The session id, which is positive. It must be unguessable, because nothing ties a session to a connection.
+/// </param>
 /// <param name="usesTopicIds">Whether its requests name topics by id.</param>
 internal sealed class FetchSession(int id, bool usesTopicIds)
 {

@@ -39,7 +39,8 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
             if (request.SessionEpoch is not (FinalEpoch or InitialEpoch))
                 return Continue(request, usesTopicIds);
 
-            // The initial and final epochs both close the named session, even if its last fetch is still waiting.
+            // The initial session epoch (0) and the final session epoch (-1) both close the named session, even if its
+            // last fetch is still waiting.
             if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old))
                 Remove(old);
             if (request.SessionEpoch == FinalEpoch)
@@ -91,7 +92,9 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         return FetchPlan.Incremental([.. session.Targets], session);
     }
 
-    /// <summary>A session retains its topic names, also those that no topic can have.</summary>
+    /// <summary>
+    /// True if the request has a topic name that is too long to be valid. A session would keep such a name in memory.
+    /// </summary>
     private static bool HasOversizedName(FetchRequest request) =>
         request.Topics.Exists(static topic => topic.Topic.Length > TopicNames.LengthMax);
 

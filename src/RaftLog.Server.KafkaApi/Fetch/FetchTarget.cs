@@ -93,8 +93,9 @@ internal sealed class FetchTarget(FetchQuery query)
     }
 
     /// <summary>
-    /// False while a new leader's high watermark may be lower than the previous leader reported. Clients would see it
-    /// go backwards and mistake an earlier offset for the log end. They get -1 (unknown) or no row instead (KP-23).
+    /// False while a new leader's high watermark may be lower than the value that the previous leader reported. Clients
+    /// would see the high watermark go backwards and mistake an earlier offset for the log end. They get -1 (unknown)
+    /// or no row instead (KP-23).
     /// </summary>
     internal bool HasOffsets => Error == ErrorCode.None && Status.CanServe;
 

@@ -74,7 +74,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
             var status = RequestDecoder.TryDecode(bytes[reader.Position..], out var header, out var body);
             if (status != DecodeStatus.Done)
                 throw new InvalidDataException($"Cannot decode the forwarded request: {status}.");
-            // not null when Done
+            // body is not null: the decode status is Done.
             return new ForwardedRequest(
                 new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal },
                 header,
@@ -116,7 +116,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
             var firstError = (ErrorCode)reader.ReadInt16();
             var status = ResponseDecoder.TryDecode(bytes[reader.Position..], api, version, out _, out var response);
             return status == DecodeStatus.Done
-                ? (firstError, response!) // not null when Done
+                ? (firstError, response!) // response is not null when the status is Done.
                 : throw new InvalidDataException($"Cannot decode the response to a forwarded {api} request: {status}.");
         }
         catch (MalformedMessageException e)

@@ -63,7 +63,8 @@ internal sealed class MetadataVoters(IClusterMetadata cluster, IMetadataQuorum q
         if (voters.Count == 1)
             return Reject(ErrorCode.InvalidRequest, $"Cannot remove voter {node} because it is the only voter.");
 
-        // The controller would not carry out such a change. Rejecting it tells the operator why.
+        // The controller never carries out a voter change that would lose the quorum. Reject such a change here, so
+        // that the operator learns the reason.
         var current = quorum.Status.Configuration;
         var change = new RaftConfigurationChange { Remove = [node] };
         if (change.TargetFrom(current) is { } target && !change.KeepsQuorum(current, IsLive))

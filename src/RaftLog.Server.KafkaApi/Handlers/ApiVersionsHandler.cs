@@ -9,8 +9,8 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>ApiVersions (key 18), versions 0-4.</summary>
 /// <remarks>
-/// Returns the supported API versions and the finalized features. v3 flexible, client software (KIP-511); v4 supported
-/// features with a minimum of 0. Divergences from Kafka: any printable software name is accepted.
+/// Returns the supported API versions and the finalized features. v3 is flexible and adds client software (KIP-511); v4
+/// adds supported features with a minimum of 0. Divergences from Kafka: any printable software name is accepted.
 /// </remarks>
 internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetrics metrics, Func<ApiTable> table)
     : SyncRequestHandler<ApiVersionsRequest, ApiVersionsResponse>
@@ -59,7 +59,7 @@ internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetri
     {
         foreach (var feature in ClusterFeatures.Supported)
         {
-            // Clients before v4 throw when a feature starts at 0 (KAFKA-17011).
+            // Before ApiVersions v4, clients throw if a feature's minimum level is 0 (KAFKA-17011).
             if (version < 4 && feature.LevelMin == 0)
                 continue;
             response.SupportedFeatures.Add(

@@ -80,7 +80,8 @@ internal sealed class DescribeProducersHandler(
         if (error != ErrorCode.None)
             return Failed(index, error);
         var row = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
-        foreach (var producer in await partition!.DescribeProducersAsync()) // not null without an error
+        // partition is not null: its lookup returned no error.
+        foreach (var producer in await partition!.DescribeProducersAsync())
         {
             row.ActiveProducers.Add(
                 new DescribeProducersResponse.ProducerState

@@ -12,11 +12,11 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>Fetch (key 1), versions 4-16.</summary>
 /// <remarks>
-/// v7 sessions (KIP-227); v9 leader epoch; v11 rack; v12 flexible, diverging epochs; v13 topic ids; v16 leader hints
-/// (KIP-951). The leader serves all reads: the client's rack is ignored and preferred_read_replica is always -1.
-/// Divergences from Kafka: a response never ends with a partial batch, and holds at most 2 MiB of records unless one
-/// batch is larger. Follower fetches (replica_id 0 and above) are rejected, because replication does not use this API
-/// and a client must not pose as a replica.
+/// v7 adds sessions (KIP-227); v9 adds the leader epoch; v11 adds the rack; v12 is flexible and adds diverging epochs;
+/// v13 adds topic ids; v16 adds leader hints (KIP-951). The leader serves all reads: the client's rack is ignored and
+/// preferred_read_replica is always -1. Divergences from Kafka: a response never ends with a partial batch, and holds
+/// at most 2 MiB of records unless one batch is larger. Follower fetches (replica_id 0 and above) are rejected, because
+/// replication does not use this API and a client must not pose as a replica.
 /// </remarks>
 internal sealed class FetchHandler(
     IAuthorizer authorizer,
@@ -75,7 +75,7 @@ internal sealed class FetchHandler(
     {
         var error = Find(context, image, target.Query, hasReplicaId, out var topic, out var partition);
         var exists = error is ErrorCode.None or ErrorCode.NotLeaderOrFollower;
-        // not null if isThere
+        // topic is not null when exists is true.
         target.Resolve(topic?.Name, exists ? topic!.GroupOf(target.Query.Partition) : null, partition, error);
     }
 
@@ -100,7 +100,7 @@ internal sealed class FetchHandler(
             return ErrorCode.UnknownTopicId;
         if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? query.TopicName))
             return ErrorCode.TopicAuthorizationFailed;
-        // not null if isKnown
+        // topic is not null when isKnown is true.
         if (!isKnown || (uint)query.Partition >= (uint)topic!.Partitions.Length)
             return ErrorCode.UnknownTopicOrPartition;
         return partitions.TryGet(topic.GroupOf(query.Partition), out partition)

@@ -14,8 +14,8 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// <remarks>
 /// A non-transactional producer always gets a new id and epoch 0, regardless of the id and epoch it sends (v3,
 /// KIP-360), because it bumps its epoch locally. Transactional producers are handled by their coordinator (KP-42,
-/// KP-46). Divergences from Kafka: if the request aborts a transaction or finds one ending, it waits for that
-/// transaction to complete.
+/// KP-46). Divergences from Kafka: if the request aborts a transaction or finds a transaction that is already ending,
+/// the request waits for that transaction to complete.
 /// </remarks>
 internal sealed class InitProducerIdHandler(
     IAuthorizer authorizer,

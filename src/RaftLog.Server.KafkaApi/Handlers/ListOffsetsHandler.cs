@@ -13,11 +13,11 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>ListOffsets (key 2), versions 1-11.</summary>
 /// <remarks>
-/// Earliest and latest offsets come from memory; timestamp searches read the log on I/O threads. v2 isolation level; v4
-/// leader epoch; v6 flexible; v7 max timestamp; v8 earliest local; v9 latest tiered; v11 earliest pending upload. There
-/// is no tiered storage, so the local start is the log start and the tiered offsets are -1. Queries that depend on the
-/// high watermark wait for a quorum to confirm leadership, so a deposed leader cannot return stale offsets. Divergences
-/// from Kafka: none.
+/// Earliest and latest offsets come from memory; timestamp searches read the log on I/O threads. v2 adds the isolation
+/// level; v4 adds the leader epoch; v6 is flexible; v7 adds the max-timestamp query; v8 adds the earliest-local query;
+/// v9 adds the latest-tiered query; v11 adds the earliest-pending-upload query. There is no tiered storage, so the
+/// local start is the log start and the tiered offsets are -1. Queries that depend on the high watermark wait for a
+/// quorum to confirm leadership, so a deposed leader cannot return stale offsets. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ListOffsetsHandler(
     IAuthorizer authorizer,

@@ -13,10 +13,11 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// <summary>Metadata (key 3), versions 0-13.</summary>
 /// <remarks>
 /// Returns the brokers on the request's listener, and topics with their leaders and epochs. The advertised controller
-/// is a broker that clients can reach, since any broker forwards. v1 controller; v4 auto-creation flag; v7 leader
-/// epoch; v8 authorized operations; v9 flexible; v10 topic ids; v12 lookup by id. The request waits for auto-creation,
-/// so the first response already lists the partitions. If that takes longer than <see cref="CreationTimeout"/>, it
-/// returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
+/// is a broker that clients can reach, since any broker forwards requests to the real controller. v1 adds the
+/// controller; v4 adds the auto-creation flag; v7 adds the leader epoch; v8 adds authorized operations; v9 is flexible;
+/// v10 adds topic ids; v12 adds lookup by id. The request waits for auto-creation, so the first response already lists
+/// the partitions. If that takes longer than <see cref="CreationTimeout"/>, it returns UNKNOWN_TOPIC_OR_PARTITION, as
+/// Kafka always does, and the client retries.
 /// </remarks>
 internal sealed class MetadataHandler(
     IAuthorizer authorizer,
@@ -80,7 +81,7 @@ internal sealed class MetadataHandler(
         }
         catch (Exception e) when (e is TimeoutException or MetadataUnavailableException)
         {
-            // Retriable, and the topic may be there when the client asks again.
+            // Return a retriable error, because the topic may exist by the time the client retries.
             foreach (var name in missing)
                 rejections[name] = ErrorCode.UnknownTopicOrPartition;
         }
@@ -89,8 +90,8 @@ internal sealed class MetadataHandler(
     }
 
     /// <summary>
-    /// Auto-creates topics. Clients retry until a topic exists, so only the request that created it is charged mutation
-    /// quota, even if its response was already sent.
+    /// Auto-creates topics. Clients retry until a topic exists, so only the request that created the topic counts
+    /// against the controller mutation quota. That request counts even if its response was already sent.
     /// </summary>
     private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndRefundQuotaAsync(
         RequestContext context,
@@ -161,12 +162,12 @@ internal sealed class MetadataHandler(
                 continue;
             if (TopicNames.Check(name) is not null)
                 continue;
-            // reported by DescribeByName
+            // Skip a topic that the client may not describe. DescribeByName reports the authorization error.
             if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit))
                 continue;
             if (!MayCreate(context, name))
                 rejections[name] = ErrorCode.TopicAuthorizationFailed;
-            // retriable
+            // A client that has exceeded its controller mutation quota gets a retriable error.
             else if (quota.Charge(name, cluster.Configs.BrokerSettings(image).NumPartitions) is not null)
                 rejections[name] = ErrorCode.UnknownTopicOrPartition;
             else
@@ -191,7 +192,7 @@ internal sealed class MetadataHandler(
         var asksForAll = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
         if (asksForAll)
             AddAll(context, request, image, response);
-        // asksForAll covers null
+        // request.Topics is not null here: a null list makes asksForAll true.
         else
             foreach (var topic in request.Topics!)
                 response.Topics.Add(DescribeRequested(context, request, image, topic, rejections));

@@ -10,8 +10,8 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// <summary>OffsetForLeaderEpoch (key 23), versions 2-4.</summary>
 /// <remarks>
 /// KIP-320: returns the end offset of an epoch, so that a consumer can detect truncation. The current epoch ends at the
-/// log end offset, not the high watermark (KP-19). v2 leader-epoch fencing; v3 replica id; v4 flexible. Divergences
-/// from Kafka: none.
+/// log end offset, not the high watermark (KP-19). v2 adds leader-epoch fencing; v3 adds the replica id; v4 is
+/// flexible. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class OffsetForLeaderEpochHandler(
     IAuthorizer authorizer,

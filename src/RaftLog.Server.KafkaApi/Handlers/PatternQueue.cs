@@ -2,10 +2,10 @@ using RaftLog.Coordination.Patterns;
 
 namespace RaftLog.Server.KafkaApi.Handlers;
 
-/// <summary>Matches clients' regular expressions on at most two threads of the pool. Any thread.</summary>
+/// <summary>Matches clients' regular expressions on at most two threads of the pool. Thread-safe.</summary>
 /// <remarks>
-/// An expression that exceeds a small budget starts again in a second queue, so that cheap expressions do not wait for
-/// expensive ones.
+/// An expression that exceeds a small work budget is matched again from the start in a second queue, so that cheap
+/// expressions do not wait for expensive ones.
 /// </remarks>
 internal sealed class PatternQueue
 {

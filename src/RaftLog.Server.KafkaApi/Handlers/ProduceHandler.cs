@@ -19,11 +19,11 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// </summary>
 /// <remarks>
 /// Each batch is validated, detached from the request and posted to its partition before the handler returns, so one
-/// connection's batches are appended in arrival order. v7 zstd; v8 record errors; v9 flexible; v10 leader hints
-/// (KIP-951); v13 topic ids. A transaction's first batch in a partition is verified with the coordinator; starting at
-/// v12, that also adds the partition to the transaction (KIP-890). As in Kafka, the transactional id is ignored for
-/// non-transactional batches. Divergences from Kafka: an unauthorized transactional id fails only the transactional
-/// batches, and verification cannot be disabled.
+/// connection's batches are appended in arrival order. v7 adds zstd; v8 adds record errors; v9 is flexible; v10 adds
+/// leader hints (KIP-951); v13 adds topic ids. A transaction's first batch in a partition is verified with the
+/// coordinator; starting at v12, that also adds the partition to the transaction (KIP-890). As in Kafka, the
+/// transactional id is ignored for non-transactional batches. Divergences from Kafka: an unauthorized transactional id
+/// fails only the transactional batches, and verification cannot be disabled.
 /// </remarks>
 internal sealed class ProduceHandler(
     IAuthorizer authorizer,
@@ -84,7 +84,7 @@ internal sealed class ProduceHandler(
                         builder.SetGroup(slot, found.GroupOf(partition.Index));
                     if (rejection is not null)
                         operation.Rejected(slot, rejection);
-                    // not null unless rejected
+                    // found is not null when there is no rejection.
                     else
                         Post(context, found!, partition, acks, verifier, operation, builder, slot, nowMs);
                     slot++;
@@ -154,7 +154,8 @@ internal sealed class ProduceHandler(
             return Unauthorized;
         if (!isKnown)
             return UnknownTopic;
-        return topic!.IsInternal && context.ClientId != AdminClientId ? InternalTopic : null; // not null if isKnown
+        // topic is not null when isKnown is true.
+        return topic!.IsInternal && context.ClientId != AdminClientId ? InternalTopic : null;
     }
 
     private void Post(

@@ -26,8 +26,9 @@ internal static class ReachableBrokers
     }
 
     /// <summary>
-    /// Returns the controller's id if clients can reach it, otherwise the id of this broker, which forwards. Clients
-    /// fail if the controller is not in the broker list (KP-14, KP-75). Returns -1 if this broker is not listed either.
+    /// Returns the controller's id if clients can reach it, otherwise the id of this broker, which forwards requests to
+    /// the controller. Clients fail if the controller is not in the broker list (KP-14, KP-75). Returns -1 if this
+    /// broker is not listed either.
     /// </summary>
     internal static int ControllerOn(IClusterMetadata cluster, MetadataImage image, string listener)
     {

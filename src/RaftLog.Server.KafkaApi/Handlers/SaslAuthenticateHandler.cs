@@ -11,8 +11,8 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 
 /// <summary>SaslAuthenticate (key 36), versions 0-2, and raw SASL tokens without a request header.</summary>
 /// <remarks>
-/// v1 returns the session lifetime (KIP-368). Divergences from Kafka: an unknown user fails no earlier than a wrong
-/// password.
+/// v1 returns the session lifetime (KIP-368). Divergences from Kafka: authentication fails no earlier for an unknown
+/// user than for a wrong password.
 /// </remarks>
 internal sealed class SaslAuthenticateHandler(ILogger logger)
     : AsyncRequestHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(logger)

@@ -77,7 +77,7 @@ internal static class ServedApis
                 OnTopic(Create),
                 OnCluster(Create)
             ),
-            // set before a request can come
+            // table is not null when the handler reads it: it is assigned before any request can arrive.
             Concurrent(ApiKey.ApiVersions, new ApiVersionsHandler(cluster, services.Metrics, () => table!)),
             Concurrent(ApiKey.SaslHandshake, new SaslHandshakeHandler(logger)),
             new(

@@ -14,8 +14,8 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 internal static class StaleMetadata
 {
     /// <summary>
-    /// Long enough for one-shot tools to finish. Also limits the reconnect rate while the whole cluster has no
-    /// controller.
+    /// The delay before such a connection is closed. It is long enough for one-shot tools to finish. It also limits the
+    /// reconnect rate while the whole cluster has no controller.
     /// </summary>
     internal static readonly TimeSpan CloseAfter = TimeSpan.FromSeconds(2);
 

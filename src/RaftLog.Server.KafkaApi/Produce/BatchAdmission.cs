@@ -53,12 +53,12 @@ internal static class BatchAdmission
         var rejection = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
         if (rejection is not null)
             return rejection;
-        // not null unless rejected
+        // payload is not null: KeepOrRecompress returned no rejection.
         if (summary.MaxTimestampNeedsRepair)
             RecordBatch.RepairMaxTimestamp(payload!.Span, summary.MaxTimestamp);
         batch = new ProducedBatch
         {
-            Payload = payload!, // not null, as above
+            Payload = payload!, // payload is not null: there was no rejection.
             RecordSpan = summary.LastOffsetDelta + 1,
             ProducerId = summary.ProducerId,
             ProducerEpoch = summary.ProducerEpoch,
@@ -124,8 +124,9 @@ internal static class BatchAdmission
                 partition,
                 recordErrorsLeft: 0
             );
+        // payload is not null: recompression succeeded.
         if (payload!.Length <= settings.MaxMessageBytes)
-            return null; // not null without a fault
+            return null;
 
         // max.message.bytes applies to the recompressed batch.
         var bytes = payload.Length;

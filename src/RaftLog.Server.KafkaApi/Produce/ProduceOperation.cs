@@ -127,7 +127,8 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
             return;
         _dependencies.Deadlines.Add(this, _acks == AckLevel.Quorum ? timeout : AppendTimeout);
 
-        // The last outcome may have arrived before the deadline was added, and so not cancelled it.
+        // The last outcome may have arrived before the deadline was scheduled. In that case, nothing has cancelled the
+        // deadline yet.
         if (IsFinished)
             _dependencies.Deadlines.Cancel(this);
     }

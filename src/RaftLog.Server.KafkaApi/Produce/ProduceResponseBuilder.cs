@@ -149,8 +149,9 @@ internal sealed class ProduceResponseBuilder
 
     private ProduceResponse ResponseWithHints()
     {
+        // _needLeaderHint is not null: this method is called only when the list exists.
         foreach (var slot in _needLeaderHint!)
-            AddLeaderHint(slot); // called only when the list exists
+            AddLeaderHint(slot);
         return Response;
     }
 

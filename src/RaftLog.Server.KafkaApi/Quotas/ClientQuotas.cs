@@ -29,7 +29,9 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     private volatile QuotaTable? _table;
     private volatile TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>True if any quota is set. Otherwise, reading this is a request's only quota overhead.</summary>
+    /// <summary>
+    /// True if any quota is set. If none is set, reading this property is the only quota overhead for a request.
+    /// </summary>
     internal bool AreSet => _table is not null;
 
     private TimeSpan Now => time.GetElapsedTime(_startTimestamp);

@@ -10,7 +10,7 @@ internal sealed class QuotaBuckets
 {
     internal const int CountMax = 10_000;
 
-    /// <summary>Longer names are truncated.</summary>
+    /// <summary>The maximum length of a user name or client id in a bucket's key. Longer names are truncated.</summary>
     private const int NameCharsMax = 256;
 
     private static readonly TimeSpan PruneInterval = TimeSpan.FromSeconds(1);

@@ -10,7 +10,7 @@ internal sealed class TokenBucket
     internal static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
-    private double _tokens = double.PositiveInfinity; // full, whatever the rate
+    private double _tokens = double.PositiveInfinity; // A new bucket is full at any rate.
     private double _secondsToFill;
     private TimeSpan _asOf;
 

@@ -7,7 +7,7 @@ namespace RaftLog.Server.KafkaApi.Requests;
 
 /// <summary>
 /// The APIs that this broker serves. Dispatch, ApiVersions and the declared authorization checks all use this table, so
-/// they cannot disagree. Only fully implemented APIs are listed. To add one, see src/RaftLog.Server/README.md.
+/// they cannot disagree. Only fully implemented APIs are listed. To add an API, see CONTRIBUTING.md.
 /// </summary>
 internal sealed class ApiTable
 {
@@ -52,7 +52,7 @@ internal sealed class ApiTable
     {
         var known = TryGet(ApiKey.ApiVersions, out var api);
         Invariant.Check(known);
-        // TryGet returned true
+        // api is not null: TryGet returned true.
         return new ApiVersionsResponse { ErrorCode = ErrorCode.UnsupportedVersion, ApiKeys = [RowOf(api!)] };
     }
 

@@ -7,7 +7,7 @@ namespace RaftLog.Server.KafkaApi.Requests;
 /// <summary>
 /// A handler of an API that is off the hot path and may await, such as those that change the cluster's metadata.
 /// </summary>
-/// <param name="logger">For failures after the first await; before it, the dispatcher logs.</param>
+/// <param name="logger">Logs failures after the first await. The dispatcher logs earlier failures.</param>
 internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger) : RequestHandler<TRequest, TResponse>
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>

@@ -8,7 +8,10 @@ namespace RaftLog.Server.KafkaApi.Requests;
 /// <param name="Host">The client's IP address.</param>
 internal readonly record struct ClientName(string Id, string Host)
 {
-    /// <summary>Generous, because Kafka Streams client ids are long and differ only at the end.</summary>
+    /// <summary>
+    /// The maximum length of the client id. It is high because Kafka Streams client ids are long and differ only at the
+    /// end.
+    /// </summary>
     private const int IdCharsMax = 256;
 
     internal static ClientName Of(RequestContext request) =>

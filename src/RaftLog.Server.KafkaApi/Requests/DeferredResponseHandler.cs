@@ -55,7 +55,7 @@ internal abstract class DeferredResponseHandler<TRequest, TResponse>(ILogger log
                 // Also an exception boundary: the response may be built long after the dispatcher has returned.
                 RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
                 context.RecordError(ErrorCode.UnknownServerError);
-                // these APIs always have an error response
+                // BuildErrorResponse does not return null: every API with a deferred response has an error response.
                 return BuildErrorResponse(context, request, ErrorCode.UnknownServerError)!;
             }
         });

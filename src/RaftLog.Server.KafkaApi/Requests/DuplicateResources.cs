@@ -126,7 +126,7 @@ internal static class DuplicateResources
         if (first.ConfigurationKeys is { Count: > 0 } keys && repeated.ConfigurationKeys is { Count: > 0 } more)
             keys.AddRange(more);
         else
-            first.ConfigurationKeys = null; // all keys
+            first.ConfigurationKeys = null; // Null requests all keys.
     }
 
     private static void MergeTopics(OffsetFetchRequest.Group first, OffsetFetchRequest.Group repeated)
@@ -134,7 +134,7 @@ internal static class DuplicateResources
         if (first.Topics is { } topics && repeated.Topics is { } more)
             topics.AddRange(more);
         else
-            first.Topics = null; // all topics
+            first.Topics = null; // Null requests all topics.
     }
 
     private static void KeepFirst<TRow, TKey>(List<TRow> rows, Func<TRow, TKey> keyOf, Action<TRow, TRow>? merge = null)

@@ -12,8 +12,9 @@ internal interface IRequestFaults
     RequestFault? Next(ApiKey api, string clientId);
 
     /// <summary>
-    /// Null unless the client is cut off from this API. Otherwise its request is not handled, its response is not sent,
-    /// and its connection is reset when the task completes. Called on any thread.
+    /// Returns null unless a test has cut the client off from this API. For a client that is cut off, the request is
+    /// not handled and no response is sent. The connection is reset when the returned task completes. Called on any
+    /// thread.
     /// </summary>
     Task? CutOff(ApiKey api, string clientId);
 }

@@ -23,8 +23,8 @@ internal interface IResponseQueue
     }
 
     /// <summary>
-    /// Pauses or resumes reading. Pauses nest: reading continues once each has been resumed. Thread-safe; does not
-    /// block.
+    /// Pauses or resumes reading. Pauses nest: reading continues once every pause has had a matching resume.
+    /// Thread-safe; does not block.
     /// </summary>
     void PauseReading(bool isPaused)
     {
@@ -35,6 +35,6 @@ internal interface IResponseQueue
     /// <returns>The time by which the mute was extended.</returns>
     TimeSpan Mute(TimeSpan duration) => TimeSpan.Zero; // only client connections can be muted
 
-    /// <summary>The state of the memory for the unsent responses of all clients.</summary>
+    /// <summary>The memory pressure caused by the unsent responses of all clients.</summary>
     MemoryPressure MemoryPressure => MemoryPressure.None;
 }

@@ -1,6 +1,6 @@
 namespace RaftLog.Server.KafkaApi.Requests;
 
-/// <summary>The state of the memory for unsent responses.</summary>
+/// <summary>The level of memory pressure caused by unsent responses.</summary>
 internal enum MemoryPressure : byte
 {
     None,

@@ -105,7 +105,7 @@ internal sealed class RequestContext(
             FirstError = error;
     }
 
-    /// <summary>The state of the memory for unsent responses.</summary>
+    /// <summary>The memory pressure caused by the unsent responses of all clients.</summary>
     internal MemoryPressure MemoryPressure => queue.MemoryPressure;
 
     /// <summary>The time since the request was fully received.</summary>
@@ -172,8 +172,8 @@ internal sealed class RequestContext(
     }
 
     /// <summary>
-    /// Registers work to notify when the request is abandoned or hurried. Notifies immediately if that has already
-    /// happened.
+    /// Registers work to notify when the request is abandoned or must complete early. Notifies immediately if that has
+    /// already happened.
     /// </summary>
     internal void SetPendingWork(IPendingWork work)
     {

@@ -6,8 +6,8 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Taps;
 
 /// <summary>
-/// Lets diagnostics observe produces and fetches temporarily. With no open tap, a request pays only for reading
-/// <see cref="AreOpen"/>. Thread-safe.
+/// Lets diagnostics observe produces and fetches temporarily. Each observer opens a tap. With no open tap, the only
+/// overhead per request is reading <see cref="AreOpen"/>. Thread-safe.
 /// </summary>
 internal sealed class TrafficTaps
 {
@@ -19,7 +19,7 @@ internal sealed class TrafficTaps
 
     internal bool AreOpen => _open.Length > 0;
 
-    /// <returns>False when too many are open.</returns>
+    /// <returns>False when too many taps are open.</returns>
     internal bool TryOpen(TrafficTap tap)
     {
         lock (_lock)

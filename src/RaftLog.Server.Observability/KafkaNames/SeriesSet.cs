@@ -11,7 +11,7 @@ internal sealed class SeriesSet(MetricFactory factory)
     /// <summary>A number as the value of a label.</summary>
     internal static string Label(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Kafka has no booleans in its metrics.</summary>
+    /// <summary>Converts a boolean to 1 or 0, because Kafka's metrics have no boolean values.</summary>
     internal static int Flag(bool condition) => condition ? 1 : 0;
 
     internal ExpiringGaugeSeries Add(string name, string help, params string[] labels)

@@ -29,7 +29,7 @@ internal sealed class DiscoveredKeys(string issuer) : IKeySource
                 $"the discovery document names an issuer other than {issuer}; copy oauth.issuer from that document"
             );
 
-        // A remote issuer must not make the broker call a service on its own loopback.
+        // A remote issuer must not make the broker call a service on the broker's loopback interface.
         if (
             TextOf(document, "jwks_uri") is not { } url
             || !KeyUrl.IsSafe(url)

@@ -55,8 +55,8 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// True for an HTTPS or loopback URL, whose response cannot be tampered with in transit, that has no embedded
-    /// credentials.
+    /// True for an HTTPS or loopback URL without embedded credentials. A response from such a URL cannot be tampered
+    /// with in transit.
     /// </summary>
     internal static bool IsSafe(string url) =>
         Uri.TryCreate(url, UriKind.Absolute, out var address)

@@ -32,11 +32,11 @@ internal sealed class IssuerKeys : IDisposable
     internal IReadOnlyList<SecurityKey> Current => Volatile.Read(ref _keys);
 
     /// <summary>
-    /// Starts periodic refreshes, and an immediate refresh if there are no keys. Does not wait for it.
+    /// Starts periodic refreshes, and an immediate refresh if there are no keys. Does not wait for that refresh.
     /// </summary>
     internal void StartRefreshing()
     {
-        // the state is this
+        // self is not null: the timer's state is this object.
         _timer ??= _time.CreateTimer(
             static self => _ = ((IssuerKeys)self!).RefreshAsync(),
             this,
@@ -124,7 +124,9 @@ internal sealed class IssuerKeys : IDisposable
         }
     }
 
-    /// <summary>The library checks only <c>use</c>.</summary>
+    /// <summary>
+    /// True if the key is meant for verifying signatures. The JWT library checks only the key's <c>use</c> field.
+    /// </summary>
     private static bool IsForSignatures(JsonWebKey key) =>
         (key.KeyOps.Count == 0 || key.KeyOps.Contains("verify"))
         && (string.IsNullOrEmpty(key.Alg) || OAuthTokenValidator.Algorithms.Contains(key.Alg));

@@ -18,8 +18,8 @@ internal sealed class OAuthBearerExchange(OAuthTokenValidator validator) : ISasl
     private const string InvalidToken = """{"status":"invalid_token"}""";
 
     /// <summary>
-    /// Larger than any real token. Needed because re-authentication is not subject to the request size limit for
-    /// unauthenticated clients.
+    /// The size limit for a token, which is larger than any real token. The limit is needed because re-authentication
+    /// is not subject to the request size limit for unauthenticated clients.
     /// </summary>
     private const int TokenBytesMax = 64 * 1024;
 

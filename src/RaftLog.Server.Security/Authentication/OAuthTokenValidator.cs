@@ -53,7 +53,7 @@ internal sealed class OAuthTokenValidator : IDisposable
     {
         if (options.JwksUrl is { } url)
             return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
-        // validated at startup
+        // Issuer is not null: the options were validated at startup.
         if (options.JwksFile is not { } file)
             return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger);
         try
@@ -104,7 +104,7 @@ internal sealed class OAuthTokenValidator : IDisposable
             return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
         var read = (JsonWebToken)result.SecurityToken;
 
-        // No extension is supported, so every critical one is unknown (RFC 7515 §4.1.11).
+        // Reject any token with a "crit" header, because the broker supports no JWS extensions (RFC 7515 §4.1.11).
         if (read.TryGetHeaderValue<object>("crit", out _))
             return Reject("its token has a critical header, which is not supported");
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();

@@ -108,7 +108,7 @@ internal sealed class SaslAuthenticator(
     }
 
     /// <summary>Processes a client token.</summary>
-    /// <param name="token">Owned by the call.</param>
+    /// <param name="token">The token. This method takes ownership of the array.</param>
     /// <exception cref="OperationCanceledException">The client disconnected.</exception>
     internal async Task<SaslTokenResponse> AuthenticateAsync(byte[] token)
     {
@@ -193,7 +193,9 @@ internal sealed class SaslAuthenticator(
         return (error, true);
     }
 
-    /// <summary>Logs a failure, once: some mechanisms take two steps to end.</summary>
+    /// <summary>
+    /// Logs a failure only once, even though some mechanisms need two steps to end a failed exchange.
+    /// </summary>
     private void ReportFailure(SaslFailure failure)
     {
         if (_hasFailed)

@@ -24,8 +24,8 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
     private const int NonceBytes = 24;
 
     /// <summary>
-    /// Fits the longest user name plus a nonce. Kept small because several copies of the token are held until
-    /// authentication ends.
+    /// The size limit for a token, which fits the longest user name plus a nonce. The limit is small because several
+    /// copies of the token are held until authentication ends.
     /// </summary>
     private const int TokenBytesMax = 4096;
 

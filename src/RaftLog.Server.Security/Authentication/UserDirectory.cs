@@ -6,8 +6,8 @@ namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>
 /// Looks up the credentials of users in the metadata, and of the configured administrator unless the metadata has a
-/// user with that name. Unknown users get a decoy, so that their authentication takes the same steps and time.
-/// Thread-safe.
+/// user with that name. Unknown users get a fake credential (a decoy), so that their authentication takes the same
+/// steps and time. Thread-safe.
 /// </summary>
 /// <param name="metadata">Returns the current metadata; called for each lookup.</param>
 /// <param name="administrator">The configured administrator's name and password; null if there is none.</param>
@@ -33,8 +33,8 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
         var known = Current();
         var found = known.Find(name, mechanism);
 
-        // The configured administrator's salt and iterations follow the decoys, which may have changed since the
-        // challenge. The password has not.
+        // The configured administrator's salt and iteration count come from the decoy settings, which may have changed
+        // since the challenge. The password is unchanged, so the challenged credential can be derived again.
         var hasChanged =
             found.Credential.Iterations != challenged.Iterations
             || !found.Credential.Salt.SequenceEqual(challenged.Salt);
@@ -56,8 +56,8 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
     }
 
     /// <summary>
-    /// Returns the single credential to check a PLAIN password against. If both SCRAM credentials were accepted, a
-    /// password replaced in only one would stay valid.
+    /// Returns the single credential to check a PLAIN password against. If both SCRAM credentials were accepted, an old
+    /// password would stay valid after it was changed for only one mechanism.
     /// </summary>
     internal (ScramMechanism Mechanism, ScramCredential Credential, bool IsReal) FindForPassword(string name)
     {
@@ -82,8 +82,8 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, (string Name, 
             )
                 return known;
 
-            // The administrator's credentials use the decoys' parameters and take milliseconds to derive, so reuse them
-            // if possible.
+            // The administrator's credentials use the decoys' parameters and take milliseconds to derive, so reuse the
+            // credentials if possible.
             var decoys = Decoys.Of(image);
             var first = _known is not null && _known.Decoys == decoys ? _known.Administrator : Administrator(decoys);
             return _known = new CredentialSnapshot(image.Users, image.Brokers, decoys, first);

@@ -18,7 +18,8 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> curren
     private volatile ResourcesWithAcls? _withAcls;
 
     /// <summary>
-    /// Returns true if a resource without any ACL is open. It must return false until the broker has loaded the ACLs.
+    /// Returns true if a resource without any ACL is open to every client. The function must return false until the
+    /// broker has loaded the ACLs.
     /// </summary>
     internal Func<bool> AllowsEveryoneIfNoAcl { get; init; } = static () => false;
 

@@ -5,12 +5,14 @@ using System.Text.RegularExpressions;
 namespace RaftLog.Server.Security.Tls;
 
 /// <summary>
-/// A pattern and a replacement in Java's syntax, run by .NET's engine. Syntax that would mean something else there is
+/// A pattern and a replacement in Java's syntax, run by .NET's engine. Syntax that would mean something else in .NET is
 /// translated or rejected.
 /// </summary>
 internal sealed partial class JavaSubstitution
 {
-    /// <summary>A pattern may backtrack exponentially on a name that it was not made for.</summary>
+    /// <summary>
+    /// Limits the matching time, because a pattern may backtrack exponentially on an unexpected name.
+    /// </summary>
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -47,7 +49,8 @@ internal sealed partial class JavaSubstitution
     internal string? Apply(string text) => _whole.IsMatch(text) ? _anywhere.Replace(text, _replacement) : null;
 
     /// <summary>
-    /// Java's predefined classes hold ASCII only. Each ends with a range, so that a '-' after it stays a literal.
+    /// Translates a predefined Java character class, which matches only ASCII. Each result ends with a range, so that a
+    /// following '-' stays a literal.
     /// </summary>
     private static string? AsciiClass(char letter) =>
         char.ToLowerInvariant(letter) switch
@@ -74,7 +77,8 @@ internal sealed partial class JavaSubstitution
     }
 
     /// <summary>
-    /// An escape, the start of a character class or a group, an intersection, or any other character.
+    /// Matches one token of a pattern: an escape, the start of a character class or a group, an intersection, or any
+    /// other character.
     /// </summary>
     [GeneratedRegex(
         @"\\.|\[\^?\]?|\(\?<(?<name>[A-Za-z][A-Za-z0-9]*)>|\(\?(?:<?[=!]|[:>]|[-ims]+[:)])?|&&|.",

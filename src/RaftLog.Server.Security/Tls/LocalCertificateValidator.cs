@@ -40,7 +40,8 @@ internal static class LocalCertificateValidator
         var path = authorities.PathToTrustedCa(chain);
         if (problem is not null)
             problem = path.Length == 0 ? problem + MissingIssuerAdvice : Diagnose(path, chain, now) ?? problem;
-        return (problem, path.DefaultIfEmpty(leaf).MinBy(static c => c.NotAfter)!); // never empty
+        // MinBy does not return null: the sequence is never empty.
+        return (problem, path.DefaultIfEmpty(leaf).MinBy(static c => c.NotAfter)!);
     }
 
     /// <summary>

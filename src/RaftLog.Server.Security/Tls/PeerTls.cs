@@ -51,7 +51,8 @@ internal sealed class PeerTls : IDisposable
     internal SslServerAuthenticationOptions ServerOptions()
     {
         var credentials = _identity.Current();
-        var authorities = credentials.Authorities!; // peer TLS always has a CA file
+        // Authorities is not null: peer TLS always has a CA file.
+        var authorities = credentials.Authorities!;
         return new SslServerAuthenticationOptions
         {
             ServerCertificateContext = credentials.Local,
@@ -66,7 +67,8 @@ internal sealed class PeerTls : IDisposable
     internal SslClientAuthenticationOptions ClientOptions(PeerAddress address)
     {
         var credentials = _identity.Current();
-        var authorities = credentials.Authorities!; // peer TLS always has a CA file
+        // Authorities is not null: peer TLS always has a CA file.
+        var authorities = credentials.Authorities!;
         return new SslClientAuthenticationOptions
         {
             TargetHost = address.Host,

@@ -59,8 +59,9 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal TlsCredentials Read(DateTimeOffset now) => Read(now, areDatesChecked: true);
 
     /// <summary>
-    /// Like <see cref="Read(DateTimeOffset)"/>, but ignores the validity dates of a client-facing certificate. The
-    /// broker's other listeners, replicas and votes do not depend on it.
+    /// Like <see cref="Read(DateTimeOffset)"/>, but ignores the validity dates of a client-facing certificate. An
+    /// expired certificate must not prevent startup, because the broker's other listeners, replicas and votes do not
+    /// depend on that certificate.
     /// </summary>
     /// <exception cref="TlsFileException">A file is unreadable or invalid.</exception>
     internal TlsCredentials ReadAtStart(DateTimeOffset now) => Read(now, areDatesChecked: !IsForClients);

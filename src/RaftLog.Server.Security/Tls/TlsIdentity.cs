@@ -59,8 +59,8 @@ internal sealed class TlsIdentity : IDisposable
     public void Dispose() => _timer?.Dispose();
 
     /// <summary>Starts checking the files periodically, even without new connections.</summary>
-    // the state is this
     internal void Watch(TimeSpan interval) =>
+        // self is not null: the timer's state is this object.
         _timer ??= _time.CreateTimer(static self => ((TlsIdentity)self!).Check(), this, interval, interval);
 
     /// <summary>The last successfully loaded credentials. Does no I/O.</summary>

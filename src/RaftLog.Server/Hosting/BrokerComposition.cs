@@ -48,8 +48,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];
 
     /// <summary>
-    /// Creates the handlers for client and forwarded requests. Clients still wait, but this broker may have to act as
-    /// controller before it is ready.
+    /// Creates the handlers for client and forwarded requests. Client connections are not served yet. The handlers are
+    /// needed early because this broker may have to act as controller before it is ready.
     /// </summary>
     internal void CreateServices(BrokerNode node, ClusterMember member, BrokerMetrics metrics, ILoggerFactory loggers)
     {
@@ -107,8 +107,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     /// <summary>Passes the admin endpoint its services, so that it starts serving requests.</summary>
     internal void OpenAdminEndpoint(AdminAccess access, ApiEndpoint api)
     {
-        // Open only after the metadata is loaded, because it may override a configured password.
-        access.Open(Connections.Authentication!, _authorizer!); // all set by CreateServices
+        // Enable authentication only after the metadata is loaded, because a user in the metadata may override a
+        // configured password. The services used here are not null: CreateServices has set them.
+        access.Open(Connections.Authentication!, _authorizer!);
         api.Open(_apiServices!);
     }
 

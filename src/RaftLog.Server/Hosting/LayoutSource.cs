@@ -9,7 +9,9 @@ namespace RaftLog.Server.Hosting;
 /// </summary>
 internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadership, string listener) : ILayoutSource
 {
-    /// <summary>Any version but 0, which omits unreachable replicas.</summary>
+    /// <summary>
+    /// The Metadata API version whose rules apply. Any version works except 0, which omits unreachable replicas.
+    /// </summary>
     private const short MetadataVersion = 1;
 
     /// <inheritdoc/>

@@ -22,7 +22,7 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
 
     /// <summary>Returns the peer listener's address.</summary>
     internal static ListenAddress ForPeers(BrokerOptions options) =>
-        // validated at startup
+        // AddressOf does not return null: the options were validated at startup.
         Of(options, "cluster.listener", PeerListener.AddressOf(options)!, PeerListener.PortOf(options));
 
     /// <summary>Opens the sockets.</summary>

@@ -238,14 +238,15 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             return;
         kestrel.Listen(_peerAddress.EndPoint, listen =>
         {
-            listen.Run(connection => _network!.OnConnectedAsync(connection)); // set before binding
+            // _network is not null when a connection arrives: it is set before the listener is bound.
+            listen.Run(connection => _network!.OnConnectedAsync(connection));
             _peers = listen;
         });
     }
 
     /// <summary>
-    /// Applies the connection limits to the admin endpoint. It has a separate count, so operators can still connect
-    /// when the Kafka listeners are full.
+    /// Applies the connection limits to the admin endpoint. Its connections are counted separately, so operators can
+    /// still connect when the Kafka listeners are full.
     /// </summary>
     private async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
     {

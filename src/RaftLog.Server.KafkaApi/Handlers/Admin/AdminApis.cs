@@ -10,11 +10,12 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>The API table entries for cluster administration.</summary>
 /// <remarks>
-/// APIs that change something are exclusive, so a client that pipelines "create" and "describe" sees what it created.
+/// APIs that change something use <c>RequestOrder.Exclusive</c>, so a client that pipelines "create" and "describe"
+/// sees what it created.
 /// </remarks>
 internal static class AdminApis
 {
-    /// <summary>One row per API of this folder.</summary>
+    /// <summary>Returns the API table entries for the handlers in this folder.</summary>
     internal static IEnumerable<ServedApi> Rows(HandlerServices services)
     {
         var authorizer = services.Authorizer;

@@ -10,7 +10,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>AlterConfigs (key 33), versions 0-2.</summary>
 /// <remarks>
-/// Replaces the whole config: omitted keys revert to their defaults. v2 flexible. Divergences from Kafka: none known.
+/// Replaces the whole config: omitted keys revert to their defaults. v2 is flexible. Divergences from Kafka: none
+/// known.
 /// </remarks>
 internal sealed class AlterConfigsHandler(
     IAuthorizer authorizer,

@@ -12,8 +12,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <remarks>
 /// KIP-455: a null replica list cancels a reassignment. Success means that the reassignment is accepted; the partition
 /// leader executes it, and ListPartitionReassignments lists the reassignment until it completes. v1 can forbid changing
-/// the replication factor (KIP-860). Divergences from Kafka: a reassignment cancelled after it started stays listed
-/// until its new replicas are removed.
+/// the replication factor (KIP-860). Divergences from Kafka: a reassignment that is cancelled after it has started
+/// stays listed until its new replicas are removed.
 /// </remarks>
 internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(logger)

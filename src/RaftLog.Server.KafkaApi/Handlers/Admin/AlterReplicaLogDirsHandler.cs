@@ -9,8 +9,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>AlterReplicaLogDirs (key 34), versions 1-2.</summary>
 /// <remarks>
 /// A broker has one log directory, so replicas never change directory. kafka-reassign-partitions sends this request
-/// when it executes the rollback plan that it printed, and retries until the replica exists. v2 flexible. Divergences
-/// from Kafka: none for a single directory.
+/// when it executes the rollback plan that it printed, and retries until the replica exists. v2 is flexible.
+/// Divergences from Kafka: none for a single directory.
 /// </remarks>
 internal sealed class AlterReplicaLogDirsHandler(
     IAuthorizer authorizer,

@@ -70,10 +70,11 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
         return BinaryPrimitives.ReadUInt128LittleEndian(hash);
     }
 
-    /// <summary>Reads once and advances. Blocks.</summary>
+    /// <summary>Reads once and advances. Blocks the calling thread.</summary>
     private ErrorCode ReadNext()
     {
-        // Track every readable record before the trim offset, but let only committed records supersede them.
+        // Track every readable record before the trim offset, but let only a committed record supersede a tracked
+        // record.
         var isPrefix = _next < before;
         var read = partition.ReadFromDisk(_next, ReadBytes, atLeastOne: true, onlyStable: !isPrefix);
         using var lease = read.Batches;
@@ -117,8 +118,9 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
     }
 
     /// <summary>
-    /// The status of a read_uncommitted read lacks evicted transactions. If their outcome is unknown, their records
-    /// count as live.
+    /// Looks up the aborted transactions in the range that was read. The status returned by a read_uncommitted read
+    /// omits transactions that were evicted from memory. If the lookup fails, the records of those transactions count
+    /// as live.
     /// </summary>
     private AbortedTransactions AbortedInPrefix(Offset end)
     {
@@ -157,7 +159,7 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
         return unread == 0;
     }
 
-    /// <summary>One read per job, so that fetches get the I/O threads in between.</summary>
+    /// <summary>Runs one read per work item, so that fetches get the I/O threads in between.</summary>
     private sealed class Step(CorruptPrefixCheck check) : IThreadPoolWorkItem
     {
         private readonly TaskCompletionSource<ErrorCode> _error = new(

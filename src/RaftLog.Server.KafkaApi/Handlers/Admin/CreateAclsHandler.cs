@@ -11,8 +11,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>CreateAcls (key 30), versions 1-3.</summary>
 /// <remarks>
-/// v1 prefixed patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: filter-only values are
-/// rejected with an explanatory message.
+/// v1 adds prefixed patterns; v2 is flexible; v3 adds the User resource type. Divergences from Kafka: filter-only
+/// values are rejected with an explanatory message.
 /// </remarks>
 internal sealed class CreateAclsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AclChangeHandler<CreateAclsRequest, CreateAclsResponse>(authorizer, logger)

@@ -11,7 +11,7 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>CreatePartitions (key 37), versions 0-3.</summary>
-/// <remarks>The count is the new total. v2 flexible. Divergences from Kafka: none known.</remarks>
+/// <remarks>The count is the new total. v2 is flexible. Divergences from Kafka: none known.</remarks>
 internal sealed class CreatePartitionsHandler(
     IAuthorizer authorizer,
     MetadataWriter writer,

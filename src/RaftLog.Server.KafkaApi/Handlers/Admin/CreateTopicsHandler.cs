@@ -12,9 +12,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>CreateTopics (key 19), versions 2-7.</summary>
 /// <remarks>
-/// v4 broker defaults for -1 partitions and replicas (KIP-464); v5 flexible, effective configs and counts in the
-/// response; v7 topic id. Divergences from Kafka: the error for an unknown config includes a suggestion, and a topic
-/// created without its witnesses gets a warning message.
+/// v4 adds broker defaults for -1 partitions and replicas (KIP-464); v5 is flexible and adds effective configs and
+/// counts in the response; v7 adds the topic id. Divergences from Kafka: the error for an unknown config includes a
+/// suggestion, and a topic created without its witnesses gets a warning message.
 /// </remarks>
 internal sealed class CreateTopicsHandler(
     IAuthorizer authorizer,

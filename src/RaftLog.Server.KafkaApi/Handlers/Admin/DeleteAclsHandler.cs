@@ -10,7 +10,7 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DeleteAcls (key 31), versions 1-3.</summary>
-/// <remarks>v1 patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: none.</remarks>
+/// <remarks>v1 adds patterns; v2 is flexible; v3 adds the User resource type. Divergences from Kafka: none.</remarks>
 internal sealed class DeleteAclsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AclChangeHandler<DeleteAclsRequest, DeleteAclsResponse>(authorizer, logger)
 {

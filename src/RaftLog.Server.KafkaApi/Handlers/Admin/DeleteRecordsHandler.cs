@@ -13,8 +13,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>DeleteRecords (key 21), versions 0-2.</summary>
 /// <remarks>
 /// Advances the log start offset through a committed entry, so that it survives a leader change. Offset -1 means the
-/// high watermark (KP-37). Rejected with <c>cleanup.policy=compact</c>. v2 flexible. Divergence from Kafka: a compacted
-/// topic accepts a trim that loses only corrupt offsets (<see cref="CorruptPrefixCheck"/>).
+/// high watermark (KP-37). Rejected with <c>cleanup.policy=compact</c>. v2 is flexible. Divergence from Kafka: a
+/// compacted topic accepts a trim that loses only corrupt offsets (<see cref="CorruptPrefixCheck"/>).
 /// </remarks>
 internal sealed class DeleteRecordsHandler(
     IAuthorizer authorizer,
@@ -103,12 +103,14 @@ internal sealed class DeleteRecordsHandler(
         var before = new Offset(requested.Offset);
         if (isCompactOnly)
         {
-            // Records that arrive during the check must stay, so -1 is resolved first.
+            // Resolve offset -1 to the high watermark before the check, so that records that arrive during the check
+            // are not deleted.
             if (requested.Offset == -1)
-                before = partition!.Status.HighWatermark; // not null without an error
+                // partition is not null: its lookup returned no error.
+                before = partition!.Status.HighWatermark;
             var started = time.GetTimestamp();
             using var deadline = new CancellationTokenSource(timeout, time);
-            // not null, as above
+            // partition is not null: its lookup returned no error.
             error = await new CorruptPrefixCheck(partition!, before, blocking).RunAsync(deadline.Token);
             if (error != ErrorCode.None)
                 return Row(requested.PartitionIndex, error);
@@ -117,7 +119,8 @@ internal sealed class DeleteRecordsHandler(
 
         try
         {
-            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, time); // not null without an error
+            // partition is not null: its lookup returned no error.
+            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, time);
             error = ErrorOf(outcome.Status);
             return Row(
                 requested.PartitionIndex,

@@ -14,8 +14,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DeleteTopics (key 20), versions 1-6.</summary>
 /// <remarks>
-/// v4 flexible; v5 error messages; v6 by name or id. Internal topics cannot be deleted. Divergences from Kafka: none
-/// known.
+/// v4 is flexible; v5 adds error messages; v6 accepts topic names or ids. Internal topics cannot be deleted.
+/// Divergences from Kafka: none known.
 /// </remarks>
 internal sealed class DeleteTopicsHandler(
     IAuthorizer authorizer,

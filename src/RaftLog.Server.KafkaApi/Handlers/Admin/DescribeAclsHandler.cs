@@ -8,9 +8,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeAcls (key 29), versions 1-3.</summary>
 /// <remarks>
-/// v1 patterns; v2 flexible; v3 the User resource type. Without an authorizer it returns SECURITY_DISABLED (KP-85),
-/// which makes UIs hide their ACL page. A filter with an unknown enum value matches nothing, whereas DeleteAcls rejects
-/// it. Divergences from Kafka: none.
+/// v1 adds patterns; v2 is flexible; v3 adds the User resource type. Without an authorizer it returns SECURITY_DISABLED
+/// (KP-85), which makes UIs hide their ACL page. A filter with an unknown enum value matches nothing, whereas
+/// DeleteAcls rejects it. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeAclsRequest, DescribeAclsResponse>

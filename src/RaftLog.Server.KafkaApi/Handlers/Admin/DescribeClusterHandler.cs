@@ -8,8 +8,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeCluster (key 60), versions 0-2.</summary>
 /// <remarks>
-/// v1 endpoint type; v2 fenced brokers. Only brokers are described: there are no separate controllers. Divergences from
-/// Kafka: none.
+/// v1 adds the endpoint type; v2 adds fenced brokers. Only brokers are described: there are no separate controllers.
+/// Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeClusterRequest, DescribeClusterResponse>

@@ -10,8 +10,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeConfigs (key 32), versions 1-4.</summary>
 /// <remarks>
-/// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 flexible.
-/// Divergences from Kafka: broker loggers, client metrics and groups have no configs.
+/// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 is
+/// flexible. Divergences from Kafka: broker loggers, client metrics and groups have no configs.
 /// </remarks>
 internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>

@@ -9,7 +9,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>DescribeLogDirs (key 35), versions 1-4.</summary>
 /// <remarks>
-/// One directory per broker. v2 flexible; v3 top-level error; v4 total and usable bytes. Divergences from Kafka: none.
+/// One directory per broker. v2 is flexible; v3 adds the top-level error; v4 adds total and usable bytes. Divergences
+/// from Kafka: none.
 /// </remarks>
 internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirectories logDirectories)
     : SyncRequestHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>

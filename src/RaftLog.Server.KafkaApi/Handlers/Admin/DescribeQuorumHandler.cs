@@ -14,9 +14,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>DescribeQuorum (key 55), versions 0-2.</summary>
 /// <remarks>
 /// Returns the leader's view of the metadata group. The metadata log has no offsets, so log indexes are reported
-/// instead. v1 timestamps: the last fetch is the current time if the member responded within an election timeout, and
-/// the last catch-up is the current time if it is in sync; otherwise they are -1. v2 directory ids, error messages and
-/// endpoints. Divergences from Kafka: the endpoints are client listeners.
+/// instead. v1 adds timestamps: the last fetch is the current time if the member responded within an election timeout,
+/// and the last catch-up is the current time if it is in sync; otherwise they are -1. v2 adds directory ids, error
+/// messages and endpoints. Divergences from Kafka: the endpoints are client listeners.
 /// </remarks>
 internal sealed class DescribeQuorumHandler(
     IAuthorizer authorizer,

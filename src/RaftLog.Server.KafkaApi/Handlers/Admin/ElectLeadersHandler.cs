@@ -13,8 +13,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>ElectLeaders (key 43), versions 0-2.</summary>
 /// <remarks>
 /// A preferred election transfers leadership to the first assigned replica, and responds when the transfer succeeds or
-/// fails. An unclean election recovers a partition from the best surviving log (ADR 0013). v1 election type; v2
-/// flexible. Divergences from Kafka: an unclean election runs only if no majority can elect a leader.
+/// fails. An unclean election recovers a partition from the best surviving log (ADR 0013). v1 adds the election type;
+/// v2 is flexible. Divergences from Kafka: an unclean election runs only if no majority can elect a leader.
 /// </remarks>
 internal sealed class ElectLeadersHandler(
     IAuthorizer authorizer,

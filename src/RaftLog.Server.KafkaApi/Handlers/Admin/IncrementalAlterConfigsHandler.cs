@@ -10,7 +10,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
 /// <summary>IncrementalAlterConfigs (key 44), versions 0-1.</summary>
 /// <remarks>
-/// Sets, removes, appends to or subtracts from single configs (KIP-339). v1 flexible. Divergences from Kafka: none
+/// Sets, removes, appends to or subtracts from single configs (KIP-339). v1 is flexible. Divergences from Kafka: none
 /// known.
 /// </remarks>
 internal sealed class IncrementalAlterConfigsHandler(

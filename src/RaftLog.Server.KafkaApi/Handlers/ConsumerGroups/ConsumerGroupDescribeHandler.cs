@@ -9,7 +9,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// <summary>ConsumerGroupDescribe (key 69), versions 0-1.</summary>
 /// <remarks>
 /// Describes groups that use the consumer protocol (KIP-848). Other groups get an error, and clients fall back to
-/// DescribeGroups. v1 each member's protocol (KIP-1099). Divergences from Kafka: none.
+/// DescribeGroups. v1 adds each member's protocol (KIP-1099). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ConsumerGroupDescribeHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : RequestHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>

@@ -14,8 +14,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>ConsumerGroupHeartbeat (key 68), versions 0-1.</summary>
 /// <remarks>
-/// Handles consumer group joins, heartbeats and leaves (KIP-848). v1 regular expressions and client-generated member
-/// ids (KIP-1082). Divergences from Kafka: see docs/reference/kafka-compatibility.md, Groups.
+/// Handles consumer group joins, heartbeats and leaves (KIP-848). v1 adds regular expressions and client-generated
+/// member ids (KIP-1082). Divergences from Kafka: see docs/reference/kafka-compatibility.md, Groups.
 /// </remarks>
 internal sealed class ConsumerGroupHeartbeatHandler(
     IAuthorizer authorizer,
@@ -51,7 +51,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(
 
         if (request.SubscribedTopicRegex is { Length: > 0 })
         {
-            // A pipelined leave must not overtake a join whose expression is being matched.
+            // Pause reading, so that a pipelined leave request cannot overtake this join while its regular expression
+            // is being matched.
             context.PauseReading(true);
             context.Completed += _ => context.PauseReading(false);
         }

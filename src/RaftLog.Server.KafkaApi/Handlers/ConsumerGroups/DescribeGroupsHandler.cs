@@ -8,8 +8,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>DescribeGroups (key 15), versions 0-6.</summary>
 /// <remarks>
-/// v3 authorized operations; v4 static members; v5 flexible; v6 returns an error for an unknown group, which earlier
-/// versions report as Dead (KIP-1043). Divergences from Kafka: none.
+/// v3 adds authorized operations; v4 adds static members; v5 is flexible; v6 returns an error for an unknown group,
+/// which earlier versions report as Dead (KIP-1043). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class DescribeGroupsHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : RequestHandler<DescribeGroupsRequest, DescribeGroupsResponse>

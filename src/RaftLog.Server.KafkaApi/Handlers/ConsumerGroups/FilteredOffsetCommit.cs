@@ -42,7 +42,7 @@ internal sealed class FilteredOffsetCommit
             };
             foreach (var partition in topic.Partitions)
             {
-                // not null without an error
+                // found is not null when error is None.
                 var outcome =
                     error == ErrorCode.None && (uint)partition.PartitionIndex >= (uint)found!.Partitions.Length
                         ? ErrorCode.UnknownTopicOrPartition

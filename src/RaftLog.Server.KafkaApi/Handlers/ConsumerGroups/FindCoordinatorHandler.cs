@@ -14,8 +14,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// <summary>FindCoordinator (key 10), versions 0-6.</summary>
 /// <remarks>
 /// Returns the leader of the key's partition of <c>__consumer_offsets</c> or <c>__transaction_state</c>. The first
-/// request creates the topic and waits for it. v1 key types; v3 flexible; v4 multiple keys (KIP-699); v6 share groups,
-/// which are unsupported and return INVALID_REQUEST. Divergences from Kafka: none.
+/// request creates the topic and waits for it. v1 adds key types; v3 is flexible; v4 adds multiple keys (KIP-699); v6
+/// adds share groups, which are unsupported and return INVALID_REQUEST. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class FindCoordinatorHandler(
     IAuthorizer authorizer,

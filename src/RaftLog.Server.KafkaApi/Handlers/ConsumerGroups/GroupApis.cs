@@ -6,10 +6,12 @@ using static RaftLog.Protocol.AclOperation;
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>The API table entries served by group coordinators.</summary>
-/// <remarks>All are concurrent, because the coordinator's queue already preserves arrival order.</remarks>
+/// <remarks>
+/// All use <c>RequestOrder.Concurrent</c>, because the coordinator's queue already preserves arrival order.
+/// </remarks>
 internal static class GroupApis
 {
-    /// <summary>One row per API of this folder.</summary>
+    /// <summary>Returns the API table entries for the handlers in this folder.</summary>
     internal static IEnumerable<ServedApi> Rows(HandlerServices services)
     {
         var authorizer = services.Authorizer;

@@ -56,7 +56,7 @@ internal sealed class GroupFanOut<TRow>(
             if (call.Shard is { } shard)
                 shard.Post(call);
             else
-                groups.Post(call.GroupId!, call); // a call has a shard or a group id
+                groups.Post(call.GroupId!, call); // A call without a shard has a GroupId.
         }
 
         Release();
@@ -84,7 +84,8 @@ internal sealed class GroupFanOut<TRow>(
     private void Release()
     {
         if (Interlocked.Decrement(ref _remaining) == 0)
-            respond(_rows!); // all rows are set
+            // No element of _rows is null: every row has been set.
+            respond(_rows!);
     }
 
     private sealed class Call(

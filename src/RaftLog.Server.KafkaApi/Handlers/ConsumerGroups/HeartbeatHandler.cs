@@ -9,7 +9,7 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>Heartbeat (key 12), versions 0-4.</summary>
-/// <remarks>v3 static members; v4 flexible. Divergences from Kafka: none.</remarks>
+/// <remarks>v3 adds static members; v4 is flexible. Divergences from Kafka: none.</remarks>
 internal sealed class HeartbeatHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<HeartbeatRequest, HeartbeatResponse>(coordinator)
 {

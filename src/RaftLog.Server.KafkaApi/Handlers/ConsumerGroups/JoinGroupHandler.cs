@@ -10,9 +10,10 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>JoinGroup (key 11), versions 0-9.</summary>
 /// <remarks>
-/// Responds when the next generation's members are known. v1 rebalance timeout; v4 MEMBER_ID_REQUIRED (KIP-394); v5
-/// static members (KIP-345); v6 flexible; v7 protocol type; v8 reason; v9 skip assignment (KIP-814). Divergences from
-/// Kafka: a member's second join fails its first with REBALANCE_IN_PROGRESS, whereas Kafka never responds to the first.
+/// Responds when the next generation's members are known. v1 adds the rebalance timeout; v4 adds MEMBER_ID_REQUIRED
+/// (KIP-394); v5 adds static members (KIP-345); v6 is flexible; v7 adds the protocol type; v8 adds the reason; v9 adds
+/// the skip-assignment flag (KIP-814). Divergences from Kafka: if a member joins again while its first request is
+/// waiting, the first request fails with REBALANCE_IN_PROGRESS, whereas Kafka never responds to the first.
 /// </remarks>
 internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<JoinGroupRequest, JoinGroupResponse>(coordinator)

@@ -10,7 +10,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>LeaveGroup (key 13), versions 0-5.</summary>
 /// <remarks>
-/// v3 multiple members, with per-member errors; v4 flexible; v5 reason. Divergences from Kafka: none.
+/// v3 adds multiple members, with per-member errors; v4 is flexible; v5 adds the reason. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(coordinator)

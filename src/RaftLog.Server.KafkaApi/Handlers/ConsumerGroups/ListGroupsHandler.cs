@@ -8,8 +8,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>ListGroups (key 16), versions 0-5.</summary>
 /// <remarks>
-/// Lists the groups that this broker coordinates; clients query every broker. v3 flexible; v4 filter by state
-/// (KIP-518); v5 filter by type (KIP-848). Filters are case-insensitive. Divergences from Kafka: none.
+/// Lists the groups that this broker coordinates; clients query every broker. v3 is flexible; v4 adds filtering by
+/// state (KIP-518); v5 adds filtering by type (KIP-848). Filters are case-insensitive. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ListGroupsHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : RequestHandler<ListGroupsRequest, ListGroupsResponse>

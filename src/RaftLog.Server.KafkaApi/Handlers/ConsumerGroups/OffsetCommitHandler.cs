@@ -11,8 +11,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>OffsetCommit (key 8), versions 2-10.</summary>
 /// <remarks>
-/// v2-4 per-request retention time; v6 leader epochs; v7 static members; v8 flexible; v10 topic ids. An empty group id
-/// is allowed, for old clients. Divergences from Kafka: none.
+/// v2-4 have a per-request retention time; v6 adds leader epochs; v7 adds static members; v8 is flexible; v10 adds
+/// topic ids. An empty group id is allowed, for old clients. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class OffsetCommitHandler(
     IAuthorizer authorizer,

@@ -10,9 +10,10 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>OffsetFetch (key 9), versions 1-10.</summary>
 /// <remarks>
-/// v2 all topics, group errors; v5 leader epochs; v6 flexible; v7 require_stable (KIP-447); v8 multiple groups; v9
-/// member epochs (KIP-848); v10 topic ids. In v1 a group error is set on every partition, because those clients treat
-/// an empty response as "no offset" (KP-66). Divergences from Kafka: none.
+/// v2 adds requests for all topics, and group-level errors; v5 adds leader epochs; v6 is flexible; v7 adds
+/// require_stable (KIP-447); v8 adds multiple groups; v9 adds member epochs (KIP-848); v10 adds topic ids. In v1 a
+/// group error is set on every partition, because those clients treat an empty response as "no offset" (KP-66).
+/// Divergences from Kafka: none.
 /// </remarks>
 internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadata cluster, GroupCoordinator coordinator)
     : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>
@@ -92,7 +93,7 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
         var topics = group.Topics;
         if (group.ErrorCode != ErrorCode.None && context.Version < GroupErrorsFromVersion)
         {
-            // not nullable in v1
+            // Topics is not null: the field is not nullable in v1.
             topics = [.. GroupsOf(context, request)[0].Topics!.Select(topic => FailedTopic(topic, group.ErrorCode))];
         }
 
@@ -161,7 +162,7 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
 
     /// <summary>
     /// Returns the topics to pass to the coordinator, with names resolved. Unknown ids and unauthorized topics go into
-    /// <c>refused</c>.
+    /// <c>rejected</c>.
     /// </summary>
     private List<OffsetFetchRequest.TopicsRow> Accepted(
         RequestContext context,

@@ -10,8 +10,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>SyncGroup (key 14), versions 0-5.</summary>
 /// <remarks>
-/// Responds when the leader's assignment is stored. v3 static members; v4 flexible; v5 protocol type and name are
-/// verified (KIP-559). Divergences from Kafka: a member's second sync fails its first with REBALANCE_IN_PROGRESS.
+/// Responds when the leader's assignment is stored. v3 adds static members; v4 is flexible; v5 verifies the protocol
+/// type and name (KIP-559). Divergences from Kafka: if a member syncs again while its first request is waiting, the
+/// first request fails with REBALANCE_IN_PROGRESS.
 /// </remarks>
 internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<SyncGroupRequest, SyncGroupResponse>(coordinator)

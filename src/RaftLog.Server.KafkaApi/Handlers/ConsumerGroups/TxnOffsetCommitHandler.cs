@@ -14,8 +14,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>TxnOffsetCommit (key 28), versions 0-5.</summary>
 /// <remarks>
-/// v2 leader epochs; v3 flexible, and identifies the consumer for fencing (KIP-447); v4 TRANSACTION_ABORTABLE; v5 adds
-/// the group's offsets partition to the transaction, replacing AddOffsetsToTxn (KIP-890). Divergences from Kafka: none.
+/// v2 adds leader epochs; v3 is flexible, and identifies the consumer for fencing (KIP-447); v4 adds
+/// TRANSACTION_ABORTABLE; v5 adds the group's offsets partition to the transaction, replacing AddOffsetsToTxn
+/// (KIP-890). Divergences from Kafka: none.
 /// </remarks>
 internal sealed class TxnOffsetCommitHandler(
     IAuthorizer authorizer,

@@ -13,8 +13,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>AddOffsetsToTxn (key 25), versions 0-4.</summary>
 /// <remarks>
-/// Adds the group's <c>__consumer_offsets</c> partition to the transaction (KP-51). v2 PRODUCER_FENCED; v3 flexible; v4
-/// TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits for the previous transaction to complete.
+/// Adds the group's <c>__consumer_offsets</c> partition to the transaction (KP-51). v2 adds PRODUCER_FENCED; v3 is
+/// flexible; v4 adds TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits for the previous transaction to
+/// complete.
 /// </remarks>
 internal sealed class AddOffsetsToTxnHandler(
     IAuthorizer authorizer,
@@ -34,7 +35,8 @@ internal sealed class AddOffsetsToTxnHandler(
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
             return BuildErrorResponse(context, request, ErrorCode.GroupAuthorizationFailed);
 
-        // Producers look for the group's coordinator only after this, so the topic may have to be created.
+        // Producers look up the group's coordinator only after this request, so __consumer_offsets may have to be
+        // created here.
         var (offsetsPartitions, error) = await groups.LocateAsync([request.GroupId]);
         if (error != ErrorCode.None)
             return BuildErrorResponse(context, request, error);

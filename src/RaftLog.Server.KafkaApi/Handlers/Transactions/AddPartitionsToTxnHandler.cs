@@ -15,9 +15,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>AddPartitionsToTxn (key 24), versions 0-5.</summary>
 /// <remarks>
-/// Adds all partitions or none (KP-48). v2 PRODUCER_FENCED; v3 flexible; v4 multiple transactions and verify-only,
-/// requiring ClusterAction; v5 TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits for the previous
-/// transaction to complete, and verification fails for all partitions if any is not in the transaction.
+/// Adds all partitions or none (KP-48). v2 adds PRODUCER_FENCED; v3 is flexible; v4 adds multiple transactions and
+/// verify-only, requiring ClusterAction; v5 adds TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits for
+/// the previous transaction to complete, and verification fails for all partitions if any is not in the transaction.
 /// </remarks>
 internal sealed class AddPartitionsToTxnHandler(
     IAuthorizer authorizer,

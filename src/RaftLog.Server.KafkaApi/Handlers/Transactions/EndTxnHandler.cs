@@ -11,10 +11,10 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>EndTxn (key 26), versions 0-5.</summary>
 /// <remarks>
-/// Responds once the commit or abort decision is committed; markers are written afterwards (KP-45). v2 PRODUCER_FENCED;
-/// v3 flexible; v4 TRANSACTION_ABORTABLE; v5 protocol v2 (KIP-890). Divergences from Kafka: a retry succeeds while
-/// markers are still being written. In v5, committing a timed-out transaction returns TRANSACTION_ABORTABLE, so the
-/// producer can recover.
+/// Responds once the commit or abort decision is committed; markers are written afterwards (KP-45). v2 adds
+/// PRODUCER_FENCED; v3 is flexible; v4 adds TRANSACTION_ABORTABLE; v5 adds transaction protocol v2 (KIP-890).
+/// Divergences from Kafka: a retry succeeds while markers are still being written. In v5, committing a timed-out
+/// transaction returns TRANSACTION_ABORTABLE, so the producer can recover.
 /// </remarks>
 internal sealed class EndTxnHandler(
     IAuthorizer authorizer,
@@ -38,7 +38,8 @@ internal sealed class EndTxnHandler(
             context.Version >= ProtocolV2FromVersion
         );
 
-        // Never resubmit a protocol v1 request: after waiting for the controller, it could end a later transaction.
+        // Never resubmit a request of transaction protocol v1: after waiting for the controller, it could end a later
+        // transaction.
         var (error, next) = await (
             end.IsProtocolV2
                 ? Producers.DecideAsync(cluster, transactions, end)

@@ -10,8 +10,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>ListTransactions (key 66), versions 0-2.</summary>
 /// <remarks>
-/// Lists the transactional ids that this broker coordinates; clients query every broker (KIP-664). v1 duration filter
-/// (KIP-994); v2 id pattern filter (KIP-1152). Divergences from Kafka: the cost of matching a pattern is bounded.
+/// Lists the transactional ids that this broker coordinates; clients query every broker (KIP-664). v1 adds the duration
+/// filter (KIP-994); v2 adds the id pattern filter (KIP-1152). Divergences from Kafka: the cost of matching a pattern
+/// is bounded.
 /// </remarks>
 internal sealed class ListTransactionsHandler(
     IAuthorizer authorizer,

@@ -44,7 +44,7 @@ internal static class Producers
     }
 
     /// <summary>
-    /// Submits a request that may need a new producer id to the coordinator. Few requests need an id, so it is
+    /// Submits a request that may need a new producer id to the coordinator. Few requests need an id, so the id is
     /// allocated only after the coordinator defers the request. Other requests therefore do not depend on the
     /// controller.
     /// </summary>

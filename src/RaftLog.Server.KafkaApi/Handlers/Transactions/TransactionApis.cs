@@ -12,7 +12,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 /// </remarks>
 internal static class TransactionApis
 {
-    /// <summary>One row per API of this folder.</summary>
+    /// <summary>Returns the API table entries for the handlers in this folder.</summary>
     internal static IEnumerable<ServedApi> Rows(HandlerServices services)
     {
         var authorizer = services.Authorizer;

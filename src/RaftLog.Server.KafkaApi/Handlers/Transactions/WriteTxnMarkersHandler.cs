@@ -14,9 +14,9 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
 /// <summary>WriteTxnMarkers (key 27), versions 1-2.</summary>
 /// <remarks>
-/// Lets an operator abort a transaction in a partition, bypassing the coordinator (KIP-664). v2 transaction version.
-/// Divergences from Kafka: coordinators do not use this API, so a commit returns INVALID_REQUEST, and an abort without
-/// an open transaction returns INVALID_TXN_STATE.
+/// Lets an operator abort a transaction in a partition, bypassing the coordinator (KIP-664). v2 adds the transaction
+/// version. Divergences from Kafka: coordinators do not use this API, so a commit returns INVALID_REQUEST, and an abort
+/// without an open transaction returns INVALID_TXN_STATE.
 /// </remarks>
 internal sealed class WriteTxnMarkersHandler(
     IAuthorizer authorizer,
