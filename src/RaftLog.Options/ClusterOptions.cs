@@ -35,7 +35,7 @@ public sealed class ClusterOptions
     public string? SecretFile { get; set; }
 
     /// <summary>
-    /// The brokers that bootstrap the cluster. Afterwards, any one of them is enough to discover it. Empty for a
+    /// The brokers that bootstrap the cluster. Afterwards, any one seed is enough to discover the cluster. Empty for a
     /// standalone broker.
     /// </summary>
     public List<SeedOptions> Seeds { get; set; } = [];
@@ -45,8 +45,8 @@ public sealed class ClusterOptions
 public sealed class PeerListenerOptions
 {
     /// <summary>
-    /// The IP address to listen on, or <c>localhost</c> for both 127.0.0.1 and ::1. Null uses the host of this broker's
-    /// seed entry if that is a loopback address, and loopback if the broker is not a seed.
+    /// The IP address to listen on, or <c>localhost</c> for both 127.0.0.1 and ::1. If null, a seed broker uses the
+    /// host of its seed entry, provided that the host is a loopback address. A broker that is not a seed uses loopback.
     /// </summary>
     public string? Address { get; set; }
 

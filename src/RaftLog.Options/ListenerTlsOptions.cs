@@ -4,8 +4,8 @@ namespace RaftLog.Server.Configuration;
 public sealed class ListenerTlsOptions
 {
     /// <summary>
-    /// The server certificate file: either PEM, followed by any intermediate certificates, or PKCS#12 including the
-    /// private key.
+    /// The server certificate file: either a PEM file with the certificate followed by any intermediate certificates,
+    /// or a PKCS#12 file that includes the private key.
     /// </summary>
     public string? Certificate { get; set; }
 

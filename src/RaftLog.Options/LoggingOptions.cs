@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>The <c>logging</c> section. Logs go to stderr; stdout carries the ready line only.</summary>
+/// <summary>
+/// The <c>logging</c> section. Logs go to stderr; stdout carries only the line that reports that the broker is ready.
+/// </summary>
 public sealed class LoggingOptions
 {
     /// <summary>The minimum log level.</summary>

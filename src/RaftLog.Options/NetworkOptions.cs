@@ -24,7 +24,8 @@ public sealed class NetworkOptions
     public int? ConnectionsPerIpMax { get; set; }
 
     /// <summary>
-    /// The limit on connections in a TLS handshake or SASL exchange. When it is exceeded, the oldest is closed.
+    /// The limit on connections in a TLS handshake or SASL exchange. When the limit is exceeded, the oldest of these
+    /// connections is closed.
     /// </summary>
     public int UnauthenticatedConnectionsMax { get; set; } = 1024;
 

@@ -4,8 +4,8 @@ namespace RaftLog.Server.Configuration;
 public sealed class StorageOptions
 {
     /// <summary>
-    /// The free disk space in bytes below which produces are rejected with a retriable error. It is capped at 5 % of
-    /// the filesystem, so that small disks work.
+    /// The free disk space in bytes below which produce requests are rejected with a retriable error. It is capped at 5
+    /// % of the filesystem, so that small disks work.
     /// </summary>
     public long MinFreeDisk { get; set; } = 1L << 30;
 

@@ -4,7 +4,7 @@ namespace RaftLog.Records;
 [Flags]
 public enum BatchAttributes : short
 {
-    /// <summary>Uncompressed, create time, not transactional, data.</summary>
+    /// <summary>An uncompressed, non-transactional data batch with CreateTime timestamps.</summary>
     None = 0,
 
     /// <summary>Bits 0-2: <see cref="CompressionCodec"/>.</summary>

@@ -10,8 +10,8 @@ public readonly record struct BatchSummary
     public int LastOffsetDelta { get; init; }
 
     /// <summary>
-    /// Largest timestamp of the records, -1 when none has one; with <see cref="TimestampType.LogAppendTime"/> the time
-    /// of the append.
+    /// The largest record timestamp; -1 if no record has a timestamp. With <see cref="TimestampType.LogAppendTime"/>,
+    /// this is the time of the append.
     /// </summary>
     public long MaxTimestamp { get; init; }
 
@@ -24,7 +24,7 @@ public readonly record struct BatchSummary
     /// </summary>
     public bool MaxTimestampNeedsRepair { get; init; }
 
-    /// <summary>-1 when the producer is not idempotent.</summary>
+    /// <summary>The producer id; -1 if the producer is not idempotent.</summary>
     public long ProducerId { get; init; }
 
     /// <summary>The producer epoch; meaningful only with a producer id.</summary>

@@ -53,7 +53,9 @@ public enum BatchValidationResult : byte
     /// <summary>Codec 5, 6 or 7. UNSUPPORTED_COMPRESSION_TYPE.</summary>
     CodecUnknown,
 
-    /// <summary>zstd in a request that predates it. UNSUPPORTED_COMPRESSION_TYPE.</summary>
+    /// <summary>
+    /// The batch uses zstd, but the request version predates zstd support. UNSUPPORTED_COMPRESSION_TYPE.
+    /// </summary>
     CodecNotAllowed,
 
     /// <summary>No records, or a count that differs from the last offset delta + 1. INVALID_RECORD.</summary>

@@ -23,7 +23,7 @@ public readonly record struct BatchValidationRules
             AllowZstd = true,
         };
 
-    /// <summary><c>max.message.bytes</c>: the whole batch, as sent.</summary>
+    /// <summary><c>max.message.bytes</c>: the maximum size of the whole batch, as the producer sent it.</summary>
     public int BatchBytesMax { get; init; }
 
     /// <summary>The limit on a batch's decompressed size, in bytes. Bounds the CPU time per batch.</summary>

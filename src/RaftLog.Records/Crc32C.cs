@@ -13,11 +13,11 @@ namespace RaftLog.Records;
 /// is 0xE3069283.
 /// </summary>
 /// <remarks>
-/// Three loops, chosen by length and by what the CPU offers, all giving the same value:
-/// folding with 512-bit carry-less multiplication (x86 with VPCLMULQDQ, from <see cref="FoldBytesMin"/> bytes);
-/// three interleaved streams of the crc32 instruction, which has a latency of three cycles and a throughput of one
-/// (x86 with SSE4.2 and PCLMULQDQ); and eight bytes at a time, which also uses the instruction on Arm and a table
-/// elsewhere.
+/// There are three implementations, which give the same value. The input length and the CPU's features select one. The
+/// first folds the input with 512-bit carry-less multiplication (x86 with VPCLMULQDQ, from <see cref="FoldBytesMin"/>
+/// bytes). The second runs three interleaved streams of the crc32 instruction, which has a latency of three cycles and
+/// a throughput of one (x86 with SSE4.2 and PCLMULQDQ). The third processes eight bytes at a time, with the CRC
+/// instruction where the CPU has one (including Arm) and with a table otherwise.
 /// </remarks>
 public static class Crc32C
 {
@@ -109,7 +109,8 @@ public static class Crc32C
     }
 
     /// <summary>
-    /// Consumes whole triples of lanes from the front of <paramref name="bytes"/>. Needs SSE4.2 and PCLMULQDQ.
+    /// Consumes input from the front of <paramref name="bytes"/> in groups of three equally long blocks (lanes), whose
+    /// CRCs are computed in parallel. Needs SSE4.2 and PCLMULQDQ.
     /// </summary>
     internal static uint Interleave(uint state, ref ReadOnlySpan<byte> bytes)
     {
@@ -128,7 +129,8 @@ public static class Crc32C
     /// </summary>
     /// <remarks>
     /// Four accumulators of four 128-bit lanes each hold a message that is congruent, modulo the polynomial, to the
-    /// bytes read so far; what is left after the last stride is 64 such bytes, which the crc32 instruction reduces.
+    /// bytes read so far. After the last stride, the accumulators are folded into 64 bytes, which the crc32 instruction
+    /// reduces to the CRC.
     /// </remarks>
     internal static uint Fold(uint state, ref ReadOnlySpan<byte> bytes)
     {
@@ -206,9 +208,9 @@ public static class Crc32C
     private static ulong ShiftFactor(int bytes) => PowerOfX((8 * bytes) - 33);
 
     /// <summary>
-    /// The two factors that move a 128-bit lane over <paramref name="bits"/> bits. Its first 64 bits are x^64 above the
-    /// others, and a product of two reflected 64-bit values gains x^1 from its alignment; a 32-bit remainder sits in
-    /// the upper half.
+    /// Returns the two factors that advance a 128-bit lane by <paramref name="bits"/> bits. The lane's first 64 bits
+    /// weigh x^64 more than its last 64 bits. The product of two reflected 64-bit values gains x^1 from its alignment.
+    /// Each factor is a 32-bit remainder, stored in the upper half of a 64-bit value.
     /// </summary>
     private static Vector512<ulong> FoldFactors(int bits)
     {

@@ -53,11 +53,11 @@ public static class RecordBatch
     /// <summary>True if the stored CRC matches. The CRC covers all but the first 21 bytes.</summary>
     public static bool HasValidCrc(ReadOnlySpan<byte> batch) => new RecordBatchHeader(batch).Crc == ComputeCrc(batch);
 
-    /// <summary>Assigns the offset of the first record. Outside the CRC.</summary>
+    /// <summary>Assigns the offset of the first record. The CRC does not cover this field.</summary>
     public static void StampBaseOffset(Span<byte> batch, Offset baseOffset) =>
         BinaryPrimitives.WriteInt64BigEndian(HeaderOf(batch)[RecordBatchHeader.BaseOffsetAt..], baseOffset.Value);
 
-    /// <summary>Sets the partition leader epoch to the term of the append. Outside the CRC.</summary>
+    /// <summary>Sets the partition leader epoch to the term of the append. The CRC does not cover this field.</summary>
     public static void StampLeaderEpoch(Span<byte> batch, Term term) =>
         BinaryPrimitives.WriteInt32BigEndian(HeaderOf(batch)[RecordBatchHeader.LeaderEpochAt..], term.Value);
 

@@ -27,7 +27,7 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
     private int _lastOffsetDelta = -1;
     private int _count;
 
-    /// <summary>Records so far.</summary>
+    /// <summary>The number of records appended so far.</summary>
     public int Count => _count;
 
     /// <summary>The current size of the batch without compression.</summary>

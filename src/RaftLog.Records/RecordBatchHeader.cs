@@ -36,10 +36,10 @@ public readonly ref struct RecordBatchHeader
     /// <summary>The only message format that is stored or accepted.</summary>
     public const byte CurrentMagic = 2;
 
-    /// <summary>"No producer": the batch is not idempotent.</summary>
+    /// <summary>The producer id of a batch that is not idempotent.</summary>
     public const long NoProducerId = -1;
 
-    /// <summary>"No timestamp".</summary>
+    /// <summary>The value that means that there is no timestamp.</summary>
     public const long NoTimestamp = -1;
 
     /// <summary>The size of the base offset and batch length fields, which the batch length excludes.</summary>
@@ -72,7 +72,7 @@ public readonly ref struct RecordBatchHeader
         _header = batch[..Bytes];
     }
 
-    /// <summary>Offset of the first record; 0 in what a producer sends.</summary>
+    /// <summary>Offset of the first record; 0 in a batch as a producer sends it.</summary>
     public Offset BaseOffset => new(BinaryPrimitives.ReadInt64BigEndian(_header[BaseOffsetAt..]));
 
     /// <summary>Bytes after this field; see <see cref="TotalBytes"/>.</summary>
@@ -84,7 +84,7 @@ public readonly ref struct RecordBatchHeader
     /// </summary>
     public long TotalBytes => (long)BatchLength + LengthPrefixBytes;
 
-    /// <summary>The term in which the batch was appended; -1 in what a producer sends.</summary>
+    /// <summary>The term in which the batch was appended; -1 in a batch as a producer sends it.</summary>
     public int PartitionLeaderEpoch => BinaryPrimitives.ReadInt32BigEndian(_header[LeaderEpochAt..]);
 
     /// <summary>Message format; in formats 0 and 1 bytes 12-20 mean something else.</summary>
@@ -128,10 +128,10 @@ public readonly ref struct RecordBatchHeader
     /// </summary>
     public long MaxTimestamp => BinaryPrimitives.ReadInt64BigEndian(_header[MaxTimestampAt..]);
 
-    /// <summary>-1 when the producer is not idempotent.</summary>
+    /// <summary>The producer id; -1 if the producer is not idempotent.</summary>
     public long ProducerId => BinaryPrimitives.ReadInt64BigEndian(_header[ProducerIdAt..]);
 
-    /// <summary>-1 without a producer id.</summary>
+    /// <summary>The producer epoch; -1 if the batch has no producer id.</summary>
     public short ProducerEpoch => BinaryPrimitives.ReadInt16BigEndian(_header[ProducerEpochAt..]);
 
     /// <summary>Sequence number of the first record; -1 without a producer id and in control batches.</summary>

@@ -20,10 +20,10 @@ public sealed record RecordBatchOptions
     /// <summary>See <see cref="RecordCompression.Compress"/>.</summary>
     public int? CompressionLevel { get; init; }
 
-    /// <summary>-1 without idempotence.</summary>
+    /// <summary>The producer id; -1 if the producer is not idempotent.</summary>
     public long ProducerId { get; init; } = RecordBatchHeader.NoProducerId;
 
-    /// <summary>-1 without idempotence.</summary>
+    /// <summary>The producer epoch; -1 if the producer is not idempotent.</summary>
     public short ProducerEpoch { get; init; } = -1;
 
     /// <summary>Sequence number of the first record; -1 without idempotence.</summary>

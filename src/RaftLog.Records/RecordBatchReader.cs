@@ -3,8 +3,8 @@ using RaftLog.Records.Compression;
 namespace RaftLog.Records;
 
 /// <summary>
-/// Gives access to all records of a batch, decompressing them into a pooled buffer when needed. Dispose it; records
-/// read from it are not valid afterwards.
+/// Gives access to all records of a batch, decompressing them into a pooled buffer when needed. The caller must dispose
+/// the reader, after which the records are no longer valid.
 /// </summary>
 public readonly ref struct RecordBatchReader : IDisposable
 {
@@ -44,6 +44,6 @@ public readonly ref struct RecordBatchReader : IDisposable
     /// </summary>
     public RecordEnumerator Records => new(Block, Fault == RecordFault.None ? Header.RecordsCount : 0);
 
-    /// <summary>Returns the buffer.</summary>
+    /// <summary>Returns the decompression buffer to the pool.</summary>
     public void Dispose() => _decompressed?.Dispose();
 }

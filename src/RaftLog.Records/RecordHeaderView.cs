@@ -9,7 +9,7 @@ public readonly ref struct RecordHeaderView
         Value = value;
     }
 
-    /// <summary>The key: UTF-8 by contract, unchecked.</summary>
+    /// <summary>The header key. The format requires UTF-8, but the bytes are not validated.</summary>
     public ReadOnlySpan<byte> Key { get; }
 
     /// <summary>The value.</summary>

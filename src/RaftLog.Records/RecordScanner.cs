@@ -91,7 +91,7 @@ internal ref struct RecordScanner
         return true;
     }
 
-    /// <summary>Returns the scratch buffer and the decoder's memory.</summary>
+    /// <summary>Returns the scratch buffer to the pool and frees the decoder's memory.</summary>
     public void Dispose()
     {
         _decompressor?.Dispose();

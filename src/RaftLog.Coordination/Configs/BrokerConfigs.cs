@@ -171,7 +171,8 @@ public static class BrokerConfigs
     public const string TransactionalIdExpiryCheckMs = "transaction.remove.expired.transaction.cleanup.interval.ms";
 
     /// <summary>
-    /// The lowest connection limit that can be set dynamically, so that admin tools can still connect to revert it.
+    /// The lowest connection limit that can be set dynamically, so that admin tools can still connect to revert the
+    /// setting.
     /// </summary>
     private const int ConnectionsMin = 10;
 
@@ -225,7 +226,10 @@ public static class BrokerConfigs
             .. TuningConfigs.Definitions(),
         ]);
 
-    /// <summary>The first broker synonym of every topic config that has one.</summary>
+    /// <summary>
+    /// Defines the broker configs that supply topic defaults: the first broker synonym of each topic config that has a
+    /// synonym.
+    /// </summary>
     private static IEnumerable<ConfigDefinition> TopicDefaults() =>
         TopicConfigs
             .Registry.Definitions.Where(static definition => !definition.Synonyms.IsEmpty)

@@ -37,8 +37,8 @@ public sealed class ConfigDefinition
     public ImmutableArray<string> Allowed { get; init; } = [];
 
     /// <summary>
-    /// The broker configs to fall back to, most specific first: the defaults of a topic config, or a broker config's
-    /// variants in coarser units.
+    /// The broker configs to fall back to, most specific first. For a topic config, they supply the default value. For
+    /// a broker config, they are the same setting in coarser units, such as hours.
     /// </summary>
     public ImmutableArray<ConfigSynonym> Synonyms { get; init; } = [];
 

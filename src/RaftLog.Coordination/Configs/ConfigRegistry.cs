@@ -34,8 +34,9 @@ public sealed class ConfigRegistry
         _byName.TryGetValue(name, out definition);
 
     /// <summary>
-    /// Suggests a replacement for <paramref name="unknownName"/>: the config it is a broker synonym of, or else the
-    /// closest spelling. Returns null if nothing is close.
+    /// Suggests a replacement for <paramref name="unknownName"/>. If the name is the broker synonym of a config,
+    /// returns the name of that config. Otherwise returns the name with the closest spelling, or null if no name is
+    /// close.
     /// </summary>
     public string? Suggest(string unknownName)
     {

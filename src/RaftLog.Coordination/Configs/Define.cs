@@ -1,6 +1,8 @@
 namespace RaftLog.Coordination.Configs;
 
-/// <summary>Short forms for the tables of <see cref="TopicConfigs"/> and <see cref="BrokerConfigs"/>.</summary>
+/// <summary>
+/// Helper methods that shorten the config definitions in <see cref="TopicConfigs"/> and <see cref="BrokerConfigs"/>.
+/// </summary>
 internal static class Define
 {
     public static ConfigDefinition Boolean(string name, bool @default, string documentation) =>
@@ -75,7 +77,10 @@ internal static class Define
     public static ConfigDefinition From(this ConfigDefinition definition, string synonym) =>
         From(definition, new ConfigSynonym(synonym));
 
-    /// <summary>Returns a copy that can be altered at run time, to no less than <paramref name="minimum"/>.</summary>
+    /// <summary>
+    /// Returns a copy of the definition that can be altered at run time. A value set at run time must be at least
+    /// <paramref name="minimum"/>.
+    /// </summary>
     public static ConfigDefinition Dynamic(this ConfigDefinition definition, long? minimum = null) =>
         Copy(
             definition,

@@ -4,7 +4,7 @@ namespace RaftLog.Coordination.Configs;
 
 /// <summary>
 /// Every Kafka topic config, with Kafka's names, types, defaults and bounds, plus <c>raftlog.durability</c>. All are
-/// accepted, stored and reported. If RaftLog ignores a config, its documentation states that.
+/// accepted, stored and reported. If RaftLog ignores a config, the documentation of that config says so.
 /// </summary>
 public static class TopicConfigs
 {

@@ -17,8 +17,9 @@ public static class EmbeddedConsumerProtocol
     public const string ProtocolType = "consumer";
 
     /// <summary>
-    /// A request's element limit does not cover these messages, because they are embedded as bytes. A larger message is
-    /// treated as malformed.
+    /// The maximum number of array elements in an embedded message. A message with more elements is treated as
+    /// malformed. The element limit of the enclosing request does not apply, because the request carries the message as
+    /// opaque bytes.
     /// </summary>
     private const int ElementsMax = 250_000;
 
@@ -71,7 +72,7 @@ public static class EmbeddedConsumerProtocol
             return null;
         try
         {
-            // Later versions only append fields.
+            // Later versions only append fields, so they can be read as the highest known version.
             var reader = new KafkaReader(bytes[sizeof(short)..]) { ElementsMax = ElementsMax };
             return T.Read(ref reader, Math.Min(version, T.Versions.Highest));
         }

@@ -39,7 +39,8 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
             var deletedOffsets = offsets.DeleteAllOffsets(groupId);
             if (deletedOffsets > 0)
                 context.Observer.OffsetsRemoved(groupId, deletedOffsets);
-            group!.AppendTombstones(context.Decision); // non-null on success
+            // group is not null: a missing group would have caused an error above.
+            group!.AppendTombstones(context.Decision);
             if (group is ClassicGroup classic)
                 rebalances.StopTimers(classic);
         }

@@ -24,7 +24,9 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 
     internal IGroupObserver Observer => observer;
 
-    /// <summary>The ids of all groups that are rebalancing, and of some that have finished.</summary>
+    /// <summary>
+    /// The ids of all groups that are rebalancing. The set may also contain groups whose rebalance has finished.
+    /// </summary>
     internal HashSet<string> Rebalancing { get; } = new(StringComparer.Ordinal);
 
     internal void RebalanceStarted(string groupId, GroupRebalanceReason reason)

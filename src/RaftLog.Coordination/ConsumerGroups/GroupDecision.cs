@@ -19,8 +19,8 @@ public sealed class GroupDecision
     public IReadOnlyList<CoordinatorResponse> Responses => _responses;
 
     /// <summary>
-    /// True if the responses reveal no state that a failover could roll back, as with heartbeats. They need not wait
-    /// for earlier records to commit.
+    /// True if the responses reveal no state that a failover could roll back, as with heartbeats. Such responses need
+    /// not wait for earlier records to commit.
     /// </summary>
     public bool RespondsImmediately { get; private set; }
 

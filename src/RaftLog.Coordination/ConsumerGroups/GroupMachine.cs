@@ -17,8 +17,8 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// Durable state comes from records: committed offsets, each classic group's last stored generation, and all consumer
 /// group state. Only <see cref="Replay"/> and the related methods change it. The exception is consumer group records:
 /// the steps of one decision build on each other, so these records are applied as they are generated, and the host's
-/// replay of them changes nothing. Rebalance progress, pending requests and timers are in-memory state, which decisions
-/// change and a failover loses.
+/// replay of them changes nothing. Rebalance progress, pending requests and timers exist only in memory. Decisions
+/// change them directly, and they are lost in a failover.
 /// </para>
 /// <para>
 /// Lifecycle: replay the whole partition, call <see cref="BeginLeading"/>, then make decisions. Append and replay each
@@ -77,7 +77,8 @@ public sealed class GroupMachine
     public int OffsetsCount => _context.Offsets.Count;
 
     /// <summary>
-    /// When to call <see cref="DecideNextTimer"/>, in ms of uptime; null for never. May be too early, never too late.
+    /// The time at which to call <see cref="DecideNextTimer"/>, in ms of uptime; null if no call is needed. The time
+    /// may be earlier than the next deadline, but never later.
     /// </summary>
     public long? NextTimerMs => _toExpire.Count > 0 ? long.MinValue : _context.Timers.NextMs;
 
@@ -169,8 +170,8 @@ public sealed class GroupMachine
     /// <param name="caller">The request context.</param>
     /// <param name="request">The request.</param>
     /// <param name="lookup">
-    /// Null at first. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup and its
-    /// result.
+    /// Null on the first call. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup
+    /// and its result.
     /// </param>
     /// <param name="now">The time.</param>
     public GroupDecision DecideConsumerHeartbeat(
@@ -447,8 +448,8 @@ public sealed class GroupMachine
     {
         if (_context.FindConsumer(record.GroupId) is not { } group)
         {
-            // A tombstone without a consumer group: the group was downgraded, or compaction removed its earlier
-            // records.
+            // A tombstone may refer to a consumer group that does not exist: either the group was downgraded, or
+            // compaction removed the group's earlier records.
             if (record.IsTombstone)
                 return;
             group = new ConsumerGroup(record.GroupId);

@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>A group at the time of a scrape.</summary>
+/// <summary>The state of a group at the time of a metrics scrape.</summary>
 /// <param name="GroupId">The group id.</param>
 /// <param name="Type">The group protocol.</param>
 /// <param name="StateName">The state's name in the Kafka protocol.</param>
@@ -14,5 +14,5 @@ public sealed record GroupSample(
     IReadOnlyList<OffsetSample> Offsets
 );
 
-/// <summary>A committed offset at the time of a scrape.</summary>
+/// <summary>A committed offset at the time of a metrics scrape.</summary>
 public readonly record struct OffsetSample(string Topic, int Partition, long Position);

@@ -7,7 +7,7 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <param name="Partition">The partition's number, from 0.</param>
 public readonly record struct TopicIdPartition(Guid TopicId, int Partition) : IComparable<TopicIdPartition>
 {
-    /// <summary>By topic id, then by number.</summary>
+    /// <summary>Compares by topic id, then by partition number.</summary>
     public int CompareTo(TopicIdPartition other)
     {
         var byTopic = TopicId.CompareTo(other.TopicId);
@@ -54,7 +54,8 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     /// <summary>Creates a set from partitions in any order, ignoring duplicates.</summary>
     public static PartitionSet Of(IEnumerable<TopicIdPartition> partitions)
     {
-        // No hashing: a client can choose topic ids whose hash codes collide.
+        // Remove duplicates by sorting instead of hashing, because a client can choose topic ids whose hash codes
+        // collide.
         ImmutableArray<TopicIdPartition> sorted = [.. new SortedSet<TopicIdPartition>(partitions)];
         return sorted.IsEmpty ? Empty : new PartitionSet(sorted);
     }
@@ -75,7 +76,7 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     /// <summary>True if the set contains the partition.</summary>
     public bool Contains(TopicIdPartition partition) => _sorted.BinarySearch(partition) >= 0;
 
-    /// <summary>Whether both have a partition in common.</summary>
+    /// <summary>True if the two sets have a partition in common.</summary>
     public bool Overlaps(PartitionSet other) => !Intersect(other).IsEmpty;
 
     /// <summary>True if <paramref name="other"/> contains every partition of this set.</summary>

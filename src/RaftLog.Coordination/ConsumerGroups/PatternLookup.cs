@@ -3,8 +3,9 @@ using RaftLog.Coordination.Patterns;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The machine's response to a heartbeat whose regular expression has to be matched first. Nothing has changed yet. The
-/// host matches the expression outside the coordinator's pump, then submits the heartbeat again with this lookup.
+/// The state machine's response to a heartbeat whose regular expression must first be matched against the topic names.
+/// The heartbeat has not changed any state yet. The host matches the expression outside the coordinator's pump, then
+/// submits the heartbeat again with this lookup.
 /// </summary>
 /// <param name="Pattern">The member's expression.</param>
 /// <param name="Topics">The topics to match it against.</param>
@@ -14,7 +15,7 @@ public sealed record PatternLookup(string Pattern, TopicView Topics)
     public PatternResult? Result { get; init; }
 
     /// <summary>
-    /// The names to match, in ordinal order. An expression never matches internal topics. Any thread.
+    /// The names to match, in ordinal order. An expression never matches internal topics. Thread-safe.
     /// </summary>
     public IEnumerable<string> Candidates => Topics.ExternalNames;
 }

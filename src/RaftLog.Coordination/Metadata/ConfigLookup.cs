@@ -81,7 +81,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         if (Set(image, definition.Name) is { } own)
         {
             var isTooLow = own.Source != ConfigSource.StaticBroker && definition.IsBelowDynamicMinimum(own.Value);
-            // isTooLow implies a minimum
+            // DynamicMinimum is not null when isTooLow is true.
             return new(
                 isTooLow ? definition.DynamicMinimum!.Value.ToString(CultureInfo.InvariantCulture) : own.Value,
                 own.Source

@@ -4,8 +4,9 @@ using RaftLog.Coordination.Metadata.Records;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
-/// The result of a controller request: records to append atomically as one entry, and the response. The response is
-/// sent when that entry commits or, if there are no records, when the state it was based on has committed.
+/// The result of a controller request: the records to append atomically as one log entry, and the response. The
+/// response is sent when that entry commits. If there are no records, the response is sent when the state that the
+/// decision read has committed.
 /// </summary>
 /// <param name="Records">The records, in order; empty when nothing changes.</param>
 /// <param name="Result">The response.</param>

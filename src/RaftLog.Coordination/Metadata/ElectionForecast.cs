@@ -3,7 +3,10 @@ using RaftLog.Raft;
 
 namespace RaftLog.Coordination.Metadata;
 
-/// <summary>Predicts a partition's election from its replicas' logs, by <see cref="ElectionQuorum"/>.</summary>
+/// <summary>
+/// Predicts from the replicas' logs whether a partition can elect a leader, using the rules of
+/// <see cref="ElectionQuorum"/>.
+/// </summary>
 public static class ElectionForecast
 {
     /// <summary>True when one of the replicas can win an ordinary election.</summary>
@@ -47,7 +50,8 @@ public static class ElectionForecast
                 return VoterState.Unavailable;
             var isAhead = !EndOf(candidate).Reaches(EndOf(voter));
 
-            // A witness has no floor, and also votes for a candidate that lacks its entries (ADR 0012).
+            // The election floor does not apply to a witness. A witness also votes for a candidate that lacks entries
+            // that the witness has recorded (ADR 0012).
             if (voter.Replica.IsWitness && voter.IsRefilling)
                 return isAhead ? VoterState.RefillingAhead : VoterState.Refilling;
             if (isAhead)

@@ -99,7 +99,10 @@ public sealed record MetadataImage
     /// <summary>The first producer id that no broker has been given yet.</summary>
     public long NextProducerId { get; internal init; }
 
-    /// <summary>The topics whose names contain a dot or an underscore, by the name with dots replaced.</summary>
+    /// <summary>
+    /// An index of the topic names that contain a dot or an underscore. The key is the name with its dots replaced by
+    /// underscores.
+    /// </summary>
     internal ImmutableDictionary<string, ImmutableSortedSet<string>> NamesByNormalizedName { get; init; } =
         ImmutableDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal);
 

@@ -59,7 +59,10 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// <summary>Serializes the image. Equal states produce identical bytes, regardless of their history.</summary>
     public void TakeSnapshot(IBufferWriter<byte> output) => TakeSnapshot(Image, output);
 
-    /// <summary>Writes any image, such as the committed one while the machine is ahead of it.</summary>
+    /// <summary>
+    /// Serializes the given image. For example, the caller can pass the committed image while the state machine already
+    /// contains uncommitted records.
+    /// </summary>
     public static void TakeSnapshot(MetadataImage image, IBufferWriter<byte> output) =>
         MetadataRecordCodec.Write(output, MetadataSnapshot.RecordsOf(image));
 
@@ -109,9 +112,11 @@ public sealed class MetadataMachine(ConfigLookup lookup)
         MetadataVoting.FindAutoJoinVoters(image, seeds);
 
     /// <summary>
-    /// Registers a broker or updates its registration. A different data directory is rejected if the broker id is live
-    /// (DUPLICATE_BROKER_REGISTRATION), and takes over the id if it is fenced. The new broker inherits no votes:
-    /// reassignments add it as a learner wherever its predecessor had replicas.
+    /// Registers a broker or updates its registration. If the broker id is registered with a different data directory,
+    /// the result depends on the registered broker. If that broker is live, the request fails with
+    /// DUPLICATE_BROKER_REGISTRATION. If that broker is fenced, the new broker takes over the id. The new broker does
+    /// not become a voter in its predecessor's place: reassignments add it as a learner wherever the predecessor had
+    /// replicas.
     /// </summary>
     public Decision<MetadataResult> DecideRegisterBroker(BrokerImage broker) =>
         ClusterDecisions.Register(Image, broker, FormatLevelMax);
@@ -210,7 +215,8 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// unregistered. Also restores partitions whose voters differ from their assignment.
     /// </summary>
     /// <param name="image">
-    /// The state machine's image to make the decision, or the committed image to check whether one is needed.
+    /// Pass the state machine's image to make the decision, or the committed image to check whether a decision is
+    /// needed.
     /// </param>
     public static Decision<MetadataResult> DecideReconcileWitnesses(MetadataImage image) =>
         new(new Reassignment(image).ReconcileWitnesses(), MetadataResult.Done);

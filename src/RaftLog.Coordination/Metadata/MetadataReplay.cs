@@ -184,7 +184,8 @@ internal static class MetadataReplay
 
     private static MetadataImage Allocate(MetadataImage image, AllocateProducerIdsRecord record)
     {
-        // If two producers shared an id, one's records would be dropped as duplicates of the other's.
+        // If two producers shared an id, the records of one producer would be dropped as duplicates of the other
+        // producer's records.
         Invariant.Check(record.NextProducerId > image.NextProducerId);
         return image with { NextProducerId = record.NextProducerId };
     }

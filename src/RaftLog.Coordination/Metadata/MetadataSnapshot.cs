@@ -6,7 +6,7 @@ namespace RaftLog.Coordination.Metadata;
 
 /// <summary>
 /// A snapshot is a minimal list of records that rebuilds the image from scratch. Snapshots and the log thus share one
-/// format and reader, and an unknown record stops an old broker in either.
+/// format and reader, and an old broker stops at an unknown record in a snapshot just as it does in the log.
 /// </summary>
 internal static class MetadataSnapshot
 {

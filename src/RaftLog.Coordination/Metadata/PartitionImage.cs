@@ -41,7 +41,8 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     public PartitionSurvivor? Survivor { get; init; }
 
     /// <summary>
-    /// The voters to assume until a replica's log has a configuration: the initial voters, or only the survivor.
+    /// The voters that a replica assumes until its log contains a Raft configuration. These are the initial voters or,
+    /// after an unclean election, only the surviving replica.
     /// </summary>
     public ImmutableArray<ReplicaIdentity> FirstVoters => Survivor is { } survivor ? [survivor.Replica] : InitialVoters;
 
@@ -61,8 +62,8 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
         HasTarget && !(Target.Copies().SequenceEqual(Assignment.Copies()) && HasCopiesOf(Assignment));
 
     /// <summary>
-    /// True if the number of voters is even because no broker was available for a witness. Losing half of them takes
-    /// the partition offline.
+    /// True if the number of voters is even because no broker was available for a witness. Losing half of the voters
+    /// takes the partition offline.
     /// </summary>
     public bool LacksWitness => Assignment.Length % 2 == 0;
 

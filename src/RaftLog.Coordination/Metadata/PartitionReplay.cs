@@ -66,13 +66,14 @@ internal static class PartitionReplay
             static row => row.Group,
             static (partition, row) =>
             {
-                // Diverged logs with the same epoch would be indistinguishable.
+                // Each unclean election needs a higher epoch, because diverged logs with the same epoch would be
+                // indistinguishable.
                 Invariant.Check(partition.Survivor is null || row.Survivor.Epoch > partition.Survivor.Epoch);
                 return partition with { Survivor = row.Survivor };
             }
         );
 
-    /// <summary>Changes partitions, copying each topic's list once.</summary>
+    /// <summary>Applies changes to partitions, copying each topic's partition list only once.</summary>
     private static MetadataImage Change<TRow>(
         MetadataImage image,
         ImmutableArray<TRow> rows,

@@ -25,7 +25,7 @@ public sealed record ReportedState
     /// <summary>The non-voting replicas.</summary>
     public required ImmutableArray<ReplicaIdentity> Learners { get; init; }
 
-    /// <summary>The log index of that configuration.</summary>
+    /// <summary>The log index of the latest committed Raft configuration.</summary>
     public required LogIndex ConfigurationIndex { get; init; }
 
     /// <summary>The report's sequence number within the epoch, starting at 1; 0 before the first report.</summary>

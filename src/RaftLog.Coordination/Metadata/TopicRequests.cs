@@ -16,7 +16,7 @@ public sealed record NewTopic
 
     /// <summary>
     /// The new topic's random id, which must satisfy <see cref="TopicNames.IsUsableId"/>. The caller generates it,
-    /// because this project is deterministic.
+    /// because the code in this assembly must be deterministic.
     /// </summary>
     public required Guid Id { get; init; }
 

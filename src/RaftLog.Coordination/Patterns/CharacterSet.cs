@@ -5,7 +5,7 @@ namespace RaftLog.Coordination.Patterns;
 /// <summary>A character class of a regular expression: ranges of UTF-16 code units, and Unicode categories.</summary>
 internal sealed class CharacterSet(bool isNegated, bool ignoresCase)
 {
-    /// <summary>In the order of <see cref="UnicodeCategory"/>.</summary>
+    /// <summary>The names of the Unicode categories, in the order of <see cref="UnicodeCategory"/>.</summary>
     private static readonly string[] CategoryNames =
         "Lu Ll Lt Lm Lo Mn Mc Me Nd Nl No Zs Zl Zp Cc Cf Cs Co Pc Pd Ps Pe Pi Pf Po Sm Sc Sk So Cn".Split(' ');
 
@@ -58,7 +58,7 @@ internal sealed class CharacterSet(bool isNegated, bool ignoresCase)
     private static char OtherCaseOf(char unit) =>
         char.IsUpper(unit) ? char.ToLowerInvariant(unit) : char.ToUpperInvariant(unit);
 
-    /// <summary>The first and the last character of each range, ascending.</summary>
+    /// <summary>Returns the ranges of a POSIX class in ascending order, as pairs of first and last character.</summary>
     private static string? BoundsOf(string posixName) =>
         posixName switch
         {

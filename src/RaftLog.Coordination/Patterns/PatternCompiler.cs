@@ -8,13 +8,16 @@ namespace RaftLog.Coordination.Patterns;
 /// </summary>
 internal sealed class PatternCompiler
 {
-    /// <summary>The longest expression.</summary>
+    /// <summary>The maximum length of an expression, in characters.</summary>
     internal const int LengthMax = 4096;
 
     /// <summary>The maximum product of nested repetition counts, as in RE2.</summary>
     private const int RepetitionsMax = 1000;
 
-    /// <summary>The states that counted repetitions may add. All other states are bounded by the length.</summary>
+    /// <summary>
+    /// The maximum number of NFA states that counted repetitions may add. The length of the expression limits the
+    /// number of all other states.
+    /// </summary>
     private const int CopiedStatesMax = 20_000;
 
     private const int DepthMax = 200;
@@ -124,7 +127,8 @@ internal sealed class PatternCompiler
 
         if (Quantifier() is not var (least, most))
             return repetitions;
-        Skip("?"); // a lazy quantifier matches the same whole names
+        // Ignore the lazy modifier: lazy and greedy quantifiers accept the same whole names.
+        Skip("?");
         var product = (long)Math.Max(most ?? least, 1) * repetitions;
         if (product > RepetitionsMax || least > most)
             throw new FormatException($"invalid repeat count; nested counts may multiply to {RepetitionsMax}");

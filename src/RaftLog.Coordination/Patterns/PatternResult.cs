@@ -5,7 +5,7 @@ namespace RaftLog.Coordination.Patterns;
 /// <summary>The outcome of matching a client's regular expression against topic names or transactional ids.</summary>
 /// <param name="Names">The names that match as a whole, in their given order.</param>
 /// <param name="Problem">The reason for rejecting the expression; null when it was matched against every name.</param>
-/// <param name="IsOverBudget">True when the problem is the number of steps.</param>
+/// <param name="IsOverBudget">True if matching exceeded the limit on steps.</param>
 public sealed record PatternResult(ImmutableArray<string> Names, string? Problem = null, bool IsOverBudget = false)
 {
     /// <summary>

@@ -25,7 +25,8 @@ public sealed record StoredTransaction
 
     /// <summary>
     /// The producer id before the last change of <see cref="Producer"/>, kept while the producer may be unaware of the
-    /// change. Unset once the producer uses its new identity, or when a new producer instance has fenced the old one.
+    /// change. The value is cleared once the producer uses its new identity, or when a new producer instance has fenced
+    /// the old one.
     /// </summary>
     public long PreviousProducerId { get; init; } = ProducerIdentity.NoId;
 
@@ -50,8 +51,8 @@ public sealed record StoredTransaction
     public long UpdatedMs { get; init; }
 
     /// <summary>
-    /// True if ending the last transaction bumped the epoch above that of its batches, either under protocol v2
-    /// (KIP-890) or to fence the producer.
+    /// True if ending the last transaction raised the producer epoch above the epoch of the transaction's batches. This
+    /// happens under protocol v2 (KIP-890), and when the coordinator fences the producer.
     /// </summary>
     public bool BumpedEpoch { get; init; }
 

@@ -18,8 +18,8 @@ public sealed class TransactionDecision
     public IReadOnlyList<TransactionRecord> Records => _records;
 
     /// <summary>
-    /// A <see cref="TransactionResponse"/> for the current request, unless it must wait, and for each waiting request
-    /// that has now completed.
+    /// The responses to send, each a <see cref="TransactionResponse"/>. There is one for the current request, unless
+    /// that request must wait, and one for each waiting request that has now completed.
     /// </summary>
     public IReadOnlyList<CoordinatorResponse> Responses => _responses;
 

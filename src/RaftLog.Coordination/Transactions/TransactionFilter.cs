@@ -14,7 +14,7 @@ public sealed class TransactionFilter(ListTransactionsRequest request)
 
     private readonly HashSet<string> _states = [.. request.StateFilters];
 
-    // Sorted, because a client can choose numbers whose hash codes collide.
+    // A sorted set replaces a hash set here, because a client can choose producer ids whose hash codes collide.
     private readonly SortedSet<long> _producerIds = new(request.ProducerIdFilters);
     private readonly long _durationMs = request.DurationFilter;
 

@@ -9,7 +9,10 @@ namespace RaftLog.Coordination.Transactions;
 /// </summary>
 internal static class TransactionRules
 {
-    /// <summary>Every client retries on this error, and the broker may have a spare producer id by then.</summary>
+    /// <summary>
+    /// The response when the broker has no unused producer id. Every client retries on this error, and the broker may
+    /// have an id by the time of the retry.
+    /// </summary>
     private static TransactionStep NoSpareId => Reject(ErrorCode.CoordinatorLoadInProgress);
 
     internal static TransactionStep Init(StoredTransaction? stored, InitProducer request, TransactionSettings settings)
@@ -150,8 +153,8 @@ internal static class TransactionRules
 
     /// <summary>
     /// Returns a record's timestamp, which its markers also use. Within one epoch, only the timestamp distinguishes a
-    /// new marker from a delayed duplicate of the previous one. So it strictly increases with each commit or abort in
-    /// an epoch, even if the clock does not.
+    /// new marker from a delayed duplicate of the previous one. So the timestamp strictly increases with each commit or
+    /// abort in an epoch, even if the clock does not.
     /// </summary>
     internal static long TimeOf(StoredTransaction? before, StoredTransaction next, long nowMs) =>
         before is null || before.Producer != next.Producer

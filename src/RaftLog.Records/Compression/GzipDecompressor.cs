@@ -10,7 +10,9 @@ namespace RaftLog.Records.Compression;
 /// </remarks>
 internal sealed class GzipDecompressor(int outputBytesMax) : StreamDecompressor(outputBytesMax, EmptyMember)
 {
-    /// <summary>Header without options, an empty final deflate block, CRC 0, length 0.</summary>
+    /// <summary>
+    /// An empty gzip member: a header without options, an empty final deflate block, CRC 0 and length 0.
+    /// </summary>
     private static readonly byte[] EmptyMember = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 0xFF, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
     protected override Stream Open(Stream compressed) => new GZipStream(compressed, CompressionMode.Decompress);

@@ -32,8 +32,8 @@ internal abstract class StreamDecompressor(int outputBytesMax, ReadOnlyMemory<by
     }
 
     /// <summary>
-    /// K4os returns 0 for an empty LZ4 frame even if more frames follow. So 0 means end of data only if no input was
-    /// consumed.
+    /// Reads across frame boundaries. The K4os LZ4 library returns 0 bytes for an empty frame even if more frames
+    /// follow. So a result of 0 means end of data only if the read consumed no input.
     /// </summary>
     private int ReadAcrossFrames(Stream output, Span<byte> destination)
     {

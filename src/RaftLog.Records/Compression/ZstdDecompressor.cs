@@ -9,9 +9,10 @@ namespace RaftLog.Records.Compression;
 internal sealed class ZstdDecompressor : Decompressor
 {
     /// <summary>
-    /// Limits the window to 128 MiB; the format allows terabytes. The Java producer declares its level's window
-    /// regardless of batch size, which is 128 MiB at level 22, the maximum <c>compression.zstd.level</c>. The decoder
-    /// reserves the whole window but touches only the decoded part, which the output limit bounds.
+    /// Limits the window to 128 MiB; the format allows terabytes. The Java producer declares the window size of its
+    /// compression level, regardless of the batch size. That window is 128 MiB at level 22, the maximum
+    /// <c>compression.zstd.level</c>. The decoder reserves the whole window but touches only the decoded part, which
+    /// the output limit bounds.
     /// </summary>
     internal const int WindowLogMax = 27;
 

@@ -66,9 +66,10 @@ internal static class DiskErrors
         return (hresult & 0xFFFF) switch
         {
             39 or 112 or 1295 => DiskFailure.Full, // ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL, ERROR_DISK_QUOTA_EXCEEDED
-            // too many open files, not enough memory, no system resources
+            // These Win32 errors mean too many open files, not enough memory, or no system resources.
             4 or 8 or 14 or 1450 => DiskFailure.Resources,
-            // missing, denied, write protected, shared, taken
+            // These Win32 errors mean that the path is missing, invalid, denied, write-protected, in use or already
+            // exists.
             2 or 3 or 5 or 19 or 32 or 33 or 80 or 123 or 183 => DiskFailure.Access,
             _ => DiskFailure.Io,
         };
@@ -82,8 +83,8 @@ internal static class DiskErrors
         {
             Enospc => DiskFailure.Full,
             Enomem or Enfile or Emfile => DiskFailure.Resources,
-            // EPERM, ENOENT, EACCES, EEXIST, EXDEV, ENOTDIR, EISDIR, EROFS, and ENOTEMPTY and ENAMETOOLONG of both
-            // systems.
+            // EPERM, ENOENT, EACCES, EEXIST, EXDEV, ENOTDIR, EISDIR, EROFS, and ENOTEMPTY and ENAMETOOLONG as Linux and
+            // macOS number them.
             1 or 2 or Eacces or 17 or 18 or 20 or 21 or 30 => DiskFailure.Access,
             36 or 39 when OperatingSystem.IsLinux() => DiskFailure.Access,
             63 or 66 when OperatingSystem.IsMacOS() => DiskFailure.Access,

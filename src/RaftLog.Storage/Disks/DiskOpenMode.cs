@@ -12,6 +12,6 @@ public enum DiskOpenMode : byte
     /// <summary>The file must not exist; it is created empty.</summary>
     CreateNew,
 
-    /// <summary>Opened as it is, or created empty.</summary>
+    /// <summary>An existing file is opened unchanged; a missing file is created empty.</summary>
     OpenOrCreate,
 }

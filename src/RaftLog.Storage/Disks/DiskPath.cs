@@ -7,8 +7,8 @@ public static class DiskPath
 {
     /// <summary>Returns <paramref name="path"/> when it names a file or folder below the root.</summary>
     /// <exception cref="DiskException">
-    /// <see cref="DiskFailure.Access"/>: empty, rooted, or a part that is empty, '.', '..' or holds '\', ':' or a
-    /// control character.
+    /// <see cref="DiskFailure.Access"/>: the path is empty or rooted, or has a component that is empty, '.', '..' or
+    /// holds '\', ':' or a control character.
     /// </exception>
     public static string Check(string path)
     {

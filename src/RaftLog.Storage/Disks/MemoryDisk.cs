@@ -5,7 +5,7 @@ namespace RaftLog.Storage.Disks;
 /// Thread-safe.
 /// </summary>
 /// <param name="capacityBytes">
-/// Bytes all files together may hold, in whole blocks of 16 KiB; beyond it writes fail with
+/// The total capacity for all files in bytes, counted in whole blocks of 16 KiB. Writes beyond the capacity fail with
 /// <see cref="DiskFailure.Full"/>.
 /// </param>
 /// <param name="canLosePower">
@@ -239,7 +239,8 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
         foreach (var name in _files.Keys.Where(name => IsWithin(name, from, prefix)).ToArray())
         {
             _files.Remove(name, out var file);
-            _files.Add(to + name[from.Length..], file!); // the key came from this dictionary
+            // file is not null: its name was taken from the keys of _files.
+            _files.Add(to + name[from.Length..], file!);
         }
     }
 

@@ -105,8 +105,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
     public void Dispose() => handle.Dispose();
 
     /// <summary>
-    /// Syncs a file or a folder where there is no fdatasync: by F_FULLFSYNC on macOS, whose fsync leaves the bytes in
-    /// the drive's cache, and by FlushFileBuffers on Windows.
+    /// Syncs a file or a folder on systems without fdatasync. On macOS this uses F_FULLFSYNC, because a plain fsync
+    /// leaves the bytes in the drive's cache. On Windows it uses FlushFileBuffers.
     /// </summary>
     internal static void SyncByDotNet(SafeFileHandle handle, string path)
     {

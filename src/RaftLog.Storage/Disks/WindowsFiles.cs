@@ -93,7 +93,8 @@ internal static class WindowsFiles
     {
         T? opened = default;
         Retry(SharingViolation, () => opened = open());
-        return opened!; // set unless open threw
+        // opened has been set: otherwise the call above would have thrown.
+        return opened!;
     }
 
     private static string MoveAside(string path)

@@ -5,8 +5,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Inspection;
 
 /// <summary>
-/// Inspects a data directory for an operator. Unlike startup recovery, it reads every entry instead of trusting hints.
-/// It opens files read-only and takes no lock. Not thread-safe.
+/// Inspects a data directory for an operator. Unlike startup recovery, it reads every entry instead of trusting index
+/// files and checkpoints. It opens files read-only and takes no lock. Not thread-safe.
 /// </summary>
 public sealed class DirectoryInspection(IDisk disk)
 {

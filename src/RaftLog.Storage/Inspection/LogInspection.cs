@@ -159,7 +159,7 @@ internal sealed class LogInspection(
                 return reader.Following;
             var bad = reader.HasEntry ? reader.Row : reader.Following;
 
-            // Unused preallocated space.
+            // Zeros at the end of the last segment are unused preallocated space.
             if (isLast && TornTailScan.IsBlank(file, bad.Position, length))
                 return bad;
             if (isLast && !WasSynced(file, header, reader, bad, length))

@@ -10,7 +10,7 @@ namespace RaftLog.Storage.Log;
 /// </remarks>
 internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, string path, bool isWritable) : IDiskFile
 {
-    // Held while the descriptor is opened or closed, and not while it is used.
+    // This lock is held while the file descriptor is opened or closed, but not during reads and writes.
     private readonly Lock _gate = new();
     private volatile IDiskFile? _file;
     private DiskException? _syncFailure;
@@ -203,7 +203,8 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
 
         public void Dispose()
         {
-            // Counted at the end, so that an fsync that overlaps the write does not cover it.
+            // A write is counted only when it ends, so that a concurrent fsync is not assumed to have covered the
+            // write.
             if (writes)
                 Interlocked.Increment(ref owner._writes);
             Interlocked.Decrement(ref owner._users);

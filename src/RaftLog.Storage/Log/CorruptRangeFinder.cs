@@ -28,7 +28,7 @@ internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
             reader.HasEntry ? reader.Following
             : bad.Position >= end.Position ? null
             : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, end.Position, known ?? end);
-        // those entries await truncation
+        // Ignore an entry beyond the segment's end: such entries are about to be truncated.
         if (nextIntact?.Position >= end.Position || nextIntact?.Index > end.Index)
             nextIntact = null;
         var next = nextIntact ?? end;
@@ -50,8 +50,9 @@ internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
     }
 
     /// <summary>
-    /// True if the corrupt range may contain a configuration entry. An intact header gives the entry's kind. With a
-    /// corrupt header, a single entry is ruled out only if its payload is empty or a valid batch.
+    /// True if the corrupt range may contain a configuration entry. An intact header gives the entry's kind. If the
+    /// header is corrupt, a configuration is ruled out only when the range is a single entry whose payload is empty or
+    /// a valid batch.
     /// </summary>
     public static bool MayHideConfiguration(
         SegmentReader reader,

@@ -6,18 +6,18 @@ public enum CorruptionTolerance : byte
     /// <summary>None: a corrupt log fails to open.</summary>
     None,
 
-    /// <summary>Corrupt ranges, provided that the log's end is intact.</summary>
+    /// <summary>Corrupt ranges are tolerated, provided that the end of the log is intact.</summary>
     KeepTail,
 
     /// <summary>
-    /// Also a lost tail, which is truncated. For a replica that can refetch the tail from another replica, and is
-    /// suspect until then.
+    /// Corrupt ranges and a lost tail are tolerated, and the lost tail is truncated. Used for a replica that can
+    /// refetch the tail from another replica. The replica is suspect until it has done so.
     /// </summary>
     DiscardTail,
 
     /// <summary>
-    /// Also a lost tail, which is skipped so that no index or offset is reused. For a replica that has no peer to
-    /// refetch the tail from.
+    /// Corrupt ranges and a lost tail are tolerated. The log continues after the lost tail, so that no index or offset
+    /// is reused. Used for a replica that has no peer to refetch the tail from.
     /// </summary>
     ContinueAfterLostTail,
 }

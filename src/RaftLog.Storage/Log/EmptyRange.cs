@@ -5,7 +5,8 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// Tracks offsets without records that a read has skipped: gaps, and batches emptied by compaction. A consumer advances
-/// only by receiving batches, so a read that finds no records returns one empty batch that leads past these offsets.
+/// only by receiving batches, so a read that finds no records returns one empty batch that advances the consumer past
+/// these offsets.
 /// </summary>
 /// <param name="from">The read's start offset.</param>
 /// <param name="endExclusive">The read's end offset.</param>
@@ -24,8 +25,8 @@ internal struct EmptyRange(Offset from, Offset endExclusive)
     }
 
     /// <summary>
-    /// Clears the range when a batch follows. If that batch does not fit, the consumer waits, because some clients
-    /// mishandle empty batches.
+    /// Clears the range when a batch with records follows it. If that batch does not fit in the response, the consumer
+    /// waits instead of receiving an empty batch, because some clients mishandle empty batches.
     /// </summary>
     public void Clear() => _end = _start;
 

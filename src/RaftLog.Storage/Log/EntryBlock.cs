@@ -3,8 +3,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Consecutive entries that one replica sends to another for a repair, in the layout of a segment file with a chain
-/// seed of 0.
+/// Consecutive entries that one replica sends to another replica for a repair. The entries are encoded as in a segment
+/// file, and their CRC chain starts with the seed 0.
 /// </summary>
 public sealed class EntryBlock
 {

@@ -5,8 +5,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Encodes entries for one vectored write. Headers and small payloads are copied into a slab, and large payloads are
-/// referenced. Below 16 KiB, a copy is cheaper than an extra iovec.
+/// Encodes entries for one vectored write. Headers and small payloads are copied into one buffer (the slab), and large
+/// payloads are written from their own buffers. Below 16 KiB, a copy is cheaper than an extra iovec.
 /// </summary>
 /// <remarks>
 /// The arrays are rented and sized to the data, so thousands of logs share the few arrays that each flusher thread

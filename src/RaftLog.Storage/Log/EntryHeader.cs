@@ -22,8 +22,8 @@ namespace RaftLog.Storage.Log;
 /// </code>
 /// The header CRC covers bytes 4 to 63. It is seeded with the previous header's CRC, or with the segment's seed for the
 /// first entry, so a stale entry cannot continue the chain. The check at byte 10 is a 16-bit fold of an unchained
-/// CRC-32C, seeded by the segment. It identifies an entry whose predecessor is unreadable, which recovery needs to
-/// distinguish a torn write from corruption.
+/// CRC-32C, seeded by the segment. This check identifies an entry whose predecessor is unreadable. Recovery must find
+/// such entries to distinguish a torn write from corruption.
 /// </remarks>
 internal readonly struct EntryHeader
 {

@@ -95,8 +95,8 @@ public sealed class EpochTable
     }
 
     /// <summary>
-    /// The last index at most <paramref name="notAfter"/> whose term is at most <paramref name="term"/>; may lie below
-    /// the log's boundary.
+    /// Returns the last index, up to <paramref name="notAfter"/>, whose term is at most <paramref name="term"/>. The
+    /// result may lie in the trimmed part of the log.
     /// </summary>
     public LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter)
     {

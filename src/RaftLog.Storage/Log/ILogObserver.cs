@@ -4,8 +4,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Receives the results of a log's writes, usually on a flusher thread. Implementations post to their mailbox and
-/// return. A truncation can make a report stale, so the receiver must check the term before trusting an index.
+/// Receives the results of a log's writes, usually on a flusher thread. Implementations must only post a message to
+/// their mailbox and return. A truncation can make a report stale, so the receiver must check the term before trusting
+/// an index.
 /// </summary>
 public interface ILogObserver
 {

@@ -8,7 +8,7 @@ namespace RaftLog.Storage.Log;
 /// <summary>
 /// A segment's <c>.index</c> file (docs/internals/log-format.md, Index files): a sparse index, and a summary of the
 /// part of the segment that it covers. The file is written under a temporary name and renamed after that part was
-/// synced, so it also proves that the part is durable.
+/// synced, so the file's existence also proves that the part is durable.
 /// </summary>
 /// <remarks>
 /// <code>

@@ -44,8 +44,9 @@ internal static class IntactEntrySearch
     }
 
     /// <summary>
-    /// The fast path for a few flipped bits, which usually leave the length intact. The length is confirmed if the
-    /// header at that distance is chained to the corrupt header's stored or recomputed CRC.
+    /// Finds the next entry by using the corrupt header's length field, which a few flipped bits usually leave intact.
+    /// The length is accepted if the header that it points to continues the CRC chain from the corrupt header's stored
+    /// or recomputed CRC.
     /// </summary>
     private static SparseRow? FindByLength(IDiskFile file, in SparseRow bad, long end)
     {

@@ -20,7 +20,7 @@ internal sealed class LastSegmentRecovery(
     // The point up to which the log is known to have been synced.
     private LogCheckpoint? _synced = checkpoint;
 
-    // The term starts from an index file that covers more bytes than the segment has.
+    // The start of each term, taken from an index file that covers more bytes than the segment has.
     private EpochTable _terms = EpochTable.Empty;
 
     /// <summary>
@@ -151,7 +151,7 @@ internal sealed class LastSegmentRecovery(
                 reader.Problem + "; the recovery checkpoint shows that the entry had been fsynced"
             );
 
-        // Unused preallocated space.
+        // A tail that contains only zeros may be unused preallocated space.
         var isBlank = TornTailScan.IsBlank(file, bad.Position, length);
         var proof = isBlank
             ? null
@@ -196,7 +196,8 @@ internal sealed class LastSegmentRecovery(
         if (nextIntact is not { } next)
             return TryAcceptLostTail(reader.Problem);
         SkippedRanges.Add(
-            Corruption! with // set by IsTorn
+            // Corruption is not null: IsTorn has set it.
+            Corruption! with
             {
                 NextIndex = next.Index,
                 Offset = bad.Offset,

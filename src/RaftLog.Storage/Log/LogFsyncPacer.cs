@@ -5,7 +5,7 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// One log's state in the fsync scheduler (<see cref="FsyncScheduler"/>). Tracks whether the log is low-volume
-/// ("modest"), and splits large writes into slices. Owned by the log's writer.
+/// and splits large writes into slices. Owned by the log's writer.
 /// </summary>
 /// <remarks>
 /// A slice may end within an entry, and syncing a slice acknowledges nothing. A crash between slices leaves an ordinary
@@ -35,7 +35,7 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
 
     /// <summary>
     /// True if the log recently had a large fsync. This distinguishes a backlog from one large batch among small
-    /// batches. Also read between flushes.
+    /// batches. This property is also read while no flush is running.
     /// </summary>
     public bool IsHighVolume => Scheduler?.Now < _lowVolumeFrom;
 

@@ -17,8 +17,8 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     private readonly CorruptRangeFinder _rangeFinder = new(files, pool);
 
     /// <summary>
-    /// The position at which the last scan stopped. Cached because a large segment's index rows are more than one scan
-    /// step apart.
+    /// The position at which the last scan stopped, so that the next scan can resume there. In a large segment, the
+    /// nearest sparse index row may be more bytes away than one scan reads.
     /// </summary>
     private (long Rewrites, SparseRow Row) _scanned;
 

@@ -25,7 +25,8 @@ internal sealed class LogRecovery(
 )
 {
     /// <summary>
-    /// The number of entries to search for an append time. A log may start with one untimed entry for each leader term.
+    /// The number of entries to search for an append time. A log may start with one entry without an append time for
+    /// each leader term.
     /// </summary>
     private const int UntimedEntriesMax = 16;
 
@@ -309,7 +310,7 @@ internal sealed class LogRecovery(
             && entry.Index == first
             && EntryHeader.PassesUnchainedCheck(bytes, chainSeed);
 
-        // A seed derived from a corrupt entry would make that entry pass its CRC check.
+        // Do not derive the seed from a corrupt entry: that seed would make the entry pass its CRC check.
         if (!isValid)
             chainSeed = IndexFile.TryReadChainSeed(Disk, files.PathOf(first, SegmentNames.IndexSuffix), first) ?? 0;
         var before =
@@ -353,8 +354,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// Returns the first append time in a segment, as the creation time of a log's first segment, whose header has
-    /// none. Returns 0 if no time is found; the segment's age then counts from the next append.
+    /// Returns the first append time in a segment. This serves as the creation time of a log's first segment, whose
+    /// header has no creation time. Returns 0 if no time is found; the segment's age then counts from the next append.
     /// </summary>
     private static long FirstAppendTime(IDiskFile file, uint segmentSeed)
     {
@@ -424,8 +425,8 @@ internal sealed class LogRecovery(
                 continue;
             }
 
-            // A rewritten segment records its own length. The next header describes the replaced file, unless it was
-            // created after the rewrite.
+            // A rewritten segment records its own length. The next segment's header still describes the replaced file,
+            // unless the next segment was created after the rewrite.
             var bytes =
                 _headers[i - 1].Rewrite is { } mark && mark.NextIndex == next.FirstIndex
                     ? mark.Bytes
@@ -665,7 +666,8 @@ internal sealed class LogRecovery(
     /// </summary>
     private void ContinueAfterLostTail(in LogCheckpoint end)
     {
-        var (lost, content) = (_segments[^1], _content!); // scanned just before
+        // _content is not null: the last segment has just been scanned.
+        var (lost, content) = (_segments[^1], _content!);
         var header = new SegmentHeader
         {
             Group = group,
@@ -683,7 +685,8 @@ internal sealed class LogRecovery(
         };
         var next = NewSegment(header);
         var file = Disk.Open(files.LogPath(next), DiskOpenMode.OpenOrCreate);
-        _active!.Dispose(); // opened for the scan
+        // _active is not null: the file was opened to scan the last segment.
+        _active!.Dispose();
         _active = new SharedFile(next, file);
         Span<byte> bytes = stackalloc byte[SegmentHeader.Length];
         header.Write(bytes);
@@ -772,7 +775,7 @@ internal sealed class LogRecovery(
                 : _epochs.TermAt(synced.SyncedIndex);
         var isSamePlace =
             _content.LastIndex == synced.SyncedIndex && _segments[^1].FirstIndex == synced.SegmentFirstIndex;
-        // a repair starts a new chain
+        // A repair starts a new CRC chain, so a rewritten segment need not match the checkpoint's CRC.
         var isSame = !isSamePlace || _content.Chain == synced.Chain || _segments[^1].IsRewritten;
 
         // The term of a skipped corrupt entry may be unknown.

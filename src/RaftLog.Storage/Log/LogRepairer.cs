@@ -36,7 +36,7 @@ public sealed class LogRepairer
 
     internal LogReader Reader { get; }
 
-    /// <summary>Shared with compaction, because both write the same draft file.</summary>
+    /// <summary>The lock that repair shares with compaction, because both write the same draft file.</summary>
     internal Lock Gate => _log.Rewriter.StepGate;
 
     /// <summary>
@@ -69,7 +69,9 @@ public sealed class LogRepairer
     /// <summary>
     /// Begins to repair the segment that holds <paramref name="index"/>, and ends a compaction pass in progress.
     /// </summary>
-    /// <returns>Null if the segment is gone or still active, or if its copy would reach the disk reserve.</returns>
+    /// <returns>
+    /// Null if the segment is gone or still active, or if copying it would leave too little free disk space.
+    /// </returns>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public SegmentRepair? Begin(LogIndex index)
     {

@@ -11,8 +11,8 @@ namespace RaftLog.Storage.Log;
 public sealed class LogRewrite : IDisposable
 {
     /// <summary>
-    /// Free space is checked each time the draft grows by this much. The first increment is always allowed, so that
-    /// compaction can still free a nearly full disk.
+    /// Free space is checked each time the new segment (the draft) grows by this many bytes. The first increment is
+    /// always allowed, so that compaction can still free a nearly full disk.
     /// </summary>
     private const int GrantBytes = 8 << 20;
 

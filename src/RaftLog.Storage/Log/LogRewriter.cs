@@ -9,7 +9,7 @@ namespace RaftLog.Storage.Log;
 /// (docs/internals/log-format.md, Rewritten segments). The caller decides which entries to keep. Must not be called on
 /// the pump, unless noted otherwise.
 /// </summary>
-/// <remarks>Lock order: <see cref="StepGate"/>, the log's flush gate, then <c>LogState.Gate</c>.</remarks>
+/// <remarks>Lock order: <see cref="StepGate"/>, the log's flush lock, then <c>LogState.Gate</c>.</remarks>
 [SuppressMessage("Reliability", "CA1001", Justification = "The caller owns the pass; closing the log only aborts it.")]
 public sealed class LogRewriter
 {
@@ -53,9 +53,9 @@ public sealed class LogRewriter
     internal bool HasPendingSwap => _files.IsSwapping;
 
     /// <summary>
-    /// Returns the exclusive end of the rewritable segments, or the log's first index if there are none. They must be
-    /// closed, synced, committed and followed by a snapshot, so that recovery never replays them. Thread-safe; never
-    /// blocks.
+    /// Returns the exclusive end of the rewritable segments, or the log's first index if there are none. A segment is
+    /// rewritable if it is closed, synced, committed and followed by a snapshot, so that recovery never replays it.
+    /// Thread-safe; never blocks.
     /// </summary>
     /// <param name="committed">The last index that is known to be committed.</param>
     public LogIndex RewritableEnd(LogIndex committed)
@@ -124,29 +124,32 @@ public sealed class LogRewriter
     }
 
     /// <summary>
-    /// Saves compaction progress, best effort. The note is deleted when closed segments are truncated or the log is
-    /// reset.
+    /// Saves compaction progress in a sidecar file, best effort. The file is deleted when closed segments are truncated
+    /// or the log is reset.
     /// </summary>
     /// <param name="content">The bytes.</param>
     /// <param name="generation">
-    /// The <see cref="PartitionLog.Generation"/> that the note describes. If it is stale, nothing is saved.
+    /// The <see cref="PartitionLog.Generation"/> that the content describes. If that generation is stale, nothing is
+    /// saved.
     /// </param>
     public void SaveProgress(ReadOnlySpan<byte> content, long generation) =>
         TrySave(SidecarFile.Progress, content, generation);
 
-    /// <summary>Reads the progress note. Returns null if it is missing, corrupt or about to be deleted.</summary>
+    /// <summary>
+    /// Reads the compaction progress file. Returns null if the file is missing, corrupt or about to be deleted.
+    /// </summary>
     public byte[]? ReadProgress() => Read(SidecarFile.Progress);
 
     /// <summary>
-    /// Like <see cref="SaveProgress"/>, but for the note that describes the logs this log was copied from. Only a reset
-    /// deletes it.
+    /// Like <see cref="SaveProgress"/>, but writes the origin file, which holds the compaction progress of the logs
+    /// that this log was copied from. Only a log reset deletes the origin file.
     /// </summary>
-    /// <returns>True if the note is durable.</returns>
+    /// <returns>True if the file is durable.</returns>
     public bool TrySaveOrigin(ReadOnlySpan<byte> content, long generation) =>
         TrySave(SidecarFile.Origin, content, generation);
 
-    /// <summary>Like <see cref="ReadProgress"/>, but for the origin note.</summary>
-    /// <exception cref="StorageFailedException">An I/O error. The note may exist.</exception>
+    /// <summary>Like <see cref="ReadProgress"/>, but for the origin file.</summary>
+    /// <exception cref="StorageFailedException">An I/O error. The file may exist.</exception>
     public byte[]? ReadOrigin() => Read(SidecarFile.Origin);
 
     /// <summary>Stops all rewriting before the log closes. Waits for a running step.</summary>
@@ -223,7 +226,10 @@ public sealed class LogRewriter
 
     private byte[]? Read(SidecarFile file) => GenerationOfFolder() is null ? null : file.TryRead(_files);
 
-    /// <summary>Null when the folder is no longer this log's, or a reset is about to empty it.</summary>
+    /// <summary>
+    /// Returns the log's generation; null if the folder no longer belongs to this log, or a reset is about to empty the
+    /// folder.
+    /// </summary>
     private long? GenerationOfFolder()
     {
         lock (_state.Gate)

@@ -21,10 +21,12 @@ public sealed record LogServices(
 {
     /// <summary>
     /// The minimum free disk space for produce requests, as passed to <see cref="DiskSpaceMonitor"/>. A rewrite stops
-    /// before reaching it.
+    /// before the free space falls to this value.
     /// </summary>
     public long FreeDiskBytesMin { get; init; }
 
-    /// <summary>The space for commands and elections on a full disk; null for none.</summary>
+    /// <summary>
+    /// The reserved disk space that lets commands and elections be written on a full disk; null if there is no reserve.
+    /// </summary>
     public DiskReserve? Reserve { get; init; }
 }

@@ -4,16 +4,18 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The state shared by a log's two sides. The pump writes the logical part, the flusher writes the physical part, and
-/// readers read both, all under <see cref="Gate"/>. The pump may read the logical part without the lock.
+/// The state shared by a log's pump and its flusher. The pump writes the logical part, which includes changes that are
+/// not on disk yet. The flusher writes the physical part, which describes the files. Readers read both parts. All
+/// access requires the log's lock, <see cref="Gate"/>, except that the pump may read the logical part without it.
 /// </summary>
 /// <remarks>
-/// Invariants, with the gate held:
+/// Invariants, with the lock held:
 /// <list type="number">
 /// <item><c>FirstIndex &lt;= LastIndex + 1</c> and <c>DiskEnd &lt;= LastIndex + 1</c>.</item>
 /// <item><c>AckableIndex</c> is below <c>DiskEnd</c>, or is the boundary (<c>FirstIndex - 1</c>).</item>
 /// <item>
-/// Entries at and after <see cref="DiskEnd"/> are in <see cref="Tail"/>. Below it, the disk matches the logical log.
+/// Entries at and after <see cref="DiskEnd"/> are in <see cref="Tail"/>. Below that index, the disk matches the logical
+/// log.
 /// </item>
 /// <item><see cref="Segments"/> are sorted by first index; the last is the active segment.</item>
 /// </list>
@@ -81,7 +83,9 @@ internal sealed class LogState
 
     public LogCorruption? Corruption { get; set; }
 
-    /// <summary>The last index that may be acknowledged. Set under the gate, read by any thread.</summary>
+    /// <summary>
+    /// The last index that may be acknowledged. It is set under the log's lock, and any thread may read it.
+    /// </summary>
     public LogIndex AckableIndex
     {
         get => new(Volatile.Read(ref _ackableIndex));
@@ -113,8 +117,8 @@ internal sealed class LogState
     }
 
     /// <summary>
-    /// Returns a segment's written length with the next index and offset, or null if the segment was removed. Requires
-    /// the gate.
+    /// Returns a segment's written length with the next index and offset, or null if the segment was removed. The
+    /// caller must hold the log's lock.
     /// </summary>
     public SparseRow? EndOf(Segment segment)
     {
@@ -129,8 +133,8 @@ internal sealed class LogState
     }
 
     /// <summary>
-    /// Returns the array position of a merge's first source, or -1 if any source was removed or is no longer closed.
-    /// Requires the gate.
+    /// Returns the array position of a merge's first source segment, or -1 if any source was removed or is no longer
+    /// closed. The caller must hold the log's lock.
     /// </summary>
     public int PositionOf(ISegmentReplacement merge)
     {
@@ -139,8 +143,8 @@ internal sealed class LogState
     }
 
     /// <summary>
-    /// Adds <paramref name="entry"/> at the logical end. Returns the bytes to charge to the tail cache. Requires the
-    /// gate.
+    /// Adds <paramref name="entry"/> at the logical end. Returns the bytes to charge to the tail cache. The caller must
+    /// hold the log's lock.
     /// </summary>
     public long Append(in LogEntry entry)
     {
@@ -165,7 +169,9 @@ internal sealed class LogState
             );
     }
 
-    /// <summary>Moves the logical end past <paramref name="entry"/> (with the gate held).</summary>
+    /// <summary>
+    /// Moves the logical end of the log past <paramref name="entry"/>. The caller must hold the log's lock.
+    /// </summary>
     private void TrackAppend(in LogEntry entry)
     {
         if (entry.Term > LastTerm)

@@ -4,19 +4,19 @@ namespace RaftLog.Storage.Log;
 
 /// <content>
 /// Background fsyncs in memory mode. Appends continue meanwhile, because the page cache accepts writes during an fsync.
-/// All other file changes and all other fsyncs wait for it: the kernel reports a writeback error only once, so a
-/// concurrent fsync could falsely succeed.
+/// All other file changes and all other fsyncs wait for the background fsync. The kernel reports a writeback error only
+/// once, so a concurrent fsync could falsely succeed.
 /// </content>
 internal sealed partial class LogWriter
 {
     /// <summary>
-    /// If this many times <c>BackgroundSyncBytes</c> is unsynced, the disk is not keeping up, and appends wait for an
-    /// fsync.
+    /// If the unsynced bytes reach this multiple of <c>BackgroundSyncBytes</c>, the disk is not keeping up, and appends
+    /// wait for an fsync.
     /// </summary>
     private const int LateSyncsMax = 4;
 
     /// <summary>
-    /// Held during a background fsync. Acquired only under the flush gate, so that no other fsync can start.
+    /// Held during a background fsync. Acquired only under the log's flush lock, so that no other fsync can start.
     /// </summary>
     private readonly Lock _syncing = new();
 
@@ -44,8 +44,8 @@ internal sealed partial class LogWriter
         );
 
     /// <summary>
-    /// Starts a background fsync, or returns null if none is due. Requires the flush gate. The same thread must then
-    /// release the gate and call <see cref="SyncInBackground"/>.
+    /// Starts a background fsync, or returns null if none is due. The caller must hold the flush lock. The same thread
+    /// must then release that lock and call <see cref="SyncInBackground"/>.
     /// </summary>
     public SyncPoint? BeginSync()
     {
@@ -73,8 +73,8 @@ internal sealed partial class LogWriter
         }
         catch (Exception exception)
         {
-            // The flusher thread's exception boundary. Waiting threads see this error, and the log is failed later,
-            // under the flush gate.
+            // No exception may escape to the flusher thread. Threads that wait for this fsync see the error, and the
+            // log is marked as failed later, under the flush lock.
             _syncFailure = exception;
         }
         finally
@@ -84,7 +84,8 @@ internal sealed partial class LogWriter
     }
 
     /// <summary>
-    /// Records the result of a background fsync. Requires the flush gate. Never throws: failures go to the observer.
+    /// Records the result of a background fsync. The caller must hold the flush lock. Never throws: failures go to the
+    /// observer.
     /// </summary>
     public void EndSync(SyncPoint point)
     {
@@ -102,7 +103,7 @@ internal sealed partial class LogWriter
         _bytesSinceCheckpoint = point.Index is null ? _bytesSinceCheckpoint + point.Bytes : 0;
     }
 
-    /// <summary>Waits for any background fsync and discards its result. Requires the flush gate.</summary>
+    /// <summary>Waits for any background fsync and discards its result. The caller must hold the flush lock.</summary>
     public void AbandonSync()
     {
         lock (_syncing)
@@ -110,7 +111,7 @@ internal sealed partial class LogWriter
         _syncEpoch++;
     }
 
-    /// <summary>Waits for any background fsync and rethrows its error. Requires the flush gate.</summary>
+    /// <summary>Waits for any background fsync and rethrows its error. The caller must hold the flush lock.</summary>
     private void WaitForSync()
     {
         lock (_syncing)

@@ -72,8 +72,8 @@ internal sealed partial class LogWriter(
     public bool Flush() => Run(appendsOnly: false);
 
     /// <summary>
-    /// In memory mode, writes pending appends but does nothing that waits for the disk. Returns true if such work
-    /// remains. Never throws.
+    /// In memory mode, writes pending appends but does nothing that waits for the disk. Returns true if work remains
+    /// for a flusher thread. Never throws.
     /// </summary>
     public bool WriteAppends() => Run(appendsOnly: true);
 
@@ -91,8 +91,8 @@ internal sealed partial class LogWriter(
         }
         catch (Exception exception)
         {
-            // The flusher thread's exception boundary. After any other error, this log never acknowledges anything
-            // again.
+            // No exception may escape to the flusher thread. After an error that is not handled above, this log never
+            // acknowledges anything again.
             Fail(exception);
             return false;
         }
@@ -282,7 +282,7 @@ internal sealed partial class LogWriter(
             _mustSyncBeforeAck |= entry.Kind == EntryKind.NoOp;
 
             // Sync transaction markers too. A lost marker is never resent, so its transaction would stay open or merge
-            // with the producer's next.
+            // with the producer's next transaction.
             _mustSyncBeforeAck |= entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan).IsControl;
         }
 
@@ -294,7 +294,8 @@ internal sealed partial class LogWriter(
             if (!store.Pacer.IsSliceNearlyFull)
                 continue;
 
-            // Report after each slice. A burst of responses would trigger a burst of new batches, and starve the socket
+            // Sync and acknowledge after each slice of the backlog. Acknowledging the whole backlog at once would send
+            // a burst of responses. Producers would reply with a burst of new batches, which would starve the socket
             // thread's other clients.
             SyncWritten();
             ReportAckable();

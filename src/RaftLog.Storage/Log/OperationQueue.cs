@@ -4,8 +4,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// The flusher's pending operations, oldest first. The pump never modifies the oldest operation while it is in progress
-/// ("in hand"). Guarded by the log's lock. Unbounded, because the Raft group limits its pending bytes.
+/// The flusher's pending operations, oldest first. The pump never modifies the oldest operation while it is in
+/// progress. Guarded by the log's lock. Unbounded, because the Raft group limits its pending bytes.
 /// </summary>
 internal sealed class OperationQueue
 {

@@ -135,9 +135,9 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Starts a new segment after <see cref="LastIndex"/> without a snapshot (pump), for a state larger than
-    /// <see cref="BytesSinceSnapshot"/>. The log cannot be trimmed to this segment, and recovery also replays the
-    /// previous segment.
+    /// Starts a new segment after <see cref="LastIndex"/> without a snapshot (pump). Used when the snapshot would be
+    /// larger than <see cref="BytesSinceSnapshot"/>. The log cannot be trimmed to this segment, and recovery also
+    /// replays the previous segment.
     /// </summary>
     public void RollWithoutSnapshot(long nowMs)
     {
@@ -146,7 +146,7 @@ public sealed partial class PartitionLog
         _services.Scheduler.Schedule(this);
     }
 
-    /// <summary>Starts the next segment, with an optional snapshot. Requires the gate.</summary>
+    /// <summary>Starts the next segment, with an optional snapshot. The caller must hold the log's lock.</summary>
     private void Begin(LogSnapshot? snapshot, long nowMs)
     {
         CheckWritable();

@@ -57,11 +57,13 @@ public sealed partial class PartitionLog : IFlushable
         _stateFiles = new StateFiles(files, group);
         Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
         Repairer = new LogRepairer(this, _state, files, _options, services.Pool);
+        // Keep the checkpoint of a corrupt log, because it may be the only evidence of a lost tail.
         if (found.Corruption is not null)
-            _state.Synced = checkpoint; // may be the only evidence of a lost tail
+            _state.Synced = checkpoint;
         if (found.Corruption is not null || found.Content is not { } content)
             return;
-        store.Restore(found.Segments, content, found.Active!); // recovered with the content
+        // Active is not null: recovery returns the active file whenever it returns Content.
+        store.Restore(found.Segments, content, found.Active!);
         files.SetActive(found.Active);
         var first = segments[0];
         (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (
@@ -83,7 +85,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The group this log belongs to.</summary>
     public RaftGroupId Group { get; }
 
-    /// <summary>The options in force. Any thread.</summary>
+    /// <summary>The current options. Thread-safe.</summary>
     public LogOptions Options => _options.Current;
 
     /// <summary>Reads and replaces closed segments, for compaction.</summary>
@@ -95,13 +97,15 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The log's folder.</summary>
     public string Directory => _files.Directory;
 
-    /// <summary>The first index kept (pump). The index before it is the boundary.</summary>
+    /// <summary>
+    /// The first index that the log retains (pump). The index just before the first index is called the boundary.
+    /// </summary>
     public LogIndex FirstIndex => _state.FirstIndex;
 
     /// <summary>The term at the boundary, 0 for a log that starts at 1 (pump).</summary>
     public Term BoundaryTerm => _state.BoundaryTerm;
 
-    /// <summary>The last index appended; the boundary when there is none (pump).</summary>
+    /// <summary>The last index appended; the boundary index if the log has no entries (pump).</summary>
     public LogIndex LastIndex => _state.LastIndex;
 
     /// <summary>The term at <see cref="LastIndex"/> (pump).</summary>
@@ -120,7 +124,10 @@ public sealed partial class PartitionLog : IFlushable
     /// </summary>
     public long Generation => _state.Generation;
 
-    /// <summary>The last index that may be acknowledged: synced, or in memory mode written. Any thread.</summary>
+    /// <summary>
+    /// The last index that may be acknowledged: the last synced index or, in memory mode, the last written index.
+    /// Thread-safe.
+    /// </summary>
     public LogIndex AckableIndex => _state.AckableIndex;
 
     /// <summary>The immutable mapping from indexes and offsets to terms. Thread-safe.</summary>
@@ -162,7 +169,9 @@ public sealed partial class PartitionLog : IFlushable
         }
     }
 
-    /// <summary>Bytes a sync has not covered yet: pending, or written since the last one.</summary>
+    /// <summary>
+    /// The number of bytes that are not durable yet: pending bytes, plus bytes written since the last fsync.
+    /// </summary>
     public long UnflushedBytes => PendingBytes + _writer.UnsyncedBytes;
 
     /// <summary>The size of all segments in bytes, including pending writes.</summary>
@@ -238,8 +247,8 @@ public sealed partial class PartitionLog : IFlushable
     public void Attach(ILogObserver observer) => _writer.Attach(observer);
 
     /// <summary>
-    /// While true, no append, truncation or reset reaches the disk (pump). Set until a new term is durable, because a
-    /// replica refuses to start if its log has a later term than its persisted term.
+    /// While true, no append, truncation or reset reaches the disk (pump). The pump keeps this true until a new term is
+    /// durable, because a replica refuses to start if its log has a later term than its persisted term.
     /// </summary>
     public bool HoldsWrites
     {
@@ -307,8 +316,8 @@ public sealed partial class PartitionLog : IFlushable
 
     /// <summary>
     /// Appends entries (pump). The log adds its own payload references. The write is started by the next
-    /// <see cref="WriteAppended"/>, so that the caller can first send the entries to the followers, whose path to disk
-    /// is longer.
+    /// <see cref="WriteAppended"/>, so that the caller can first send the entries to the followers. The entries take
+    /// longer to reach a follower's disk than the local disk.
     /// </summary>
     /// <exception cref="InvariantBrokenException">
     /// An entry is out of sequence or mismatches its batch, or the log is corrupt or closed.
@@ -336,7 +345,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>
     /// Starts writing the appended entries (pump). In memory mode, small appends are copied to the page cache inline,
     /// because waking a flusher thread costs several times more. If the kernel might throttle the write, a flusher
-    /// thread does it anyway.
+    /// thread performs the write instead.
     /// </summary>
     /// <param name="mayWriteInline">False on a thread that must never risk blocking.</param>
     public void WriteAppended(bool mayWriteInline = true)
@@ -523,7 +532,9 @@ public sealed partial class PartitionLog : IFlushable
         return more;
     }
 
-    /// <summary>Retries the pending writes, after space was freed or as a probe. Thread-safe.</summary>
+    /// <summary>
+    /// Retries the pending writes, after space was freed or to test whether the disk is still full. Thread-safe.
+    /// </summary>
     public void RetryAfterDiskFull() => _services.Scheduler.Schedule(this);
 
     /// <summary>
@@ -662,8 +673,8 @@ public sealed partial class PartitionLog : IFlushable
     private void CheckWritable() => Invariant.Check(!_state.IsClosed && _state.Corruption is null);
 
     /// <summary>
-    /// Cancels queued writes, and queues a truncation for entries that the flusher has already taken. Requires the
-    /// gate.
+    /// Cancels queued writes, and queues a truncation for entries that the flusher has already taken. The caller must
+    /// hold the log's lock.
     /// </summary>
     private void QueueTruncation(LogIndex index, Offset endOffset)
     {

@@ -60,12 +60,14 @@ internal sealed class Segment
     public SparseIndex? Index { get; set; }
 
     /// <summary>
-    /// Sampled index rows of a rewritten segment, kept in memory for size estimates. Gaps make the average entry size
-    /// unreliable.
+    /// Sampled index rows of a rewritten segment, kept in memory for size estimates. The average entry size is
+    /// unreliable in such a segment, because one gap entry can stand for many removed entries.
     /// </summary>
     public SparseRow[] IndexSamples { get; set; } = [];
 
-    /// <summary>The seed of the first entry's chain; known once the file exists.</summary>
+    /// <summary>
+    /// The seed of the segment's CRC chain, used for the first entry. It is known once the file exists.
+    /// </summary>
     public uint ChainSeed { get; set; }
 
     /// <summary>Bytes written to the file system. Other threads may safely read below this position.</summary>

@@ -65,8 +65,8 @@ internal sealed class SegmentContent
     public long Bytes { get; set; } = SegmentHeader.Length;
 
     /// <summary>
-    /// True if corrupt entries may have been skipped. Always true when loaded from an index file, which does not record
-    /// that.
+    /// True if corrupt entries may have been skipped. Always true for a summary that was loaded from an index file,
+    /// because that file does not record whether entries were skipped.
     /// </summary>
     public bool MayHaveHole { get; private set; }
 

@@ -14,13 +14,15 @@ namespace RaftLog.Storage.Log;
 /// <param name="capacity">The number of file descriptors for segments.</param>
 public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
 {
-    /// <summary>The number of idle files that are searched for one that can be closed without an fsync.</summary>
+    /// <summary>
+    /// The maximum number of idle files that an eviction examines to find a file that can be closed without an fsync.
+    /// </summary>
     private const int CandidatesMax = 16;
 
     /// <summary>After EMFILE, the capacity grows back by one file per this many evictions.</summary>
     private const int EvictionsPerRegainedFile = 64;
 
-    // Never held across I/O, and never while taking a file's lock.
+    // This lock is never held during I/O, or while acquiring a file's lock.
     private readonly Lock _gate = new();
     private readonly LinkedList<CachedSegmentFile> _openByLastUse = [];
     private readonly Dictionary<string, List<CachedSegmentFile>> _byTopFolder = new(StringComparer.Ordinal);

@@ -11,15 +11,16 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         IDisposable
 {
     /// <summary>
-    /// Limits the sources per merge, because writes to the log are blocked while their files are deleted.
+    /// The maximum number of source segments per merge. Writes to the log are blocked while the files of the source
+    /// segments are deleted.
     /// </summary>
     private const int SourcesMax = 128;
 
     private const int ReadBytes = 256 << 10;
 
     /// <summary>
-    /// A source of at least this size stays open until after the swap, so that freeing its disk blocks on close does
-    /// not block writes.
+    /// A source segment of at least this size stays open until after the swap, so that freeing its disk blocks on close
+    /// does not block writes.
     /// </summary>
     private const int LargeFileBytes = 8 << 20;
 
@@ -32,18 +33,22 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
 
     public IReadOnlyList<Segment> Sources => _sources;
 
-    public Segment Next => _next!; // set with the first source
+    // _next is not null once the first source segment has been opened.
+    public Segment Next => _next!;
 
-    public SegmentDraft Draft => _draft!; // likewise
+    // _draft is not null once the first source segment has been opened.
+    public SegmentDraft Draft => _draft!;
 
-    /// <summary>False while a swap would gain nothing.</summary>
+    /// <summary>True if the draft differs from its source segments, so that replacing them is worthwhile.</summary>
     public bool HasChanges { get; private set; }
 
-    private SegmentReader Reader => _reader!; // likewise
+    // _reader is not null while a source segment is open.
+    private SegmentReader Reader => _reader!;
 
     /// <summary>
-    /// True if the next segment should be merged into this draft. Its compacted size is not known yet, so a small draft
-    /// accepts a segment of any size. Otherwise every full segment would leave a separate file, however small.
+    /// True if the next segment should be merged into this draft. The next segment's compacted size is not known yet,
+    /// so a small draft accepts a segment of any size. Otherwise every full segment would leave a separate file,
+    /// however small.
     /// </summary>
     /// <param name="spanMs">
     /// The maximum timestamp span of a draft. Retention deletes a segment only when its newest record has expired.

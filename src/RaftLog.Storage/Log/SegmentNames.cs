@@ -4,7 +4,8 @@ using RaftLog.Primitives;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Names of a segment's files: its first index in 20 digits. (Two segments may share a base offset, never an index.)
+/// The names of a segment's files, which consist of the segment's first index in 20 digits and a suffix. The base
+/// offset is not used, because two segments may have the same base offset but never the same first index.
 /// </summary>
 internal static class SegmentNames
 {

@@ -140,7 +140,8 @@ internal sealed class SegmentReader : IDisposable
     public ReadOnlyMemory<byte> PayloadMemory =>
         Buffer.Memory.Slice((int)(Position - _bufferStart) + EntryHeader.Length, Header.PayloadLength);
 
-    public Payload Buffer => _buffer!; // set by every fill, and only read after one
+    // _buffer is not null: TryFill sets it, and this property is read only after TryFill has run.
+    public Payload Buffer => _buffer!;
 
     public void Dispose()
     {

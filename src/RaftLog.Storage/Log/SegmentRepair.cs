@@ -29,11 +29,13 @@ public sealed class SegmentRepair : ISegmentReplacement
 
     IReadOnlyList<Segment> ISegmentReplacement.Sources => [_source];
 
-    Segment ISegmentReplacement.Next => _next!; // read only for an open log
+    // _next is null only for a closed log, and this property is read only for an open log.
+    Segment ISegmentReplacement.Next => _next!;
 
     SegmentDraft ISegmentReplacement.Draft => Draft;
 
-    private SegmentDraft Draft => _draft!; // Run checks it
+    // _draft is not null: Run checks it before each step.
+    private SegmentDraft Draft => _draft!;
 
     private LogIndex NextIndex => Draft.Content.LastIndex + 1;
 
@@ -124,7 +126,7 @@ public sealed class SegmentRepair : ISegmentReplacement
         if (first.LastIndex < range.Index || first.Index > range.Index || last.Index >= range.NextIndex)
             return false;
 
-        // Only a gap can reach beyond the range.
+        // Only a gap entry may extend beyond the corrupt range.
         var starts =
             first.Index == range.Index
                 ? first.BaseOffset == range.Offset

@@ -97,7 +97,7 @@ internal static class SegmentScan
     /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
     /// <param name="end">The next segment's first index and offset; null if unknown.</param>
-    /// <param name="terms">The known term starts, which supply the terms of corrupt entries.</param>
+    /// <param name="terms">The known start of each term, which supplies the terms of corrupt entries.</param>
     /// <param name="skippedRanges">Receives the skipped ranges; may be null.</param>
     /// <exception cref="LogCorruptException">An entry has a newer format.</exception>
     public static SegmentContent LoadWhole(

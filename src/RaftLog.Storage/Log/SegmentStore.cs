@@ -9,7 +9,7 @@ namespace RaftLog.Storage.Log;
 /// <summary>
 /// Performs the flusher's changes to the log's files. The steps of each change are ordered so that a crash leaves the
 /// old log, the new log, or an intermediate state that recovery recognises (docs/internals/log-format.md, Order of
-/// changes). Owned by the writer; state for readers is published under the gate.
+/// changes). Owned by the writer; state for readers is published under the log's lock.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "SegmentFiles owns the active file; this only writes to it.")]
 internal sealed class SegmentStore(
@@ -41,7 +41,7 @@ internal sealed class SegmentStore(
     /// </summary>
     private (Segment Segment, SegmentContent Content)? _swapped;
 
-    /// <summary>The last index handed to the file system; changes under the gate.</summary>
+    /// <summary>The last index written to the file system. It changes only under the log's lock.</summary>
     public LogIndex WrittenIndex { get; private set; }
 
     /// <summary>The last index a sync has covered.</summary>
@@ -60,9 +60,11 @@ internal sealed class SegmentStore(
 
     private Segment Active => _created[^1];
 
-    private SegmentContent Content => _content!; // set with the first segment, and only read once there is one
+    // _content is not null: it is set with the first segment, and is read only once a segment exists.
+    private SegmentContent Content => _content!;
 
-    private SharedFile File => _file!; // likewise
+    // _file is not null: it is set with the first segment, and is read only once a segment exists.
+    private SharedFile File => _file!;
 
     public void Restore(List<Segment> segments, SegmentContent content, SharedFile active)
     {
@@ -115,8 +117,8 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Removes the leftovers of a failed write or roll. A roll must be cleaned up because a truncation may cancel it,
-    /// and appends then continue in the previous segment.
+    /// Removes the leftovers of a failed write or roll. A failed roll must be cleaned up because a truncation may
+    /// cancel the roll, and appends then continue in the previous segment.
     /// </summary>
     public void TruncatePartialWrite()
     {
@@ -359,9 +361,9 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Deletes trimmed segments, oldest first and each durably before the next, so that a crash always leaves a
-    /// contiguous suffix. The snapshot at the new log start has been durable since its roll. If that suffix begins with
-    /// segments that have no snapshot, recovery deletes them too.
+    /// Deletes trimmed segments, oldest first. Each deletion is durable before the next begins, so the segments that
+    /// remain after a crash are always contiguous. The snapshot at the new log start has been durable since its segment
+    /// was created. If the oldest remaining segments have no snapshot, recovery deletes them too.
     /// </summary>
     /// <param name="segmentsMax">
     /// The maximum number of segments to delete. Deleting a large file is slow and delays this log's writes.
@@ -634,8 +636,8 @@ internal sealed class SegmentStore(
 
     /// <summary>
     /// Writes an index of the retained part, which may have corrupt ranges. The truncation removes the later entries
-    /// that prove those ranges were synced. Without the index as proof, recovery would mistake them for a torn tail and
-    /// truncate acknowledged entries.
+    /// that prove those ranges were synced. Without the index as proof, recovery would mistake the corrupt ranges for a
+    /// torn tail and truncate acknowledged entries.
     /// </summary>
     private void PersistIndexForHole(Segment segment, SegmentContent content)
     {
@@ -646,8 +648,8 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>
-    /// Recomputes the segment's size and timestamps from its written content plus the pending entries. Requires the
-    /// gate.
+    /// Recomputes the segment's size and timestamps from its written content plus the pending entries. The caller must
+    /// hold the log's lock.
     /// </summary>
     private void AddPending(Segment segment, SegmentContent content)
     {

@@ -4,12 +4,12 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>A small file beside a log: a CRC-32C (little-endian), then the note.</summary>
+/// <summary>A small file in a log's folder. It holds a CRC-32C (little-endian), followed by the content.</summary>
 internal sealed class SidecarFile(string name, bool isDurable)
 {
     private const int CrcBytes = 4;
 
-    /// <summary>The compaction progress. If this note is lost, compaction repeats work.</summary>
+    /// <summary>The compaction progress. If this file is lost, compaction repeats work.</summary>
     public static SidecarFile Progress { get; } = new("compaction", isDurable: false);
 
     /// <summary>The compaction progress of the logs that this log was copied from.</summary>
@@ -58,7 +58,7 @@ internal sealed class SidecarFile(string name, bool isDurable)
         }
     }
 
-    /// <summary>Deletes the note durably, so that it cannot reappear and be applied to newer entries.</summary>
+    /// <summary>Deletes the file durably, so that it cannot reappear and be applied to newer entries.</summary>
     public void Delete(SegmentFiles files)
     {
         if (!files.Disk.FileExists(PathOf(files)))
@@ -67,6 +67,8 @@ internal sealed class SidecarFile(string name, bool isDurable)
         files.Disk.SyncDirectory(files.Directory);
     }
 
-    /// <summary>Uses the state suffix, so that a log reset deletes the note.</summary>
+    /// <summary>
+    /// Returns the file's path. The name ends in the state suffix, so that a log reset deletes the file.
+    /// </summary>
     private string PathOf(SegmentFiles files) => $"{files.Directory}/{name}{SegmentNames.StateSuffix}";
 }

@@ -13,7 +13,7 @@ internal static class SizeEstimate
     public static SparseRow[] SampleIndex(SparseIndex index) =>
         [.. index.Rows.DistinctBy(static row => row.Position / SampleIntervalBytes)];
 
-    /// <summary>See <see cref="PartitionLog.LimitBytes"/>. With the log's gate held.</summary>
+    /// <summary>See <see cref="PartitionLog.LimitBytes"/>. The caller must hold the log's lock.</summary>
     public static LogIndex Limit(LogState state, LogIndex from, LogIndex last, long bytesMax)
     {
         var (next, room) = (from, (double)bytesMax);

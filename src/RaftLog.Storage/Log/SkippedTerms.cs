@@ -22,7 +22,9 @@ internal static class SkippedTerms
     /// <param name="reader">Positioned at the start of the corrupt range.</param>
     /// <param name="file">The segment.</param>
     /// <param name="nextIntact">The position of the next intact entry, or the end of the segment.</param>
-    /// <param name="known">Term starts from other sources, mainly the segment's index file; may be incomplete.</param>
+    /// <param name="known">
+    /// The start of each term according to other sources, mainly the segment's index file. May be incomplete.
+    /// </param>
     public static void Recover(
         SegmentContent content,
         SegmentReader reader,

@@ -36,7 +36,9 @@ internal sealed class SparseIndex
 
     public void Add(in TimeRow row) => _timeRows.Add(row);
 
-    /// <summary>Adds a row for a written or scanned entry, if the interval has elapsed.</summary>
+    /// <summary>
+    /// Adds a row for a written or scanned entry, if the entry is at least one index interval past the previous row.
+    /// </summary>
     public void Observe(in SparseRow row, long maxTimestampBeforeMs, int intervalBytes)
     {
         if (row.Position - _lastRowPosition < (long)intervalBytes << _doublings)

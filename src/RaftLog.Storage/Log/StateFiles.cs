@@ -31,7 +31,7 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
             }
             catch (DiskException)
             {
-                // The file is only a hint.
+                // Ignore the error: without this file, the next replay only takes longer.
             }
         }
     }

@@ -17,7 +17,7 @@ public sealed class StateRepair
 
     /// <summary>
     /// The first index of each corrupt range that a replay has skipped. Snapshots and saved states after such an index
-    /// lack its entries, and have to be rebuilt once it is repaired. Blocks.
+    /// lack the effects of the skipped entries, and must be rebuilt once the range is repaired. Blocks.
     /// </summary>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public IReadOnlyList<LogIndex> ReadSkipped()
@@ -41,7 +41,9 @@ public sealed class StateRepair
         return SidecarFile.SkippedInReplay.TryWrite(_files, note);
     }
 
-    /// <summary>Replaces the state in the snapshot of a segment. Blocks; only before the first append.</summary>
+    /// <summary>
+    /// Replaces the state in the snapshot of a segment. Blocks. Call this only before the first append.
+    /// </summary>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public void ReplaceSnapshotState(LogIndex firstIndex, ReadOnlyMemory<byte> state)
     {
@@ -57,7 +59,7 @@ public sealed class StateRepair
         );
     }
 
-    /// <summary>Durably deletes the saved states. Blocks; only before the first append.</summary>
+    /// <summary>Durably deletes the saved states. Blocks. Call this only before the first append.</summary>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public void DeleteSavedStates() => ChangeFiles(new StateFiles(_files, _log.Group).Delete);
 

@@ -11,7 +11,8 @@ namespace RaftLog.Storage.Log;
 public sealed class TailCacheBudget(long bytesMax)
 {
     /// <summary>
-    /// The maximum number of tracked appends. Above it, the oldest are evicted even if the byte limit is not reached.
+    /// The maximum number of tracked appends. Above this number, the oldest appends are evicted even if the byte limit
+    /// is not reached.
     /// </summary>
     private const int TicketsMax = 1 << 18;
 
@@ -19,11 +20,12 @@ public sealed class TailCacheBudget(long bytesMax)
     private long _bytes;
     private int _tickets;
 
-    /// <summary>Bytes kept at the moment.</summary>
+    /// <summary>The current total size of the tail caches, in bytes.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>
-    /// Accounts for entries just added to a log's tail and evicts the oldest when over the bound. No lock may be held.
+    /// Accounts for entries that were just added to a log's tail cache, and evicts the oldest entries if the limit is
+    /// exceeded. The caller must not hold any lock.
     /// </summary>
     internal void Charge(Owner owner, LogIndex end, long bytes)
     {
@@ -33,12 +35,14 @@ public sealed class TailCacheBudget(long bytesMax)
     }
 
     /// <summary>
-    /// Evicts until the limit is met. Also called after a flush, which makes entries evictable. No lock may be held.
+    /// Evicts until the limit is met. Also called after a flush, which makes entries evictable. The caller must not
+    /// hold any lock.
     /// </summary>
     internal void EvictOldest() => EvictDownTo(bytesMax);
 
     /// <summary>
-    /// Evicts the oldest written entries until at most <paramref name="bytes"/> remain. No lock may be held.
+    /// Evicts the oldest written entries until at most <paramref name="bytes"/> remain. The caller must not hold any
+    /// lock.
     /// </summary>
     public void EvictDownTo(long bytes)
     {
@@ -48,7 +52,8 @@ public sealed class TailCacheBudget(long bytesMax)
             if (oldest.Owner.Log?.EvictTailBelow(oldest.End) ?? true)
                 continue;
 
-            // Not written yet, so it cannot be evicted. Requeue it and stop: pending entries are bounded elsewhere.
+            // The oldest append is not written yet, so it cannot be evicted. Requeue it and stop. The Raft groups limit
+            // their unwritten entries separately.
             Enqueue(oldest.Owner, oldest.End);
             break;
         }

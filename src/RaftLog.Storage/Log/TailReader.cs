@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Reads from memory, with the log's gate held.</summary>
+/// <summary>Reads from a log's tail cache. The caller must hold the log's lock.</summary>
 internal static class TailReader
 {
     /// <summary>See <see cref="PartitionLog.TryReadTail"/>.</summary>

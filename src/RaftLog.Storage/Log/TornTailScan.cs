@@ -5,8 +5,8 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// Distinguishes a torn tail from corruption in the last segment. Unsynced pages reach the disk in any order, so after
-/// a power failure intact entries may follow a bad entry. That is corruption only if a later entry's header records
-/// that the bad entry had already been synced (docs/internals/log-format.md, Torn tail or corruption).
+/// a power failure intact entries may follow a bad entry. The bad entry counts as corruption only if a later entry's
+/// header records that the bad entry had already been synced (docs/internals/log-format.md, Torn tail or corruption).
 /// </summary>
 internal static class TornTailScan
 {

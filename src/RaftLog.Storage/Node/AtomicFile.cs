@@ -9,7 +9,10 @@ internal static class AtomicFile
 {
     public const string TemporarySuffix = ".tmp";
 
-    /// <summary>Writes, syncs, renames, syncs the folder: durable on return.</summary>
+    /// <summary>
+    /// Writes and syncs a temporary file, renames it to the target, and syncs the folder. The new content is durable on
+    /// return.
+    /// </summary>
     public static void Write(IDisk disk, string path, ReadOnlySpan<byte> content) =>
         Write(disk, path, content, static (content, _) => content);
 
@@ -26,7 +29,8 @@ internal static class AtomicFile
         where TState : allows ref struct
     {
         var temporary = path + TemporarySuffix;
-        disk.DeleteFile(temporary); // a remnant of an attempt that was cut short
+        // Delete any temporary file that an interrupted attempt has left.
+        disk.DeleteFile(temporary);
         using (var file = disk.Open(temporary, DiskOpenMode.CreateNew))
         {
             file.Write(contentOf(state, disk.Identify(temporary)), 0);

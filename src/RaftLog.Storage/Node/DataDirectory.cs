@@ -124,7 +124,7 @@ public sealed class DataDirectory : IDisposable
         ArgumentNullException.ThrowIfNull(disk);
         var content = ReadMeta(disk, location) ?? throw DataDirectoryErrors.Corrupt(location, "it is missing");
 
-        // Open reports why an identity cannot be decoded.
+        // Ignore a decoding error here: Open decodes meta.json again and reports the error.
         var meta = NodeMeta.TryDecode(content, out _);
         return Open(
             disk,
@@ -396,7 +396,8 @@ public sealed class DataDirectory : IDisposable
     {
         try
         {
-            // An incomplete meta.json is the first version ever written, so it did not replace anything.
+            // Accept only a temporary file with IsComplete set. A meta.json without that flag is the first version ever
+            // written, so it was not replacing an older file.
             AtomicFile.FinishReplacing(disk, MetaPath, temporary =>
                 AtomicFile.TryRead(disk, temporary, NodeMeta.BytesMax) is { } next
                 && NodeMeta.TryDecode(next, out _) is { IsComplete: true }

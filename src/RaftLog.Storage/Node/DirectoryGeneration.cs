@@ -95,7 +95,7 @@ public sealed class DirectoryGeneration
                     next = _current;
             }
 
-            // Handshakes read it without the lock, so it is published only now.
+            // Publish the generation only after the write attempt, because peer handshakes read it without the lock.
             Interlocked.Exchange(ref _current, next);
             RollbackEvidence = null;
             return _current;
@@ -166,7 +166,7 @@ public sealed class DirectoryGeneration
             }
             catch (DiskException)
             {
-                // Not a reason to reject the peer. Other components report a failing disk.
+                // A failed write is not a reason to reject the peer. Other components report a failing disk.
             }
         }
     }

@@ -3,12 +3,12 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// A preallocated file without content. On a full disk it shrinks for the writes that trim, retention and topic
-/// deletion depend on. Thread-safe.
+/// A preallocated file that only reserves disk space. On a full disk, the file shrinks to make room for the writes that
+/// log trimming, retention and topic deletion depend on. Thread-safe.
 /// </summary>
 /// <remarks>
-/// It shrinks by one write at a time, because records or another process would use up any space that was released in
-/// advance.
+/// The file releases only enough space for one write at a time, because records or another process would use up any
+/// space that was released in advance.
 /// </remarks>
 public sealed class DiskReserve
 {
@@ -42,7 +42,8 @@ public sealed class DiskReserve
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>
-    /// True from a release until the reserve is refilled. Produces are rejected meanwhile. Does not block.
+    /// True from the time that space is released until the reserve is refilled. Produce requests are rejected
+    /// meanwhile. Does not block.
     /// </summary>
     public bool IsInUse => _isInUse && Bytes < TargetBytes;
 

@@ -14,7 +14,7 @@ public sealed class DiskSpaceMonitor(long minFreeBytes)
 {
     private volatile bool _accepts = true;
 
-    /// <summary>True while there is room for produces.</summary>
+    /// <summary>True while there is enough free disk space to accept produce requests.</summary>
     public bool AcceptsProduces => _accepts;
 
     /// <summary>

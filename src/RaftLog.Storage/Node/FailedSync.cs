@@ -4,8 +4,8 @@ namespace RaftLog.Storage.Node;
 
 /// <summary>
 /// Records a failed fsync in a marker file. The kernel may have marked the unwritten pages clean, so reads from the
-/// page cache and later fsyncs succeed although the data is not on disk (trap 22). The next open therefore rewrites the
-/// file from the cache. The marker is never synced, because it only needs to last as long as the page cache.
+/// page cache and later fsyncs succeed although the data is not on disk. The next open therefore rewrites the file from
+/// the cache. The marker is never synced, because it only needs to last as long as the page cache.
 /// </summary>
 internal static class FailedSync
 {

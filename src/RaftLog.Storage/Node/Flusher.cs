@@ -11,17 +11,17 @@ namespace RaftLog.Storage.Node;
 /// While fair scheduling is active (<see cref="FsyncScheduler"/>), logs with a backlog take turns on one thread.
 /// Each flushable is queued at most once, so the number of open replicas bounds the queue. There are more threads than
 /// CPUs, because these threads are cheap and a disk serves several fsyncs in parallel.
-/// Invariant: while a thread is idle, the queues hold only thread-limited work, which a busy thread will pick up. New
-/// work is therefore handed directly to the most recently idle thread, outside the lock, so that the woken thread does
-/// not contend for the lock.
+/// Invariant: while a thread is idle, the queues hold only background or backlog flushes that have reached their thread
+/// limit, and a busy thread will pick those up. New work is therefore handed directly to the most recently idle thread,
+/// outside the lock, so that the woken thread does not contend for the lock.
 /// </remarks>
 public sealed class Flusher : IFlushScheduler, IDisposable
 {
     private const int BackgroundThreadsMax = 2;
 
     /// <summary>
-    /// The next backlog waits at most this long for its turn. A longer flush is doing other work, such as deleting a
-    /// large file.
+    /// The longest time that a log with a backlog waits for the flush of another such log. A flush that takes longer is
+    /// doing other work, such as deleting a large file.
     /// </summary>
     internal static readonly TimeSpan BacklogTimeout = TimeSpan.FromMilliseconds(100);
 
@@ -161,7 +161,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         }
         catch (Exception e)
         {
-            // This thread's exception boundary: one failing flushable must not stop the others.
+            // Catch every exception here, so that one failing flush does not stop the thread and the other flushes.
             _observer?.OnEscapedException(flushable, e);
             return false;
         }
@@ -174,7 +174,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         {
             if (BeginNext() is { } flushable)
             {
-                // Rare: slicing has ended, so queued backlogs may now run in parallel.
+                // In the rare case that backlogs have stopped being written in slices, the queued logs with a backlog
+                // may now be flushed in parallel.
                 while (_idle.Count > 0 && BeginNext() is { } other)
                     _idle.Pop().Wake(other);
                 return flushable;

@@ -33,8 +33,8 @@ public sealed record Formation(string ClusterId, ImmutableArray<FormationVoter> 
     }
 
     /// <summary>
-    /// True if both records come from one bootstrap, which the lowest seed began a second time after it was wiped. At
-    /// most one of them completes.
+    /// True if both records come from the bootstrap of one cluster, which the seed with the lowest id restarted after
+    /// its data directory was wiped. At most one of the two records becomes complete.
     /// </summary>
     public bool CompetesWith(Formation other)
     {

@@ -1,9 +1,9 @@
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// Schedules fsyncs fairly between low-volume ("modest") logs and logs with a backlog (ADR 0023). An fsync waits for
-/// all I/O already queued on the device, from any file. So while low-volume logs are active, a backlog is written and
-/// synced in slices, and the low-volume logs sync between the slices. Thread-safe.
+/// Schedules fsyncs fairly between low-volume logs and logs with a backlog (ADR 0023). An fsync waits for all I/O
+/// already queued on the device, from any file. So while low-volume logs are active, a backlog is written and synced in
+/// slices, and the low-volume logs sync between the slices. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A slice is sized to sync within one turn, which is a small multiple of the fastest recent fsync. On a disk with high
@@ -16,7 +16,8 @@ public sealed class FsyncScheduler(TimeProvider time)
     internal const int SliceBytesMax = 8 << 20;
 
     /// <summary>
-    /// Slicing stays on for this long after a low-volume log's fsync, so a rarely written log costs other logs little.
+    /// Backlogs are written in slices for this long after a low-volume log's fsync. The window is short, so that a
+    /// rarely written log costs other logs little throughput.
     /// </summary>
     internal static readonly TimeSpan LowVolumeWindow = TimeSpan.FromMilliseconds(250);
 

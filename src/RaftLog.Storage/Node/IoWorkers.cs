@@ -137,7 +137,7 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
             }
             catch (Exception e)
             {
-                // This thread's exception boundary: a job that throws must not kill the worker.
+                // Catch every exception here, so that a job that throws does not end the worker thread.
                 _onEscapedException?.Invoke(job, e);
             }
         }

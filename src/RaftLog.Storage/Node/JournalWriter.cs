@@ -142,8 +142,9 @@ internal sealed class JournalWriter : IDisposable
     }
 
     /// <summary>
-    /// Preallocates zeros when less than half an extension remains. This reserves space for votes on a full disk. A
-    /// sparse extension would not work, because filling it needs free space and a file system journal commit.
+    /// Extends the file with zeros when less than half of one preallocation step is left. This reserves space for votes
+    /// on a full disk. A sparse extension would not work, because filling it needs free space and a file system journal
+    /// commit.
     /// </summary>
     private void ExtendFor(long end)
     {

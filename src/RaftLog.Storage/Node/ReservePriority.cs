@@ -7,7 +7,8 @@ namespace RaftLog.Storage.Node;
 public enum ReservePriority
 {
     /// <summary>
-    /// Records that were already appended when the disk became full. A trim can delete only committed records.
+    /// Records that were already appended when the disk became full. They must still be written, because a trim can
+    /// delete only committed records.
     /// </summary>
     Records,
 
@@ -15,7 +16,7 @@ public enum ReservePriority
     Command,
 
     /// <summary>
-    /// A write without records: a command, a snapshot, a vote, or a step of a start or a topic deletion.
+    /// A write without records: a command, a snapshot, a vote, or a step of broker startup or of a topic deletion.
     /// </summary>
     Essential,
 }

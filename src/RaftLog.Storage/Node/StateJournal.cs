@@ -5,8 +5,8 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Node;
 
 /// <summary>
-/// <c>state.journal</c>: term, vote, uuid and flags of every replica on this node. One file for all, so that a storm of
-/// votes in a thousand groups costs one fdatasync.
+/// <c>state.journal</c> stores the term, vote, uuid and flags of every replica on this node. All replicas share one
+/// file, so that simultaneous votes in a thousand groups cost one fdatasync.
 /// </summary>
 /// <remarks>
 /// <see cref="Save"/>, <see cref="Delete"/> and the queries are thread-safe and do no I/O. <see cref="Flush"/> does the
@@ -28,7 +28,7 @@ public sealed class StateJournal : IFlushable, IDisposable
     private readonly IFlushScheduler _scheduler;
     private readonly Dictionary<RaftGroupId, JournaledReplica> _states;
 
-    /// <summary>Saves that await a flush. Swapped with <see cref="_batch"/>; guarded by the gate.</summary>
+    /// <summary>Saves that await a flush. Swapped with <see cref="_batch"/>; guarded by the journal's lock.</summary>
     private List<PendingSave> _pending = [];
 
     /// <summary>
@@ -313,9 +313,9 @@ public sealed class StateJournal : IFlushable, IDisposable
     private bool NeedsRewrite() => _writer.Slots + _batch.Count > (2L * _states.Count) + _options.GarbageRecordsMax;
 
     /// <summary>
-    /// Replaces the journal with a new file of the live states. These include the current batch, because a save updates
-    /// the states before it is queued. Returns false if the disk is too full for a second file; the caller then
-    /// appends, so that voting continues.
+    /// Replaces the journal with a new file that holds the latest state of each replica. Those states include the
+    /// current batch of saves, because a save updates the in-memory state before it is queued. Returns false if the
+    /// disk is too full for a second file. The caller then appends to the old file, so that voting continues.
     /// </summary>
     private bool TryRewrite(ReplicaSnapshot snapshot)
     {

@@ -203,7 +203,8 @@ internal sealed class ClassicGroup(string id) : Group(id)
         var place = _members.IndexOf(old.Id);
         _members.RemoveAt(place);
         _members.Insert(place, newId, member);
-        _staticMembers[old.InstanceId!] = newId; // non-null for static members
+        // InstanceId is not null: the replaced member is a static member.
+        _staticMembers[old.InstanceId!] = newId;
         PendingSync.Remove(old.Id);
         if (IsLeader(old.Id))
             LeaderId = newId;
@@ -211,8 +212,8 @@ internal sealed class ClassicGroup(string id) : Group(id)
     }
 
     /// <summary>
-    /// Keeps the group leader if it has rejoined, or else elects the first member that has. Returns false if no member
-    /// has rejoined.
+    /// Keeps the group leader if it has rejoined, or else elects the first member that has rejoined. Returns false if
+    /// no member has rejoined.
     /// </summary>
     internal bool ElectLeader()
     {
@@ -327,8 +328,8 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal override long? RetentionStartMs(CommittedOffset committed)
     {
-        // KIP-211: for an empty group, retention starts when the last member left. For a group with members it starts
-        // at the commit, and applies only to topics that are no longer subscribed.
+        // KIP-211: for an empty group, the retention period starts when the last member left. For a group with members,
+        // the period starts at the offset commit, and applies only to topics that no member subscribes to.
         if (MemberType is null)
             return Math.Max(committed.CommittedAtMs, SinceMs);
         if (State == ClassicGroupState.Empty)

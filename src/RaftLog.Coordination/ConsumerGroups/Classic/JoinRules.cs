@@ -95,8 +95,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     }
 
     /// <summary>
-    /// Enforces <c>group.max.size</c>. Outside the join phase, existing members are always accepted. During it only
-    /// members that have rejoined count, so an oversized group shrinks to the limit.
+    /// Enforces <c>group.max.size</c>. Outside the join phase, existing members are always accepted. During the join
+    /// phase, only members that have rejoined count, so an oversized group shrinks to the limit.
     /// </summary>
     private bool HasCapacity(ClassicGroup group, string memberId)
     {
@@ -131,7 +131,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
             return;
         }
 
-        // KIP-394: otherwise every retry after a lost response would leave an orphaned member.
+        // KIP-394: the client must join again with the member id from this response. Otherwise every retry after a lost
+        // response would leave an orphaned member.
         rebalances.AwaitPending(join.Group, memberId, join.Request.SessionTimeoutMs, now);
         Reject(join.Caller, memberId, ErrorCode.MemberIdRequired);
     }
@@ -166,7 +167,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     {
         var group = join.Group;
         var leaderBefore = group.LeaderId ?? "";
-        var old = group.Find(oldId)!; // found by instance id
+        // Find does not return null: the caller found oldId in this group by its instance id.
+        var old = group.Find(oldId)!;
         rebalances.RespondToJoin(old, JoinGroupResponses.Failed(oldId, ErrorCode.FencedInstanceId));
         rebalances.RespondToSync(old, new SyncGroupResponse { ErrorCode = ErrorCode.FencedInstanceId });
         var member = group.ReplaceStatic(old, newId, join.Caller.ClientId, join.Caller.ClientHost);
@@ -189,8 +191,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         var response = JoinGroupResponses.Generation(group, newId, withMembers: isLeader && supportsSkipAssignment);
         response.SkipAssignment = isLeader && supportsSkipAssignment;
 
-        // Hide the leadership from an older client: it would compute a new assignment, which a stable group ignores
-        // (KIP-814).
+        // Do not tell an older client that it is the group leader. The client would compute a new assignment, which a
+        // stable group ignores (KIP-814).
         if (!supportsSkipAssignment)
             response.Leader = leaderBefore;
         context.Decision.Respond(join.Caller.Handle, response);
@@ -206,7 +208,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
             return;
         }
 
-        var member = group.Find(request.MemberId)!; // validated earlier
+        // Find does not return null: CheckMember has found the member.
+        var member = group.Find(request.MemberId)!;
         var isLeader = group.IsLeader(member.Id);
         var isUnchanged = member.SupportsProtocol(join.Protocols);
         switch (group.State)

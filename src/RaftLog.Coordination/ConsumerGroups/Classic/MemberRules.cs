@@ -19,7 +19,8 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             return;
         }
 
-        var member = group!.Find(request.MemberId)!; // validated earlier
+        // The group and the member exist: the request has passed the validation above.
+        var member = group!.Find(request.MemberId)!;
         rebalances.SyncArrived(group, member.Id);
         if (group.State == ClassicGroupState.Stable)
         {
@@ -69,12 +70,12 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             );
         }
 
-        // A pending member owned no partitions, but a rebalance may have been waiting for it.
-        // a member left, so the group exists
+        // A pending member owned no partitions, but a rebalance may have been waiting for that member. In both
+        // branches, group is not null, because a member or a pending member has just left the group.
         if (hasLeft)
             rebalances.OnMemberRemoved(group!, GroupRebalanceReason.MemberLeft, now);
         else if (hasGivenUp)
-            rebalances.CompleteIfAllJoined(group!, now); // a pending member left, so the group exists
+            rebalances.CompleteIfAllJoined(group!, now);
         if (caller.Version < 3)
         {
             // Before version 3 there is one member, and its error code is the top-level error code.
@@ -159,7 +160,8 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             return error;
         if (request.GenerationId != group.Generation)
             return ErrorCode.IllegalGeneration;
-        rebalances.RestartSessionTimer(group, group.Find(request.MemberId)!, now); // validated earlier
+        // Find does not return null: CheckMember has found the member.
+        rebalances.RestartSessionTimer(group, group.Find(request.MemberId)!, now);
         return group.State == ClassicGroupState.PreparingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 

@@ -215,7 +215,7 @@ internal sealed class RebalanceRules(GroupContext context)
     {
         context.Timers.Cancel(JoinTimer(group));
 
-        // Static members keep their place until their session ends: they may be restarting (KIP-345).
+        // Static members stay in the group until their session expires, because they may be restarting (KIP-345).
         var late = new MemberDeparture(GroupRebalanceReason.RejoinTimedOut, group.RebalanceTimeoutMs);
         foreach (
             var missing in group
@@ -225,7 +225,8 @@ internal sealed class RebalanceRules(GroupContext context)
             RemoveMember(group, missing.Id, late);
         if (group.Members.Count > 0 && !group.ElectLeader())
         {
-            // No member that could lead has joined. The sessions of those that are away will end.
+            // No member has rejoined, so no member can be the group leader. Keep waiting until the absent members
+            // rejoin or their sessions expire.
             context.Timers.Set(JoinTimer(group), now.UptimeMs + group.RebalanceTimeoutMs);
             return;
         }

@@ -34,7 +34,8 @@ internal sealed class ClassicMemberRules(
         var isUnknown = request.MemberId.Length == 0;
         if (isUnknown && request.GroupInstanceId is null && caller.Version >= MemberIdRequiredFromVersion)
         {
-            // KIP-394. No rebalance waits for pending members here, so the id need not be tracked.
+            // KIP-394: the client must join again with this member id. In a consumer group, no rebalance waits for
+            // pending members, so the coordinator need not track the id.
             context.Decision.Respond(
                 caller.Handle,
                 JoinGroupResponses.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired)
@@ -45,7 +46,8 @@ internal sealed class ClassicMemberRules(
         var memberId = isUnknown ? context.NewMemberId(request.GroupInstanceId ?? caller.ClientId) : request.MemberId;
         if (isUnknown && request.GroupInstanceId is { } instanceId && group.FindStatic(instanceId) is { } former)
             progress.Replace(group, former, memberId);
-        var reason = Put(group, memberId, caller, request, subscription!); // non-null on success
+        // subscription is not null: the request has passed the validation above.
+        var reason = Put(group, memberId, caller, request, subscription!);
         if (migrations.CanDowngrade(group))
         {
             // The last consumer-protocol member has just been replaced.
@@ -62,7 +64,8 @@ internal sealed class ClassicMemberRules(
             return;
         }
 
-        var member = group.Find(memberId)!; // stored by Put
+        // Find does not return null: Put has stored the member.
+        var member = group.Find(memberId)!;
         timers.RestartSessionTimer(group, member, now);
         timers.AwaitSync(group, member, now);
         context.Decision.Respond(
@@ -81,8 +84,9 @@ internal sealed class ClassicMemberRules(
     internal void DecideSync(in GroupCaller caller, ConsumerGroup group, SyncGroupRequest request, in DecisionTime now)
     {
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
+        // member is not null when the lookup returned no error.
         if (error == ErrorCode.None)
-            error = CheckSync(group, member!, request, now); // non-null on success
+            error = CheckSync(group, member!, request, now);
         if (error != ErrorCode.None)
         {
             context.Decision.Respond(caller.Handle, new SyncGroupResponse { ErrorCode = error });
@@ -96,7 +100,8 @@ internal sealed class ClassicMemberRules(
             new SyncGroupResponse
             {
                 ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
-                ProtocolName = member!.Metadata.Classic!.Protocols[0].Name, // validated earlier
+                // member and Classic are not null: the lookup above has found a classic member.
+                ProtocolName = member!.Metadata.Classic!.Protocols[0].Name,
                 Assignment = migrations.EmbeddedAssignment(member),
             }
         );
@@ -112,7 +117,8 @@ internal sealed class ClassicMemberRules(
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
         if (error == ErrorCode.None)
         {
-            timers.RestartSessionTimer(group, member!, now); // non-null on success
+            // member is not null when the lookup returned no error.
+            timers.RestartSessionTimer(group, member!, now);
             if (HasToRejoin(group, member!))
             {
                 timers.AwaitRejoin(group, member!, now);
@@ -140,8 +146,9 @@ internal sealed class ClassicMemberRules(
         foreach (var identity in leaving)
         {
             var error = CheckLeaving(group, identity, gone, out var member);
+            // member is not null when the lookup returned no error.
             if (error == ErrorCode.None)
-                gone.Add(member!); // non-null on success
+                gone.Add(member!);
             if (isSingle)
                 response.ErrorCode = error;
             else
@@ -299,7 +306,7 @@ internal sealed class ClassicMemberRules(
     {
         if (request.ProtocolType is not null && request.ProtocolType != EmbeddedConsumerProtocol.ProtocolType)
             return ErrorCode.InconsistentGroupProtocol;
-        // validated earlier
+        // Classic is not null: the caller has checked that the member uses the classic protocol.
         if (request.ProtocolName is not null && request.ProtocolName != member.Metadata.Classic!.Protocols[0].Name)
             return ErrorCode.InconsistentGroupProtocol;
 

@@ -148,7 +148,8 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         if (Find(committer.MemberId) is not { } member)
             return ErrorCode.UnknownMemberId;
 
-        // Earlier versions treat the epoch as a generation, and their clients would not understand member epoch errors.
+        // Earlier OffsetCommit versions treat the epoch as a generation, and their clients would not understand member
+        // epoch errors.
         if (!committer.IsTransactional && !member.IsClassic && committer.Version < EpochFromVersion)
             return ErrorCode.UnsupportedVersion;
         var error = CheckEpoch(member, committer.GenerationOrEpoch);

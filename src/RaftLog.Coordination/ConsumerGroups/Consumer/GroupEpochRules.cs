@@ -9,8 +9,8 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// each heartbeat reconciles its member one step towards the target.
 /// </summary>
 /// <remarks>
-/// The steps of one decision build on each other, so each record is replayed as soon as it is generated. The host later
-/// replays it again, which changes nothing.
+/// The steps of one decision build on each other, so each record is replayed as soon as it is generated. The
+/// coordinator that hosts the state machine later replays the record again, which changes nothing.
 /// </remarks>
 internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timers)
 {
@@ -51,7 +51,7 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
 
     /// <summary>
     /// Stores the topics that a regular expression matches. If the topics changed during the lookup, the next heartbeat
-    /// starts another.
+    /// starts another lookup.
     /// </summary>
     internal void StoreMatches(ConsumerGroup group, PatternLookup lookup, in DecisionTime now)
     {
@@ -59,7 +59,8 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
             return;
         group.MatchedTopics[lookup.Pattern] = lookup.Topics;
 
-        // A stored expression keeps its topics if it is now rejected, or matches more topics than fit into a record.
+        // An expression that is already stored keeps its previous topics in two cases: the expression is now rejected,
+        // or it matches more topics than fit into a record.
         if (
             result.Problem is not null
             || (
@@ -93,7 +94,7 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     /// <summary>Reports a newly stored member to the observer.</summary>
     internal GroupRebalanceReason Joined(ConsumerGroup group, string memberId)
     {
-        // stored by the caller
+        // Find does not return null: the caller has stored the member.
         context.Observer.MemberJoined(MemberIdentity.Of(group, group.Find(memberId)!), group.MembersCount);
         return GroupRebalanceReason.MemberJoined;
     }
@@ -106,7 +107,8 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     /// <returns>False if the member must rejoin.</returns>
     internal bool TryReconcile(ConsumerGroup group, string memberId, PartitionSet? owned, in DecisionTime now)
     {
-        var member = group.Find(memberId)!; // stored by the caller
+        // Find does not return null: the caller has stored the member.
+        var member = group.Find(memberId)!;
         if (Reconciliation.Next(group, member, owned) is not { } next)
             return false;
         if (member.HasCurrent && next == member.Current)
@@ -242,7 +244,8 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
         CheckComplete(members, counts, targets);
         for (var i = 0; i < members.Count; i++)
         {
-            var member = group.Find(members[i].Id)!; // enumerated above
+            // Find does not return null: the members list was built from this group.
+            var member = group.Find(members[i].Id)!;
             if (!member.HasTarget || !member.Target.Equals(targets[i]))
                 Decide(group, new TargetAssignmentRecord(group.Id, member.Id, targets[i]));
         }

@@ -106,8 +106,9 @@ internal sealed class HeartbeatRules(
         if (group is null && migrations.TryBegin(request.GroupId, now, out group) is { } inconvertible)
             return inconvertible;
 
+        // group is not null: a missing group was created above.
         if (isJoining)
-            ResetOrReplaceMember(group!, request, memberId); // created above if missing
+            ResetOrReplaceMember(group!, request, memberId);
         var reason = Put(group!, record);
         if (lookup is not null && lookup.Pattern == metadata.Pattern)
             progress.StoreMatches(group!, lookup, now);
@@ -144,7 +145,7 @@ internal sealed class HeartbeatRules(
         if (lookup.Result.Problem is not { } problem)
             return null;
 
-        // The message must fit into a protocol string.
+        // Omit an overlong pattern, because the error message must fit into a Kafka protocol string.
         var shown = lookup.Pattern.Length > PatternCompiler.LengthMax ? "..." : lookup.Pattern;
         return new GroupRequestError(
             ErrorCode.InvalidRegularExpression,
@@ -284,7 +285,8 @@ internal sealed class HeartbeatRules(
         in DecisionTime now
     )
     {
-        var member = group.Find(memberId)!; // stored by Put
+        // Find does not return null: Put has stored the member.
+        var member = group.Find(memberId)!;
         timers.RestartSessionTimer(group, member, now);
         var response = new ConsumerGroupHeartbeatResponse
         {
@@ -314,8 +316,9 @@ internal sealed class HeartbeatRules(
     }
 
     /// <summary>
-    /// Shortens the interval while a member waits for a topic. Assignments arrive only in heartbeat responses, and many
-    /// consumers create their topic just after joining. They would otherwise be idle for a whole interval.
+    /// Shortens the heartbeat interval while a member waits for a topic to be created. Assignments arrive only in
+    /// heartbeat responses, and many consumers create their topic just after joining. Those consumers would otherwise
+    /// be idle for a whole interval.
     /// </summary>
     private int HeartbeatIntervalOf(ConsumerGroup group, ConsumerMember member)
     {

@@ -54,8 +54,8 @@ internal sealed class MigrationRules(
         && group.MembersCount <= context.Settings.MembersMax;
 
     /// <summary>
-    /// Converts a group with only classic members to a classic group, and starts a rebalance so that the members take
-    /// over assignment.
+    /// Converts a group with only classic members to a classic group, and starts a rebalance so that the members
+    /// compute the assignment on the client side again.
     /// </summary>
     internal void Downgrade(ConsumerGroup group, in DecisionTime now)
     {
@@ -65,8 +65,9 @@ internal sealed class MigrationRules(
         context.Decision.DiscardRecords(group.Id);
         group.AppendTombstones(context.Decision);
 
+        // Classic is not null: a group is downgraded only when all of its members are classic members.
         var protocol = members[0]
-            .Metadata.Classic!.Protocols // all members are classic
+            .Metadata.Classic!.Protocols
             .First(offered =>
                 members.All(member => member.Metadata.Classic!.Protocols.Any(other => other.Name == offered.Name))
             );
@@ -85,7 +86,8 @@ internal sealed class MigrationRules(
         context.Decision.Append(new ClassicGroupRecord(group.Id, stored));
         foreach (var member in members)
         {
-            var restored = classic.Find(member.Id)!; // just stored
+            // Find does not return null: the member has just been stored in the classic group.
+            var restored = classic.Find(member.Id)!;
             classic.Update(
                 restored,
                 member.Metadata.Classic!.Protocols,
@@ -115,8 +117,9 @@ internal sealed class MigrationRules(
                         }),
                 ],
             },
+            // Classic is not null: this method is called only for classic members.
             member.Metadata.Classic!.Protocols[0].Metadata
-        ); // classic members only
+        );
 
     /// <summary>Resolves partitions from topic names to topic ids. Unknown topics are omitted.</summary>
     internal PartitionSet SetOf(IEnumerable<(string Topic, List<int> Partitions)> rows)
@@ -135,7 +138,8 @@ internal sealed class MigrationRules(
 
     private StoredClassicMember StoredOf(ConsumerMember member, string protocol)
     {
-        var classic = member.Metadata.Classic!; // all members are classic
+        // Classic is not null: a group is downgraded only when all of its members are classic members.
+        var classic = member.Metadata.Classic!;
         return new StoredClassicMember(
             member.Id,
             member.Metadata.InstanceId,
@@ -217,7 +221,8 @@ internal sealed class MigrationRules(
                 Since = PartitionEpochs.Unknown.Next(PartitionSet.Empty, partitions, classic.Generation),
             };
             progress.Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, current));
-            timers.RestartSessionTimer(group, group.Find(member.Id)!, now); // just stored
+            // Find does not return null: the member has just been stored.
+            timers.RestartSessionTimer(group, group.Find(member.Id)!, now);
         }
 
         progress.Decide(group, new TargetEpochRecord(group.Id, new StoredTargetEpoch(classic.Generation, now.UnixMs)));

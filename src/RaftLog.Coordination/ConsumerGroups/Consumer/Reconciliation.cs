@@ -4,7 +4,8 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
 /// Reconciles a member's current assignment with its target (KIP-848). The member first revokes the partitions outside
-/// its target. Once it has acknowledged that, it receives new partitions as other members release them.
+/// its target. Once the member has acknowledged the revocation, it receives new partitions as other members release
+/// them.
 /// </summary>
 internal static class Reconciliation
 {
@@ -31,7 +32,8 @@ internal static class Reconciliation
             case MemberState.UnreleasedPartitions:
                 return Advance(group, member, current.Epoch, owned);
             default:
-                // An unknown state from a later release. Continuing is safe only if the member owns nothing.
+                // A later release wrote a state that this release does not know. Continuing is safe only if the member
+                // owns no partitions.
                 return owned is { IsEmpty: true } ? Advance(group, member, group.TargetEpoch, owned) : null;
         }
     }

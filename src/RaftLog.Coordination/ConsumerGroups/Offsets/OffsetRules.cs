@@ -133,7 +133,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         {
             foreach (var topic in request.Topics)
             {
-                // non-null on success
+                // group is not null: a missing group would have set the error code above.
                 var error = group!.IsSubscribedTo(topic.Name) ? ErrorCode.GroupSubscribedToTopic : ErrorCode.None;
                 var rows = new OffsetDeleteResponse.Topic { Name = topic.Name };
                 foreach (var partition in topic.Partitions)
@@ -264,7 +264,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 
     /// <summary>
     /// True if the topic was deleted and recreated after the commit. Resuming from the offset would skip records of the
-    /// new topic. An unknown name does not count, because the metadata may be stale.
+    /// new topic. A topic name that is missing from the metadata does not count as deleted, because the metadata may be
+    /// stale.
     /// </summary>
     private bool IsForDeletedTopic(string name, CommittedOffset committed) =>
         committed.TopicId != Guid.Empty

@@ -51,7 +51,7 @@ internal static class ConsumerGroupRecordCodec
             ClientHost = value.ClientHost,
             Topics = [.. value.SubscribedTopicNames.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
 
-            // Kafka stores an empty expression where there is none.
+            // Kafka stores an empty string if the member has no regular expression.
             Pattern = string.IsNullOrEmpty(value.SubscribedTopicRegex) ? null : value.SubscribedTopicRegex,
             RebalanceTimeoutMs = value.RebalanceTimeoutMs,
             ServerAssignor = value.ServerAssignor,

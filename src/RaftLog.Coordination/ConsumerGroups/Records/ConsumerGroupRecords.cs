@@ -110,7 +110,7 @@ public sealed record ConsumerMemberMetadata
     /// <summary>A classic member's JoinGroup parameters; null for a consumer-protocol member.</summary>
     public ClassicMembership? Classic { get; init; }
 
-    /// <summary>True if both have the same subscription.</summary>
+    /// <summary>True if both members have the same subscription.</summary>
     internal bool HasSubscriptionOf(ConsumerMemberMetadata other) =>
         Pattern == other.Pattern && Topics.AsSpan().SequenceEqual(other.Topics.AsSpan());
 

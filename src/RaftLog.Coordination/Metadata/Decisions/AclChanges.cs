@@ -14,12 +14,15 @@ internal static class AclChanges
     private const int AclsPerRequestMax = 10_000;
 
     /// <summary>
-    /// The maximum number of filter-to-ACL comparisons per request. This many take about 0.2 s on the controller's
-    /// pump.
+    /// The maximum number of filter-to-ACL comparisons per request. This many comparisons take about 0.2 s on the
+    /// controller's pump.
     /// </summary>
     private const long ComparisonsMax = 10_000_000;
 
-    /// <summary>The response lists an ACL once for each filter that matches it.</summary>
+    /// <summary>
+    /// The maximum total number of matches in one DeleteAcls request. This limits the size of the response, which lists
+    /// an ACL once for each filter that matches it.
+    /// </summary>
     private const int MatchesMax = 5 * AclsPerRequestMax;
 
     private const string AclsUnsupportedMessage =

@@ -7,12 +7,13 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>
-/// Manages the voter set of the metadata group, and the replication factor of internal topics, which depends on it.
+/// Manages the voter set of the metadata group, and the replication factor of internal topics, which depends on the
+/// number of voters.
 /// </summary>
 /// <remarks>
 /// Removing a voter sets a dynamic config that disables auto-join for that broker; adding the voter manually deletes
-/// the config. A config is visible to operators, lasts as long as the registration, and needs no new record type that
-/// an adjacent release could not read.
+/// the config. A config is used because operators can see it and it lasts as long as the broker's registration. A
+/// config also needs no new record type, which an adjacent release could not read.
 /// </remarks>
 internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
 {

@@ -67,7 +67,8 @@ internal static class PartitionAddition
 
         if (topic.IsInternal)
         {
-            // A coordinator finds its keys by hash modulo the number of partitions.
+            // Group ids and transactional ids map to partitions by hash modulo the partition count, so the partition
+            // count of a coordinator's topic must not change.
             return Reject(
                 growth,
                 ErrorCode.InvalidTopicException,

@@ -10,7 +10,9 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// </summary>
 internal static class PartitionReporting
 {
-    /// <summary>Bounds the size of an entry.</summary>
+    /// <summary>
+    /// The maximum number of partitions in one report. This limits the size of the resulting log entry.
+    /// </summary>
     public const int RowsMax = 10_000;
 
     /// <summary>
@@ -78,8 +80,8 @@ internal static class PartitionReporting
         {
             Leader = reporter,
             LeaderEpoch = row.LeaderEpoch,
-            // A leader that was removed from the voters leads until it has a successor. It stays in the ISR as long as
-            // it is a member.
+            // A leader that was removed from the voters keeps leading until it has a successor. That leader stays in
+            // the ISR as long as it is a member of the Raft group.
             InSync =
             [
                 .. row

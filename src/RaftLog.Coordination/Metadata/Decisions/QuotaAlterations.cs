@@ -89,7 +89,7 @@ internal static class QuotaAlterations
         return value % 1 > 1e-6 ? $"{name} cannot be a fractional value." : null;
     }
 
-    /// <summary>Also false for NaN.</summary>
+    /// <summary>True if the value is greater than zero; false for NaN.</summary>
     private static bool IsPositive(double value) => value > 0;
 
     private static string TooSmall(string name) => $"Quota {name} must be greater than 0";

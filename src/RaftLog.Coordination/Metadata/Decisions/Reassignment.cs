@@ -63,7 +63,7 @@ internal sealed class Reassignment(MetadataImage image)
 
     /// <summary>
     /// Adds missing witnesses to partitions with an even number of data replicas, and replaces witnesses on
-    /// unregistered brokers (ADR 0012). Works in batches, since a large cluster may have thousands.
+    /// unregistered brokers (ADR 0012). Works in batches, since a large cluster may have thousands of such partitions.
     /// </summary>
     /// <remarks>
     /// Also restores a partition whose voters differ from its assignment. This can happen because a cancellation is
@@ -109,7 +109,8 @@ internal sealed class Reassignment(MetadataImage image)
     }
 
     /// <summary>
-    /// A partition without a live majority could not add a witness, and would occupy a slot that other partitions need.
+    /// True if a witness reassignment may start for the partition. A partition without a live majority could not add a
+    /// witness, but would still count against the limit on concurrent witness reassignments and delay other partitions.
     /// </summary>
     private bool CanReassign(PartitionImage partition) =>
         partition.State.IsReported

@@ -3,14 +3,16 @@ using System.Collections.Immutable;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>
-/// Keeps the new partitions of one request within the number of replicas that a broker has memory for.
+/// Rejects a request's new partitions if they would give a broker more replicas than it has memory for.
 /// </summary>
 internal sealed class ReplicaLimit(MetadataImage image, int? replicasPerBrokerMax)
 {
     private Dictionary<int, int>? _replicasByBroker;
 
-    /// <summary>Counts the partitions if they fit.</summary>
-    /// <returns>The error message; null when they fit.</returns>
+    /// <summary>
+    /// Adds the partitions' replicas to the per-broker counts, unless a broker would exceed the limit.
+    /// </summary>
+    /// <returns>The error message; null if every broker stays within the limit.</returns>
     public string? TryAdd(ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions)
     {
         if (replicasPerBrokerMax is not { } max)

@@ -5,9 +5,9 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// <summary>Places new partitions on brokers, and validates manual assignments. Deterministic.</summary>
 /// <remarks>
 /// Brokers are put in a list that alternates between racks. The preferred leader of partition p is at index (start +
-/// p). Followers are taken from the brokers after it, with a shift that grows on each pass through the list, so that a
-/// failed broker's load spreads over all the others. Racks without a replica of the partition are used first. Fenced
-/// brokers get replicas only if there are too few live brokers, and are never preferred leaders.
+/// p). Followers are taken from the brokers after the leader. Their distance from the leader grows on each pass through
+/// the list, so that a failed broker's load spreads over all other brokers. Racks without a replica of the partition
+/// are used first. Fenced brokers get replicas only if there are too few live brokers, and are never preferred leaders.
 /// </remarks>
 internal static class ReplicaPlacement
 {
@@ -19,7 +19,7 @@ internal static class ReplicaPlacement
     {
         Span<byte> bytes = stackalloc byte[16];
         topicId.TryWriteBytes(bytes);
-        // The id is random; these bytes carry none of its version bits.
+        // These three bytes of the topic id are random: they contain none of the UUID version bits.
         return bytes[0] | (bytes[1] << 8) | (bytes[2] << 16);
     }
 
@@ -172,6 +172,7 @@ internal static class ReplicaPlacement
             bestRank = rank;
         }
 
-        return best!; // Refuse() has made sure that there are as many brokers as replicas.
+        // best is not null: CheckReplicationFactor has ensured that there are at least as many brokers as replicas.
+        return best!;
     }
 }

@@ -53,7 +53,8 @@ internal static class TopicConfigRules
             : null;
 
     private static long Number(ImmutableSortedDictionary<string, string> configs, string name) =>
-        // already validated
+        // The value has already been validated. Find and Default are not null: callers name only known configs that
+        // have a default.
         long.Parse(
             (configs.GetValueOrDefault(name) ?? TopicConfigs.Registry.Find(name)!.Default!).Trim(),
             CultureInfo.InvariantCulture

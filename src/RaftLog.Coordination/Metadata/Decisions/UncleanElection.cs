@@ -61,8 +61,8 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
                 "Eligible topic partition leaders are not available: no live broker has an intact log for the partition."
             );
 
-        // Exclude refilling voters: a 0.1.0 broker does not count them, and wrongly predicting an election would keep
-        // the partition offline permanently.
+        // Exclude voters that are refilling a lost log, because a broker of release 0.1.0 does not count their votes.
+        // Wrongly predicting that an ordinary election can succeed would keep the partition offline permanently.
         if (ElectionForecast.CanElectLeader(logs.FindAll(static log => !log.IsRefilling), partition.State))
             return Reject(
                 ErrorCode.EligibleLeadersNotAvailable,
@@ -127,9 +127,9 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     }
 
     /// <summary>
-    /// The log with the highest last term, then index, contains every acknowledged entry that any of the logs has (Raft
-    /// §5.4.1). Suspect or refilling status only breaks ties, because any missing entries already show in the log
-    /// position.
+    /// Returns the log with the highest last term, and among those the highest last index. That log contains every
+    /// acknowledged entry that any of the logs has (Raft §5.4.1). A replica's suspect or refilling status only breaks
+    /// ties, because its last term and index already reflect any missing entries.
     /// </summary>
     private static ReplicaLog? BestOf(List<ReplicaLog> logs) =>
         logs.Where(static log =>

@@ -50,7 +50,7 @@ internal sealed partial class RegisterBrokerLayout
     [Field("0+", Nullable = "0+")]
     public partial string? PeerHost { get; set; }
 
-    /// <summary>0 without a host.</summary>
+    /// <summary>The inter-broker port; 0 if there is no inter-broker host.</summary>
     [Field("0+")]
     public partial ushort PeerPort { get; set; }
 
@@ -448,11 +448,11 @@ internal sealed partial class SetQuotasLayout
 
     internal sealed partial class EntityPart
     {
-        /// <summary>1 user, 2 client id, 3 address.</summary>
+        /// <summary>The entity type: 1 for a user, 2 for a client id, 3 for an IP address.</summary>
         [Field("0+")]
         public partial sbyte Kind { get; set; }
 
-        /// <summary>Null for the default.</summary>
+        /// <summary>The entity name; null for the default entity.</summary>
         [Field("0+", Nullable = "0+")]
         public partial string? Name { get; set; }
     }

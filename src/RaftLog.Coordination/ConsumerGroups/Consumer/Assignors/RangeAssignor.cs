@@ -2,8 +2,8 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 
 /// <summary>
 /// Assigns contiguous ranges of each topic's partitions to its subscribers, in id order; the first subscribers get one
-/// extra if the count does not divide evenly. Topics with the same subscribers and partition count are co-partitioned.
-/// Static members are ordered by instance id, so a restart does not change the assignment.
+/// extra partition if the count does not divide evenly. Topics with the same subscribers and partition count are
+/// co-partitioned. Static members are ordered by instance id, so a restart does not change the assignment.
 /// </summary>
 internal sealed class RangeAssignor : IAssignor
 {

@@ -3,7 +3,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer.Assignors;
 /// <summary>
 /// Balances partition counts as far as subscriptions allow, moving as few partitions as possible. Members keep their
 /// partitions, and unassigned partitions go to the least loaded member. Then partitions move to members that have at
-/// least two fewer than the current owner.
+/// least two partitions fewer than the current owner.
 /// </summary>
 /// <remarks>
 /// With identical subscriptions, loads differ by at most one and movement is minimal. Topics with the same subscribers
@@ -75,7 +75,7 @@ internal sealed class UniformAssignor : IAssignor
             AssignUnassigned();
             while (BalanceOnce())
             {
-                // A move in one pool may unbalance another, so repeat.
+                // Moving a partition in one pool may unbalance another pool, so repeat until no partition moves.
             }
 
             return
