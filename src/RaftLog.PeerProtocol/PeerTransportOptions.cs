@@ -147,7 +147,11 @@ public sealed record PeerTransportOptions
         Require(PendingHandshakesMax > 0 && CallsInProgressMax > 0, nameof(PendingHandshakesMax));
     }
 
-    private static void Require(bool holds, string name, [CallerArgumentExpression(nameof(holds))] string? condition = null)
+    private static void Require(
+        bool holds,
+        string name,
+        [CallerArgumentExpression(nameof(holds))] string? condition = null
+    )
     {
         if (!holds)
             throw new ArgumentException($"Invalid peer transport options: expected {condition}.", name);

@@ -14,7 +14,7 @@ internal sealed class TopicDiscardCorrupt : Verb
 
     private const string MarkerWarning =
         "A discarded batch may have been a transaction marker. Without its marker, a transaction stays open, "
- + "or is committed or aborted together with its producer's next transaction.";
+        + "or is committed or aborted together with its producer's next transaction.";
 
     private const int ListingsMax = 5;
 

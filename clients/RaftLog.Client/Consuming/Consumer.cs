@@ -240,8 +240,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         if (_isExplicit || _flow.Offsets.IsTransactional)
             throw new InvalidOperationException(
                 "CommitThroughAsync needs AckMode.OnNext or AckMode.Manual. "
- + "With AckMode.Explicit, call Acknowledge and then CommitAsync. "
- + "With AckMode.Transactional, call SendOffsetsAsync."
+                    + "With AckMode.Explicit, call Acknowledge and then CommitAsync. "
+                    + "With AckMode.Transactional, call SendOffsetsAsync."
             );
         var fetchState = OwnerOf(record)?.FetchState;
         fetchState?.Finish(record.Offset);

@@ -93,8 +93,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             var location = BrokerStorage.PathOf(_node.Options.Node);
             throw new BrokerStartException(
                 $"The metadata recovery in {location} was interrupted. "
- + $"Finish it: raftlog broker metadata recover {location}. "
- + "If you have since run that command on another broker's data directory, start that broker first."
+                    + $"Finish it: raftlog broker metadata recover {location}. "
+                    + "If you have since run that command on another broker's data directory, start that broker first."
             );
         }
     }

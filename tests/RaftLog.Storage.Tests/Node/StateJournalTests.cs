@@ -332,7 +332,16 @@ public sealed class StateJournalTests
     public void On_a_full_disk_the_reserve_lets_the_state_of_a_new_replica_become_durable()
     {
         var disk = new SimulatedDisk(1);
-        using var directory = DataDirectory.Open(disk, new() { Location = "memory", NodeId = new NodeId(1), BootId = "boot", CreatedBy = "test" });
+        using var directory = DataDirectory.Open(
+            disk,
+            new()
+            {
+                Location = "memory",
+                NodeId = new NodeId(1),
+                BootId = "boot",
+                CreatedBy = "test",
+            }
+        );
         using var journal = StateJournal.Open(directory, new ManualFlushScheduler(), new() { ExtensionRecords = 4 });
         directory.Reserve.TargetBytes = 1 << 20;
         directory.Reserve.Refill(long.MaxValue);

@@ -67,8 +67,7 @@ internal sealed class MigrationRules(
 
         // Classic is not null: a group is downgraded only when all of its members are classic members.
         var protocol = members[0]
-            .Metadata.Classic!.Protocols
-            .First(offered =>
+            .Metadata.Classic!.Protocols.First(offered =>
                 members.All(member => member.Metadata.Classic!.Protocols.Any(other => other.Name == offered.Name))
             );
         var stored = new StoredClassicGroup(
