@@ -123,7 +123,7 @@ internal sealed class Convergence(
     {
         var (own, led) = (node.Partitions[group].Replica, leader.Partitions[group].Replica);
         if (own.Health != ReplicaHealth.Healthy)
-            return $"is {own.Health}";
+            return $"is {own.Health}: {node.Errors.Last}";
         if (own.Node.LeaderId.Value != leader.Id)
             return $"follows {own.Node.LeaderId}, not {leader.Id}";
         if (own.CommitIndex != led.CommitIndex || own.Store.LastIndex != led.Store.LastIndex)

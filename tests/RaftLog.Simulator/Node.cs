@@ -138,6 +138,9 @@ internal sealed class Node
     /// <summary>True if an fsync failure was injected in this incarnation, so replicas may have failed.</summary>
     internal bool MayHaveFailed => Disk.Counters.FailedSyncs > _failedSyncsAtStart;
 
+    /// <summary>True if an fsync of the state journal has failed, after which a real broker exits.</summary>
+    internal bool HasJournalFailed => _journal?.Failure is not null;
+
     /// <summary>The number of ticks to subtract from a lease, because ticks were late or missed.</summary>
     internal int OverdueTicks => _clock?.OverdueIn(LeaseTicks) ?? 0;
 

@@ -70,5 +70,7 @@ internal static class RegressionSeeds
         // A pause defers a leadership transfer request until after its node has restarted and the cluster has
         // converged.
         (9402592, 2000),
+        // The state journal fails, and no replica notices until after the faults have been healed.
+        (9504501, 2000),
     ];
 }
