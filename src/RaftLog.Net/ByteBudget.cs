@@ -1,8 +1,8 @@
 namespace RaftLog.Net;
 
 /// <summary>
-/// A byte limit shared by many holders. A holder that does not fit waits, in FIFO order, until other holders return
-/// bytes.
+/// A byte limit shared by many holders. A holder whose request would exceed the limit waits, in FIFO order, until other
+/// holders return bytes.
 /// </summary>
 /// <remarks>
 /// Holders acquire bytes incrementally: a frame is charged as it arrives, so a length prefix alone costs nothing. To
@@ -43,8 +43,8 @@ public sealed class ByteBudget(long bytesMax)
     }
 
     /// <summary>
-    /// Acquires <paramref name="bytes"/> for <paramref name="holder"/> as soon as they fit. With 0, waits until the
-    /// limit is no longer exceeded.
+    /// Acquires <paramref name="bytes"/> for <paramref name="holder"/> as soon as they fit. If zero bytes are
+    /// requested, waits until the limit is no longer exceeded.
     /// </summary>
     /// <exception cref="OperationCanceledException">
     /// <paramref name="cancellation"/> was cancelled; no bytes were acquired.
@@ -81,7 +81,8 @@ public sealed class ByteBudget(long bytesMax)
     {
         while (waiters.TryPeek(out var next))
         {
-            // Read once: cancellation can race. Bytes taken for a cancelled waiter are returned below.
+            // Read IsCancelled only once, because the waiter can be cancelled concurrently. Bytes taken for a cancelled
+            // waiter are returned below.
             var isCancelled = next.IsCancelled;
             if (!isCancelled && !TryTakeLocked(next.Holder, next.Bytes))
                 return;

@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Connections;
 namespace RaftLog.Net;
 
 /// <summary>
-/// Limits the sockets of one or more listeners, counted from <c>accept</c>. Once the regular slots are full, a new
-/// connection gets a reserved slot, evicting the oldest reserved connection if necessary. Idle connections therefore
-/// cannot lock out a probe, an admin client or another broker. Thread-safe.
+/// Limits the open sockets of one or more listeners. A socket occupies a slot from the moment it is accepted. Once the
+/// regular slots are full, a new connection gets a reserved slot, evicting the oldest reserved connection if necessary.
+/// Idle connections therefore cannot lock out a probe, an admin client or another broker. Thread-safe.
 /// </summary>
 /// <param name="capacity">The number of slots, including the reserved ones.</param>
 /// <param name="evicted">Called for each evicted connection.</param>
@@ -45,7 +45,9 @@ public sealed class ConnectionSlots(int capacity, Action<ConnectionContext> evic
             }
         };
 
-    /// <summary>Called by the accept loop, which can run far ahead of the middleware.</summary>
+    /// <summary>
+    /// Assigns a slot to a new connection. The accept loop calls this, because it can run far ahead of the middleware.
+    /// </summary>
     internal void Take(ConnectionContext connection)
     {
         ConnectionContext oldest;

@@ -34,7 +34,8 @@ public readonly struct ContiguousFrame : IDisposable
     public ReadOnlyMemory<byte> Memory { get; }
 
     /// <summary>
-    /// The payload that holds the content, for callers that need a part of it longer; null when the pipe holds it.
+    /// The payload that holds the content, or null if the content is in the pipe's buffer. Callers use the payload to
+    /// keep part of the content after the frame is disposed.
     /// </summary>
     public Payload? Payload { get; }
 

@@ -9,8 +9,8 @@ namespace RaftLog.Net;
 /// </summary>
 /// <remarks>
 /// The buffer for a large frame is rented only after a sixteenth of the frame has arrived, so a length prefix alone
-/// costs no memory. Between two reads, the owner first accounts for <see cref="WantedBytes"/> and then calls
-/// <see cref="Prepare"/>. Not thread-safe.
+/// costs no memory. Between two reads, the caller first charges its memory budget with <see cref="WantedBytes"/> and
+/// then calls <see cref="Prepare"/>. Not thread-safe.
 /// </remarks>
 /// <param name="pool">The pool for frame buffers.</param>
 /// <param name="contentBytesMax">The longest content to accept.</param>

@@ -84,7 +84,7 @@ public sealed class GatheringWriter : PipeWriter
         {
             try
             {
-                // exactly one is set
+                // _socket is not null when _secured is null: exactly one of the two is set.
                 if (!_isBroken)
                     await (_secured is null ? send.SendAsync(_socket!) : send.WriteAsync(_secured));
             }

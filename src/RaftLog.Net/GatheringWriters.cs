@@ -18,8 +18,8 @@ public sealed class GatheringWriters
     private readonly Stack<GatheringSend> _idle = new();
 
     /// <summary>
-    /// The size of one send. Below the default it also bounds the unsent bytes in the kernel, which count against a
-    /// container's limit.
+    /// The maximum size of one send. A value below the default also limits the unsent bytes that the kernel buffers,
+    /// which count against a container's memory limit.
     /// </summary>
     public int SendBytesMax { get; init; } = DefaultSendBytesMax;
 

@@ -22,7 +22,8 @@ internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listener
             var accepted = await Task.WhenAny(
                 _open.Select(s => s.Next ??= s.Listener.AcceptAsync(cancellationToken).AsTask())
             );
-            var source = _open.Find(s => s.Next == accepted)!; // WhenAny returns one of these tasks
+            // Find does not return null: WhenAny returned the task of one of these listeners.
+            var source = _open.Find(s => s.Next == accepted)!;
             _open.Remove(source);
             if (await accepted is not { } connection)
                 continue;

@@ -5,8 +5,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace RaftLog.Net;
 
 /// <summary>
-/// A listen address whose sockets can be opened before the server starts, so that the caller, which knows the address's
-/// purpose, can report a precise error. <see cref="SocketListenerFactory"/> then takes ownership of the sockets.
+/// A listen address whose sockets can be opened before the server starts. The caller knows what the address is for, so
+/// it can report a precise error if binding fails. <see cref="SocketListenerFactory"/> then takes ownership of the
+/// sockets.
 /// </summary>
 /// <remarks>
 /// <c>localhost</c> means 127.0.0.1 and ::1 on the same port. If only one address is available, only that address is
@@ -101,7 +102,8 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
             {
                 var socket = Listen(new IPEndPoint(_addresses[i], port));
                 _sockets.Add(socket);
-                port = ((IPEndPoint)socket.LocalEndPoint!).Port; // bound
+                // LocalEndPoint is not null: the socket is bound.
+                port = ((IPEndPoint)socket.LocalEndPoint!).Port;
             }
             catch (ListenException e) when (!isLastAttempt && IsMissing(e.Error))
             {

@@ -7,7 +7,7 @@ namespace RaftLog.Net;
 /// Sends segments over a socket in as few system calls as possible. Completions run on the socket thread. A send that
 /// the kernel accepts immediately completes synchronously and does not allocate.
 /// </summary>
-/// <remarks>One send at a time; the next may be over another socket.</remarks>
+/// <remarks>Only one send may be in progress. Each send may use a different socket.</remarks>
 /// <param name="callBytesMax">The maximum bytes per system call. Larger segments are split.</param>
 public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValueTaskSource
 {

@@ -78,8 +78,9 @@ public sealed class SocketBlockPool(long retainedBytesMax = SocketBlockPool.Defa
     }
 
     /// <summary>
-    /// The pinned heap is never compacted, so one live block there keeps up to 32 MiB resident. It pays off only on
-    /// Windows, which pins a buffer for as long as a receive is pending.
+    /// Allocates a block, on the pinned object heap only on Windows. That heap is never compacted, so one live block
+    /// there keeps up to 32 MiB resident. The cost is justified only on Windows, which pins a buffer for as long as a
+    /// receive is pending.
     /// </summary>
     private static byte[] Allocate(int length) =>
         GC.AllocateUninitializedArray<byte>(length, pinned: OperatingSystem.IsWindows());

@@ -10,7 +10,7 @@ namespace RaftLog.Net;
 /// <summary>
 /// Kestrel's socket transport, with <c>WaitForDataBeforeAllocatingBuffer</c> chosen per connection. That option costs a
 /// second system call per read. A listener's first connections therefore each hold a block while they wait for data.
-/// Further connections, of which thousands may be idle, do not.
+/// Further connections, of which thousands may be idle, rent a block only when data arrives.
 /// </summary>
 /// <param name="options">Creates the transport options that the host has configured.</param>
 /// <param name="loggers">The logger factory for connections.</param>
@@ -29,7 +29,7 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         if (endpoint is not ListenEndPoint own)
             return await ListenAsync(endpoint, null, null, cancellationToken);
         var listeners = new List<IConnectionListener>();
-        // bound
+        // LocalEndPoint is not null: Take returns only bound sockets.
         foreach (var socket in own.Take())
             listeners.Add(await ListenAsync(socket.LocalEndPoint!, socket, own.Slots, cancellationToken));
         return listeners.Count == 1 ? listeners[0] : new JoinedListener(listeners);

@@ -9,13 +9,14 @@ namespace RaftLog.Net;
 public static class SocketTransport
 {
     /// <summary>
-    /// Bytes a connection may have received and not yet read, or written and not yet sent, before its pipe pauses.
-    /// Large enough that pipelined batches of 1 MiB keep moving.
+    /// The buffer limit of a connection's pipes, in bytes. A pipe pauses when this many bytes are received but unread,
+    /// or written but unsent. The limit is large enough that pipelined batches of 1 MiB do not stall.
     /// </summary>
     public const long BufferBytesMax = 4L << 20;
 
     /// <summary>
-    /// Connections that may wait to be accepted; a fleet of clients reconnects at once after a restart.
+    /// The number of connections that may wait to be accepted. It is large because all clients reconnect at once after
+    /// a restart.
     /// </summary>
     public const int Backlog = 1024;
 

@@ -2,7 +2,7 @@ namespace RaftLog.PeerProtocol;
 
 /// <summary>
 /// Tracks data directory generations ("ages"). A generation only increases. A directory that presents an outdated
-/// generation was rolled back, and has lost the votes and acknowledged writes made since.
+/// generation was rolled back, and has lost the votes and acknowledged writes made after that generation.
 /// </summary>
 public interface IDirectoryGenerations
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.PeerProtocol;
 
-/// <summary>The writing half of a connection. One write at a time.</summary>
+/// <summary>The writing half of a connection. Only one write may be in progress.</summary>
 internal interface IPeerOutput
 {
     /// <summary>Writes and flushes a small message.</summary>

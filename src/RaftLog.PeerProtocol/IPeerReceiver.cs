@@ -24,6 +24,6 @@ public interface IPeerReceiver
     /// <summary>Handles one step of the quiescence protocol.</summary>
     void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie);
 
-    /// <summary>Messages to a broker were dropped, or its connection broke.</summary>
+    /// <summary>Reports that messages to a broker were dropped, or that the connection to that broker broke.</summary>
     void PeerUnreachable(NodeId peer);
 }

@@ -18,7 +18,8 @@ public interface IPeerTransport
 
     /// <summary>
     /// Sends a broker heartbeat with a digest of the quiesced groups that this broker leads and the recipient follows
-    /// (<see cref="Dormancy.DigestTowards"/>). The connection identifies the incarnation.
+    /// (<see cref="Dormancy.DigestTowards"/>). The heartbeat omits this broker's incarnation id, which the recipient
+    /// knows from the connection's handshake.
     /// </summary>
     void SendHeartbeat(NodeId to, SleepDigest digest);
 

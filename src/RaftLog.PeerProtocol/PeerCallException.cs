@@ -1,6 +1,6 @@
 namespace RaftLog.PeerProtocol;
 
-/// <summary>An RPC to another broker failed, but may have been executed. Blast radius: the request.</summary>
+/// <summary>An RPC to another broker failed, but may have been executed. Only this request is affected.</summary>
 public sealed class PeerCallException : Exception
 {
     /// <summary>Creates the exception with a message.</summary>

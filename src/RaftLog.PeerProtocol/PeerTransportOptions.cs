@@ -49,7 +49,8 @@ public sealed record PeerTransportOptions
     public IDirectoryGenerations? Generations { get; init; }
 
     /// <summary>
-    /// The versions offered. Narrower than <see cref="PeerVersionRange.Supported"/> only to hold an upgrade back.
+    /// The protocol versions that this broker offers. Set a narrower range than
+    /// <see cref="PeerVersionRange.Supported"/> only to postpone a protocol upgrade.
     /// </summary>
     public PeerVersionRange Versions { get; init; } = PeerVersionRange.Supported;
 
@@ -79,7 +80,9 @@ public sealed record PeerTransportOptions
     /// <summary>The approximate limit on entry bytes per message. A larger range is split.</summary>
     public int AppendBytesMax { get; init; } = 1 << 20;
 
-    /// <summary>The longest frame to accept after the handshake. An entry must fit.</summary>
+    /// <summary>
+    /// The longest frame to accept after the handshake. Must be large enough for the largest log entry.
+    /// </summary>
     public int FrameBytesMax { get; init; } = 128 << 20;
 
     /// <summary>The initial reconnect backoff, which doubles with each failed attempt.</summary>

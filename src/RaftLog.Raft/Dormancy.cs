@@ -57,7 +57,8 @@ public sealed class Dormancy
     public int SleepingCount => _following.Count + _leading.Count;
 
     /// <summary>
-    /// True if the broker's heartbeats have not timed out. Check-quorum for quiesced groups relies on this.
+    /// True if the broker's heartbeats have not timed out. Quiesced groups exchange no messages, so they use this to
+    /// check that a quorum is alive.
     /// </summary>
     public bool IsAlive(NodeId broker) => _peers.TryGetValue(broker.Value, out var peer) && peer.IsAlive;
 
@@ -168,8 +169,8 @@ public sealed class Dormancy
         }
         else if (++peer.Mismatches >= _options.MismatchesMax)
         {
-            // One side has woken or never quiesced. Quiescing takes a round trip, so the first few mismatches are
-            // ignored.
+            // The digests differ, so a group has woken, or never quiesced, on one of the two brokers. Quiescing takes a
+            // round trip, so the first few mismatches are ignored.
             peer.Mismatches = 0;
             WakeFollowersOf(peer, SleepWakeCause.DigestDiffers);
         }

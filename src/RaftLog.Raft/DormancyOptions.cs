@@ -4,8 +4,9 @@ namespace RaftLog.Raft;
 public sealed record DormancyOptions
 {
     /// <summary>
-    /// The heartbeat timeout after which a broker is considered dead. Must be at least the election timeout, so that a
-    /// quiesced follower's leader stickiness has expired when it campaigns.
+    /// The heartbeat timeout after which a broker is considered dead. Must be at least the election timeout, so that
+    /// leader stickiness (withholding votes after recent leader contact) has expired by the time a quiesced follower
+    /// campaigns.
     /// </summary>
     public int LapseTicks { get; init; } = 12;
 

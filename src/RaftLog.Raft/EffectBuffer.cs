@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace RaftLog.Raft;
 
 /// <summary>
-/// A queue of effects that the driver receives as one span and that is cleared once the driver has executed them.
-/// Effects added in the meantime are queued for the next span. The array is reused, so steady traffic does not
-/// allocate.
+/// A queue of effects, such as messages to send. The driver receives the queued effects as one span, and they are
+/// removed once the driver has executed them. Effects added in the meantime are queued for the next span. The array is
+/// reused, so steady traffic does not allocate.
 /// </summary>
 internal sealed class EffectBuffer<T>
 {

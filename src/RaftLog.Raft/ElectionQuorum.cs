@@ -1,8 +1,9 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Decides whether voters in given states elect a leader. Elections count votes with it. Leadership transfers,
-/// membership changes and unclean elections use it to predict an election. ADR 0028 has the safety argument.
+/// Decides whether a candidate wins an election, given the state of each voter. Elections use this class to count
+/// votes. Leadership transfers, membership changes and unclean elections use it to predict the result of an election.
+/// ADR 0028 has the safety argument.
 /// </summary>
 public static class ElectionQuorum
 {
@@ -62,15 +63,17 @@ public static class ElectionQuorum
         public readonly bool IsUnanimous => Granted == Voters;
 
         /// <summary>
-        /// Half of an even-sized voter set is not a majority, but it overlaps every majority that committed an entry.
+        /// True if the votes elect a leader that has every committed entry. This needs a majority of clean voters
+        /// (voters that have lost no entries). In a unanimous vote, half of an even-sized voter set is enough, because
+        /// that half overlaps every majority that committed an entry.
         /// </summary>
         public readonly bool IsComplete =>
             Clean >= Quorum.MajorityOf(Voters) || (IsUnanimous && OverlapsEveryMajority(Clean));
 
         /// <summary>
-        /// True when every majority has a voter that checked the candidate's log, and no voter knows of entries that
-        /// the candidate lacks. Otherwise a majority that lost a membership change could elect a candidate with an
-        /// obsolete configuration.
+        /// True if an election is safe although some voters are refilling. Every possible majority must include a voter
+        /// that checked the candidate's log, and no voter may know of entries that the candidate lacks. Otherwise a
+        /// majority that lost a membership change could elect a candidate with an obsolete configuration.
         /// </summary>
         public readonly bool CanSpareRefilling => !IsAnyAhead && OverlapsEveryMajority(Clean + CheckingCopies);
 

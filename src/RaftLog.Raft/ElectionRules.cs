@@ -188,10 +188,11 @@ internal sealed class ElectionRules(ReplicaState state)
     }
 
     /// <summary>
-    /// Checks the candidate's log. A witness cannot supply entries that the candidate lacks, so a witness that is ahead
-    /// still votes, but as a suspect. Such a vote counts only in a unanimous election, which shows that no full replica
-    /// has those entries. A refilling replica without an election floor may be unable to win despite a better log, so
-    /// it leaves the comparison to the candidate.
+    /// True if the candidate's log qualifies for this replica's vote. A witness cannot supply entries that the
+    /// candidate lacks, so a witness that is ahead of the candidate still votes, but as a suspect. Such a vote counts
+    /// only in a unanimous election, which shows that no full replica has those entries. A refilling replica without an
+    /// election floor may be unable to win even if its log is more up to date. Such a replica therefore votes without
+    /// comparing the logs, and the candidate compares them.
     /// </summary>
     private bool MayLead(in RaftMessage request) =>
         state.Supports(new LogPosition(request.LastTerm, request.LastIndex))
@@ -222,8 +223,9 @@ internal sealed class ElectionRules(ReplicaState state)
             {
                 CampaignTerm = request.CampaignTerm,
 
-                // A 0.1.0 candidate would count a refilling voter as a suspect, which is unsafe. This encoding looks
-                // like a rejection to 0.1.0 (ADR 0028).
+                // A refilling voter grants its vote by setting both Rejected and Urgent. A candidate that runs release
+                // 0.1.0 reads this as a rejection. That is intended: it would otherwise count the vote as a suspect
+                // replica's vote, which is unsafe (ADR 0028).
                 Rejected = !granted || state.IsRefilling,
                 Urgent =
                     granted && (state.IsRefilling || (state.IsSuspect && (HasFloor || !state.HasMissedConfiguration))),

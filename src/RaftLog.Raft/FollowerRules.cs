@@ -37,7 +37,8 @@ internal sealed class FollowerRules(ReplicaState state)
         var appended = Take(entries, out var validated);
         state.Validated(LogIndex.Max(validated, message.PrevIndex));
 
-        // Trap 6: never beyond what this leader has validated in this term.
+        // Never advance the commit index beyond the entries that are known to match this leader's log in this term
+        // (trap 6).
         state.AdvanceCommit(LogIndex.Min(message.CommitIndex, state.ValidatedIndex));
 
         // New entries are acknowledged once durable. Probes and requests without new entries are acknowledged
@@ -57,8 +58,8 @@ internal sealed class FollowerRules(ReplicaState state)
         }
         else if (message.Suspect && (message.Term != _liftedTerm || message.Sequence > _liftedSequence))
         {
-            // Ignore delayed messages sent before the suspicion was lifted. If the replica is still suspect, the leader
-            // repeats the notice.
+            // Ignore delayed messages sent before this replica's suspect state was cleared. If the replica is still
+            // suspect, the leader repeats the notice.
             state.MarkSuspect();
         }
     }
@@ -82,8 +83,8 @@ internal sealed class FollowerRules(ReplicaState state)
     }
 
     /// <summary>
-    /// Requests a new entry from the leader. Encoded as a declined transfer, which older leaders ignore if no transfer
-    /// is in progress.
+    /// Requests a new entry from the leader. The request is encoded as a declined leadership transfer, which a leader
+    /// on an older release ignores if no transfer is in progress.
     /// </summary>
     public void RequestEntry()
     {
@@ -118,9 +119,9 @@ internal sealed class FollowerRules(ReplicaState state)
     }
 
     /// <summary>
-    /// Sends the current term to a stale leader so that it steps down (thesis §4.2.3). The response carries nothing
-    /// else: the receiver may lead the current term by the time it arrives, and must not mistake it for the response to
-    /// a current request.
+    /// Sends the current term to a stale leader so that it steps down (thesis §4.2.3). The response carries only the
+    /// term. By the time the response arrives, the receiver may be the leader of the current term, and it must not
+    /// mistake this message for the response to a current request.
     /// </summary>
     public void RespondToStaleLeader(in RaftMessage message) =>
         state.Send(state.Reply(message, RaftMessageKind.AppendEntriesResponse) with { Rejected = true });
@@ -165,12 +166,13 @@ internal sealed class FollowerRules(ReplicaState state)
     /// <summary>
     /// Checks that the leader agrees with a locally committed entry. Raft guarantees this (§5.4.3) unless the leader
     /// was elected by replicas that reported data loss. In that case this replica, a learner without a vote, may hold
-    /// the only copy. It fails and leaves its log intact rather than merge two histories or discard one.
+    /// the only copy. The replica therefore stops with an error and leaves its log intact rather than merge two
+    /// histories or discard one.
     /// </summary>
     private void RequireAgreement(LogIndex index, Term leaderTerm)
     {
-        // Entries before the boundary are gone. Terms never decrease along a log, so a term above the boundary's term
-        // means the logs diverged.
+        // Entries before the log's boundary have been trimmed, so their terms cannot be compared. Terms never decrease
+        // along a log, so a term above the boundary's term means the logs diverged.
         var boundary = state.Log.Boundary;
         var agrees =
             index < boundary ? leaderTerm <= state.Log.TermAt(boundary) : state.Log.TermAt(index) == leaderTerm;
@@ -223,8 +225,9 @@ internal sealed class FollowerRules(ReplicaState state)
             {
                 Truncate(FirstConflict(entry, overlap));
 
-                // A partly shared gap entry must be split. That needs the log end offset, which is known again by the
-                // next message.
+                // The local log already holds the start of this gap entry, so the entry must be split. Splitting needs
+                // the log end offset, which is unknown right after a truncation. Stop here; the offset is known again
+                // when the next message arrives.
                 if (state.Log.LastIndex >= entry.Index)
                 {
                     validated = state.Log.LastIndex;

@@ -31,9 +31,9 @@ public interface ILogView
     LogIndex LastIndexWithTermAtMost(Term term, LogIndex notAfter);
 
     /// <summary>
-    /// The last index such that the entries from <paramref name="from"/> to it take about <paramref name="bytesMax"/>
-    /// bytes; at least <paramref name="from"/> itself, at most <paramref name="last"/>. An estimate is enough: frames
-    /// are split again on the wire.
+    /// Returns the last index of a range that starts at <paramref name="from"/> and holds about
+    /// <paramref name="bytesMax"/> bytes. The result is at least <paramref name="from"/> and at most
+    /// <paramref name="last"/>. An estimate is enough, because the transport splits messages that are too large.
     /// </summary>
     LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax);
 

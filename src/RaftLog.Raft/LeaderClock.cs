@@ -1,9 +1,9 @@
 namespace RaftLog.Raft;
 
 /// <summary>
-/// Maps a leader's message sequence numbers to ticks. A quorum's response to message n then proves that the quorum
-/// followed this leader at tick t. Used for leases, check-quorum and liveness, and evaluated on demand rather than by a
-/// timer.
+/// Maps a leader's message sequence numbers to the ticks at which the messages were sent. A quorum's response to
+/// message n then proves that the quorum followed this leader at the tick when message n was sent. Used for leases,
+/// check-quorum and liveness, and evaluated on demand rather than by a timer.
 /// </summary>
 internal sealed class LeaderClock(int horizonTicks)
 {

@@ -124,7 +124,8 @@ internal sealed class LeaderRules
         Clock.TickBegins(_state.Now);
         _snapshots.TickBegins();
 
-        // A message that overdraws one tick's budget is charged to the following ticks.
+        // If a message exceeds one tick's byte budget, the excess is subtracted from the budgets of the following
+        // ticks.
         _learnerBudgetBytes = LearnerBytesPerTick + Math.Min(_learnerBudgetBytes, 0);
         if (_state.Now - _heartbeatAt >= _state.Options.HeartbeatTicks)
             _heartbeatDue = true;
@@ -218,7 +219,7 @@ internal sealed class LeaderRules
     }
 
     /// <summary>
-    /// Marks the broker's replica as lost, even if the group is quiesced or the broker returns immediately.
+    /// Marks the broker's replica as unreachable, even if the group is quiesced or the broker returns immediately.
     /// </summary>
     public void OnBrokerLost(NodeId node)
     {
@@ -343,7 +344,7 @@ internal sealed class LeaderRules
     {
         if (peer.IsWitness && HasDiverged(message))
         {
-            // The conflict makes the witness discard its log.
+            // Probe the witness. It detects the conflict in the probe and then discards its log.
             peer.BecomeProbe(LogIndex.Min(message.MatchIndex, _state.Log.LastIndex) + 1);
             return false;
         }
@@ -371,9 +372,9 @@ internal sealed class LeaderRules
     }
 
     /// <summary>
-    /// Detects a diverged witness. A follower reports its committed entries as matching without comparing them. A
-    /// witness may have committed entries that every replica has since lost, and must not acknowledge the new entries
-    /// at those indexes.
+    /// Detects a diverged witness. A follower reports its committed entries as matching without comparing them with the
+    /// leader's log. A witness may have committed entries that every replica has since lost. Such a witness must not
+    /// acknowledge the new entries at those indexes.
     /// </summary>
     private bool HasDiverged(in RaftMessage response) =>
         response.MatchIndex > _state.Log.LastIndex
@@ -427,7 +428,7 @@ internal sealed class LeaderRules
             sent = true;
         }
 
-        // Announce the last commit of a burst now instead of with the next burst.
+        // No entries are left to carry the new commit index, so send it now instead of with the next proposal.
         if (
             _state.Options.AnnounceCommits
             && !sent
@@ -492,7 +493,8 @@ internal sealed class LeaderRules
             return;
         if (membership.Current.IsJoint)
         {
-            // Trap 14: C_old,new is committed by both majorities. C_new follows automatically, even under a new leader.
+            // The joint configuration (C_old,new) is now committed by both majorities (trap 14). The final
+            // configuration (C_new) is appended automatically, even under a new leader.
             AppendConfiguration(membership.Current.LeaveJoint(), _state.Log.LastAppendTimeMs);
         }
         else if (!membership.IsVoter(_state.Self))

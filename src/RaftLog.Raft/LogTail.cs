@@ -51,7 +51,8 @@ internal sealed class LogTail
     public LogIndex Boundary => _view.FirstIndex - 1;
 
     /// <summary>
-    /// False after stored entries are truncated, until the driver executes the truncation or a new entry is appended.
+    /// True if the log end offset is known. After stored entries are truncated, the offset is unknown until the driver
+    /// executes the truncation or a new entry is appended.
     /// </summary>
     public bool IsEndOffsetKnown => _endOffsetKnown;
 

@@ -11,10 +11,10 @@ namespace RaftLog.Raft;
 /// <param name="AckableIndex">The highest index that the member has acknowledged.</param>
 /// <param name="IsActive">True if the member responded within the last election timeout.</param>
 /// <param name="IsInSync">
-/// True if the member responds and lags by at most <see cref="RaftOptions.InSyncTicks"/>. A member that dropped out
-/// rejoins once it lags by less than an election timeout. After an election, non-suspect voters get a grace period of
-/// one election timeout. A witness receives few entries, so it only has to respond. This is an estimate and never
-/// decides a commit.
+/// True if the member responds and lags by at most <see cref="RaftOptions.InSyncTicks"/>. A member that fell out of
+/// sync is in sync again once it lags by less than an election timeout. After an election, non-suspect voters get a
+/// grace period of one election timeout. A witness receives few entries, so it only has to respond. This is an estimate
+/// and never decides a commit.
 /// </param>
 /// <param name="IsReceivingSnapshot">
 /// True if a snapshot is being sent because the member's next entry has been trimmed.
@@ -23,11 +23,13 @@ namespace RaftLog.Raft;
 /// True if the member lost entries it had acknowledged to this leader. It is suspect until refilled.
 /// </param>
 /// <param name="LagTicks">
-/// The member has acknowledged the leader's log end as of this many ticks ago; <see cref="int.MaxValue"/> if unknown.
+/// The member's lag: it has acknowledged every entry that the leader had this many ticks ago. The value is
+/// <see cref="int.MaxValue"/> if unknown.
 /// </param>
 /// <param name="IsSuspect">
 /// True if the member reports that it may have lost acknowledged entries. Even if the member has caught up, its vote
-/// does not count toward a majority until the leader lifts the suspicion, so callers should not depend on this member.
+/// does not count toward a majority until the leader clears its suspect state, so callers should not depend on this
+/// member.
 /// </param>
 public readonly record struct PeerProgress(
     Member Member,

@@ -42,7 +42,10 @@ internal sealed class PeerSet(ReplicaState state)
         _scratch = new long[Math.Max(_incoming.Length, _outgoing.Length)];
     }
 
-    /// <summary>Returns the member's record, or null for a non-member or an earlier incarnation.</summary>
+    /// <summary>
+    /// Returns the member's progress record. Returns null for a non-member, including an earlier replica on the same
+    /// broker with a different UUID.
+    /// </summary>
     public Progress? Find(Member member)
     {
         foreach (var progress in _all)
@@ -68,10 +71,15 @@ internal sealed class PeerSet(ReplicaState state)
     /// <summary>Returns the highest index that is durable on a majority (of both sets in a joint phase).</summary>
     public LogIndex AckableByQuorum() => AckableByQuorum(fromWitnesses: null);
 
-    /// <summary>Returns the quorum's index, assuming that witnesses have acknowledged nothing.</summary>
+    /// <summary>
+    /// Returns the highest index that a majority has acknowledged, assuming that witnesses have acknowledged nothing.
+    /// </summary>
     public LogIndex AckableByCopies() => AckableByQuorum(fromWitnesses: 0);
 
-    /// <summary>Returns the quorum's index, assuming that witnesses have acknowledged everything.</summary>
+    /// <summary>
+    /// Returns the highest index that a majority has acknowledged, assuming that witnesses have acknowledged
+    /// everything.
+    /// </summary>
     public LogIndex AckableWithWitnesses() => AckableByQuorum(fromWitnesses: long.MaxValue);
 
     /// <summary>True if the reachable non-witness voters form a majority (of both sets in a joint phase).</summary>

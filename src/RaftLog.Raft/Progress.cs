@@ -59,14 +59,14 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     public bool HasLostTail { get; private set; }
 
     /// <summary>
-    /// The nonce of the lifted suspicion, or 0. Set once the member durably holds the log that the leader had on
-    /// learning of the suspicion.
+    /// The nonce that identifies the suspect state which this leader has cleared, or 0. It is set once the member
+    /// durably holds every entry that the leader had when it learned that the member was suspect.
     /// </summary>
     public long ClearedNonce { get; private set; }
 
     /// <summary>
-    /// True if the member's latest response has the suspect flag, so it has not yet learned that the suspicion is
-    /// lifted.
+    /// True if the member's latest response has the suspect flag, which means that the member still considers itself
+    /// suspect.
     /// </summary>
     public bool ReportsSuspect { get; private set; }
 
@@ -81,10 +81,13 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// </summary>
     public bool IsLost { get; private set; }
 
-    /// <summary>True if the member was lost or lagged too far, and has not caught up since.</summary>
+    /// <summary>True if the member was unreachable or lagged too far, and has not caught up since.</summary>
     public bool IsBehind { get; private set; }
 
-    /// <summary>The member durably holds the leader's log end as of this tick.</summary>
+    /// <summary>
+    /// The tick up to which the member has caught up: the member durably holds every entry that the leader had at that
+    /// tick.
+    /// </summary>
     public long CaughtUpAt { get; set; } = long.MinValue / 2;
 
     /// <summary>The match index at the last heartbeat response.</summary>
@@ -124,13 +127,14 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
 
     /// <summary>
     /// Updates <c>CaughtUpAt</c>. Under steady load a follower never reaches the current log end, so lag is measured
-    /// against an earlier sample.
+    /// against a log end that was sampled earlier.
     /// </summary>
     public void UpdateCaughtUpAt(LogIndex end, long now)
     {
         if (IsLost)
         {
-            // A returning member must reach the log end as of its return.
+            // A member that was unreachable counts as caught up only when it reaches the log end that the leader had
+            // when the member returned.
             CatchUpTarget = (end, now);
             return;
         }
@@ -150,7 +154,7 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     public void UpdateIsBehind(long now, int ticksMax, int ticksToReturn) =>
         IsBehind = now - CaughtUpAt > (IsBehind ? ticksToReturn : ticksMax);
 
-    /// <summary>Marks the member as lost until it responds to a message sent after this call.</summary>
+    /// <summary>Marks the member as unreachable until it responds to a message sent after this call.</summary>
     /// <param name="sentSequence">The last sequence sent.</param>
     public void MarkLost(long sentSequence)
     {
@@ -183,10 +187,11 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     }
 
     /// <summary>
-    /// Records an acknowledgement and detects lost entries. If the member was known to hold an index and its response
-    /// to a later message shows a shorter log, it lost the entry. Either it crashed before the flush or, if the entry
-    /// was acknowledged as durable, its disk did not honor the fsync (traps 20, 31). A longer log that rejects the
-    /// index lost both the entry and the preceding truncation, so the old entries are back.
+    /// Records an acknowledgement and detects lost entries. The member has lost an entry if it was known to hold the
+    /// entry, and its response to a later message shows a shorter log. Either the member crashed before the flush or,
+    /// if it acknowledged the entry as durable, its disk did not honor the fsync (traps 20, 31). A member may also
+    /// report a longer log but reject that entry's index. It has then lost both the entry and the truncation before it,
+    /// so the truncated entries have reappeared.
     /// </summary>
     /// <returns>True when <see cref="Ackable"/> rose.</returns>
     public bool Acknowledge(in RaftMessage response, long sentSequence)
@@ -195,7 +200,8 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
             IsLost = false;
         if (response.Sequence >= AckedSequence)
             (AckedSequence, ReportsSuspect) = (response.Sequence, response.Suspect);
-        var refuses = response.Rejected && response.PrevIndex > LogIndex.Zero; // a declined transfer has no PrevIndex
+        // A declined leadership transfer also sets Rejected, but has no PrevIndex.
+        var refuses = response.Rejected && response.PrevIndex > LogIndex.Zero;
         var end = refuses ? LogIndex.Min(response.LastIndex, response.PrevIndex - 1) : response.LastIndex;
         if (end < Ackable && response.Sequence > AckableKnownSince)
         {
@@ -225,16 +231,16 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     }
 
     /// <summary>
-    /// Tracks a suspect replica's refill. When the leader learns of the suspicion, its log contains every entry that
-    /// was committed with that replica's acknowledgement, under any leader. The suspicion is lifted once the replica
-    /// holds that log durably.
+    /// Tracks a suspect replica's refill. When the leader learns that the replica is suspect, the leader's log contains
+    /// every entry that the replica helped to commit, under any leader. The leader clears the suspect state once the
+    /// replica durably holds the log up to that point.
     /// </summary>
     public void TrackSuspectState(in RaftMessage response, LogIndex lastIndex, long sentSequence)
     {
         if (!response.Suspect)
         {
-            // A delayed response may have reported a suspicion that had already ended. Only a response to a later
-            // message proves that it has.
+            // A delayed response may have reported a suspect state that had already ended. Only a response to a message
+            // sent after that report proves that the member is no longer suspect.
             if (response.Sequence > SuspectedAtSequence)
                 SuspicionNonce = ClearedNonce;
             return;

@@ -11,8 +11,8 @@ internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
     public bool IsQuiesced { get; private set; }
 
     /// <summary>
-    /// A dead follower does not prevent quiescing if a live quorum has the whole log. The follower is probed when its
-    /// broker returns.
+    /// True if the leader may quiesce. A dead follower does not prevent quiescing if a live quorum has the whole log.
+    /// The follower is probed when its broker returns.
     /// </summary>
     public bool LeaderMayQuiesce(bool hasPendingEffects)
     {

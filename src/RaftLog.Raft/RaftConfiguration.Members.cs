@@ -8,10 +8,12 @@ public sealed partial record RaftConfiguration
     /// <summary>The maximum total number of members in the three lists.</summary>
     public const int MembersMax = 1024;
 
-    /// <summary>A configuration with each list sorted by node, so that equal configurations have equal bytes.</summary>
+    /// <summary>
+    /// Creates a configuration with each list sorted by node, so that equal configurations have equal bytes.
+    /// </summary>
     /// <exception cref="ArgumentException">
-    /// No voter, too many members, a node twice in one list, a node under two replica uuids, or a voter that is also a
-    /// learner.
+    /// There is no voter, there are too many members, a node appears twice in one list or with two replica UUIDs, or a
+    /// voter is also a learner.
     /// </exception>
     public static RaftConfiguration Create(
         IEnumerable<Member> voters,
@@ -57,8 +59,8 @@ public sealed partial record RaftConfiguration
     }
 
     /// <summary>
-    /// Returns C_old,new, with the current voters and those of <paramref name="target"/>. A demoted voter is also
-    /// listed as a learner.
+    /// Returns the joint configuration (C_old,new), with the current voters and those of <paramref name="target"/>. A
+    /// demoted voter is also listed as a learner.
     /// </summary>
     public RaftConfiguration EnterJoint(RaftConfiguration target)
     {
@@ -67,14 +69,18 @@ public sealed partial record RaftConfiguration
         return Create(target.Voters, Voters, target.Learners);
     }
 
-    /// <summary>C_new: the joint phase without its outgoing voters.</summary>
+    /// <summary>
+    /// Returns the final configuration (C_new): this joint configuration without its outgoing voters.
+    /// </summary>
     public RaftConfiguration LeaveJoint()
     {
         Invariant.Check(IsJoint);
         return Create(Voters, learners: Learners);
     }
 
-    /// <summary>True when both have the same voters, so that moving between them needs no joint phase.</summary>
+    /// <summary>
+    /// True when both configurations have the same voters, so that moving between them needs no joint phase.
+    /// </summary>
     public bool HasSameVoters(RaftConfiguration other)
     {
         ArgumentNullException.ThrowIfNull(other);

@@ -22,7 +22,9 @@ public sealed partial record RaftConfiguration
     public int SmallestVoterSet =>
         IsJoint ? Math.Min(CountCopies(Voters), CountCopies(OutgoingVoters)) : CountCopies(Voters);
 
-    /// <summary>True between C_old,new and C_new.</summary>
+    /// <summary>
+    /// True for a joint configuration (C_old,new), in which both the old and the new voters are active.
+    /// </summary>
     public bool IsJoint => OutgoingVoters.Count > 0;
 
     private static int CountCopies(IReadOnlyList<Member> voters)

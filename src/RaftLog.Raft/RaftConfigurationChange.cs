@@ -77,8 +77,8 @@ public sealed record RaftConfigurationChange
 
     /// <summary>
     /// True when the change is legal, and the voters that it leads to can elect a leader and commit. A leader accepts a
-    /// change without this check; if the new voters have no quorum, it steps down and the change can be neither
-    /// completed nor cancelled.
+    /// change without this check. If the new voters then have no quorum, the leader steps down and the change can be
+    /// neither completed nor cancelled.
     /// </summary>
     /// <param name="current">The active configuration.</param>
     /// <param name="isHealthy">See <see cref="PeerProgress.IsHealthy"/>.</param>

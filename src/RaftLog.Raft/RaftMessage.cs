@@ -36,7 +36,10 @@ public readonly record struct RaftMessage
     /// <summary>The sender's term, which is durable before the message is sent.</summary>
     public required Term Term { get; init; }
 
-    /// <summary>The term a pre-candidate would campaign in; in votes, the term the vote is for.</summary>
+    /// <summary>
+    /// In pre-vote messages, the term that the pre-candidate would campaign in. In vote messages, the term that the
+    /// vote is for.
+    /// </summary>
     public Term CampaignTerm { get; init; }
 
     /// <summary>
@@ -48,18 +51,21 @@ public readonly record struct RaftMessage
     public Term PrevTerm { get; init; }
 
     /// <summary>
-    /// AppendEntries: the end of the range (inclusive). Everywhere else: the last index of the sender's log,
-    /// acknowledgeable or not.
+    /// In an AppendEntries, the end of the range (inclusive). In all other messages, the last index of the sender's
+    /// log, including entries that the sender cannot acknowledge yet.
     /// </summary>
     public LogIndex LastIndex { get; init; }
 
     /// <summary>
-    /// Votes: the term of the sender's last entry. Other responses from a witness: its term at <see cref="MatchIndex"/>
-    /// (version 0.1.0 sends 0).
+    /// In vote messages, the term of the sender's last entry. In a witness's other responses, the term of the witness's
+    /// entry at <see cref="MatchIndex"/> (version 0.1.0 sends 0).
     /// </summary>
     public Term LastTerm { get; init; }
 
-    /// <summary>From a leader: its commit index. ReadIndexResponse: the index to read at.</summary>
+    /// <summary>
+    /// In a leader's messages, the leader's commit index. In a ReadIndexResponse, the index that the read must wait
+    /// for.
+    /// </summary>
     public LogIndex CommitIndex { get; init; }
 
     /// <summary>
@@ -88,8 +94,9 @@ public readonly record struct RaftMessage
     public Term HintTerm { get; init; }
 
     /// <summary>
-    /// From a leader: a number that increases with each message in the term. Responses: the highest number processed.
-    /// It shows whether a response predates an event, even if the network reorders messages.
+    /// In a leader's messages, a number that increases with each message in the term. In a response, the highest such
+    /// number that the sender has processed. The number shows whether a response predates an event, even if the network
+    /// reorders messages.
     /// </summary>
     public long Sequence { get; init; }
 
@@ -111,32 +118,36 @@ public readonly record struct RaftMessage
     public bool Rejected { get; init; }
 
     /// <summary>
-    /// Vote request: the leader requested this campaign, so leader stickiness does not apply.
-    /// AppendEntries: respond immediately, without waiting for the flush.
-    /// Rejected AppendEntriesResponse: the sender declines a leadership transfer or, if there is none, requests a new
-    /// entry. Rejected vote or pre-vote: the sender is refilling, and grants the vote as
-    /// <see cref="VoterState.Refilling"/>, or as <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/>
-    /// is not set.
-    /// A suspect's granted vote or pre-vote: the sender is not <see cref="VoterState.Outdated"/>.
+    /// A flag whose meaning depends on the message. In a vote request, it means that the leader requested this
+    /// campaign, so voters may vote despite recent leader contact. In an AppendEntries, it asks for an immediate
+    /// response, without waiting for the flush. In a rejected AppendEntriesResponse, the sender declines a leadership
+    /// transfer or, if no transfer is in progress, requests a new entry. In a rejected vote or pre-vote, the sender is
+    /// refilling and in fact grants the vote. That vote counts as <see cref="VoterState.Refilling"/>, or as
+    /// <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/> is not set. In a vote or pre-vote granted
+    /// by a suspect replica, the flag means that the sender is not <see cref="VoterState.Outdated"/>.
     /// </summary>
     public bool Urgent { get; init; }
 
     /// <summary>
-    /// Votes: the voter may have lost acknowledged entries, so its vote counts only in a unanimous election (ADR 0006).
-    /// From a leader: the receiver lost entries it had acknowledged to this leader and must mark itself suspect.
+    /// In a vote, true if the voter may have lost acknowledged entries, so its vote counts only in a unanimous election
+    /// (ADR 0006). In a leader's message, true if the receiver lost entries it had acknowledged to this leader and must
+    /// mark itself suspect.
     /// </summary>
     public bool Suspect { get; init; }
 
     /// <summary>
-    /// Responses from a suspect replica: a nonce that identifies the suspicion and changes on every restart. From a
-    /// leader: the nonce of the suspicion to lift, so that a delayed message cannot lift a newer suspicion. 0 for none.
+    /// In a suspect replica's response, a nonce that identifies its current suspect state and changes on every restart.
+    /// In a leader's message, the nonce of the suspect state to clear, so that a delayed message cannot clear a newer
+    /// suspect state. 0 means no nonce.
     /// </summary>
     public long SuspectNonce { get; init; }
 
     /// <summary>InstallSnapshot and its response: the snapshot being transferred.</summary>
     public SnapshotDescriptor? Snapshot { get; init; }
 
-    /// <summary>InstallSnapshot: the chunk's position in bytes. Its response: how many bytes have arrived.</summary>
+    /// <summary>
+    /// In an InstallSnapshot, the chunk's position in bytes. In the response, the number of bytes that have arrived.
+    /// </summary>
     public long SnapshotOffset { get; init; }
 
     /// <summary>InstallSnapshot: the chunk's length in bytes.</summary>

@@ -29,7 +29,9 @@ public enum RaftMessageKind : byte
     /// <summary>Reports the follower's match index and durable index, or where the logs diverge.</summary>
     AppendEntriesResponse = 6,
 
-    /// <summary>The leader is alive; many groups' heartbeats between two brokers share a frame.</summary>
+    /// <summary>
+    /// Signals that the leader is alive. The heartbeats of many groups between the same two brokers share one frame.
+    /// </summary>
     Heartbeat = 7,
 
     /// <summary>

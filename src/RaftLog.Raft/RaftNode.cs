@@ -192,7 +192,7 @@ public sealed class RaftNode
         _quiescence.Wake();
         if (_state.HasCommittedOwnTerm)
             return; // this leader has every committed entry
-        // discard the self-vote
+        // Step down, because this replica's vote for itself was counted before it became suspect.
         if (_state.Role != RaftRole.Follower)
             _state.BecomeFollower(_state.Term, new Member(NodeId.None, Guid.Empty));
         _state.MarkSuspect();
@@ -302,7 +302,7 @@ public sealed class RaftNode
 
     /// <summary>
     /// Asks the leader to append a no-op, for a caught-up follower that is waiting for a commit. Does nothing in other
-    /// roles. Older leaders ignore the request, so the follower then waits for the next proposal.
+    /// roles. Leaders on older releases ignore the request, so the follower then waits for the next proposal.
     /// </summary>
     public void RequestEntry()
     {
@@ -575,7 +575,10 @@ public sealed class RaftNode
         && (message.ToReplica == Guid.Empty || message.ToReplica == ReplicaUuid)
         && (!message.IsResponse || IsFromCounterpart(message));
 
-    /// <summary>Responses are accepted only from the leader or from a member with a matching UUID.</summary>
+    /// <summary>
+    /// True if a response comes from the leader or from a member with a matching UUID. Other responses are not
+    /// accepted.
+    /// </summary>
     private bool IsFromCounterpart(in RaftMessage message)
     {
         var sender = new Member(message.From, message.FromReplica);

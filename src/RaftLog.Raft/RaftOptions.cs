@@ -15,8 +15,8 @@ public sealed record RaftOptions
     public required NodeId SelfId { get; init; }
 
     /// <summary>
-    /// A follower campaigns after one to two times this long without leader contact, chosen at random. It also
-    /// withholds votes for this long after leader contact. 2 to 10,000 ticks, and more than
+    /// The election timeout. A follower without leader contact campaigns after a random time of one to two timeouts. A
+    /// follower also withholds votes for one timeout after leader contact. Must be 2 to 10,000 ticks, and more than
     /// <see cref="HeartbeatTicks"/>.
     /// </summary>
     public int ElectionTimeoutTicks { get; init; } = 12;
@@ -32,7 +32,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// Lets <see cref="RaftNode.TryLeaseRead"/> succeed without a round trip. A restarted replica then withholds votes
-    /// for one election timeout, because a leader's lease may still depend on it.
+    /// for one election timeout, because a leader's lease may still depend on that replica not voting.
     /// </summary>
     public bool LeaseReads { get; init; } = true;
 
@@ -83,7 +83,7 @@ public sealed record RaftOptions
     public long SnapshotBytesPerTick { get; init; } = 8 << 20;
 
     /// <summary>
-    /// The maximum lag of an in-sync follower; at least 1 tick. Rejoining requires a smaller lag
+    /// The maximum lag of an in-sync follower; at least 1 tick. Becoming in sync again requires a smaller lag
     /// (<see cref="PeerProgress.IsInSync"/>). The core only reports this state and never uses it to commit.
     /// </summary>
     public int InSyncTicks { get; init; } = 120;

@@ -5,7 +5,7 @@ namespace RaftLog.Raft;
 /// <summary>
 /// Implements linearizable reads with ReadIndex or a lease (thesis §6.4). A read waits for a quorum to respond to
 /// messages sent after the read was requested. Sequence numbers prevent a delayed response to an earlier round from
-/// confirming it (trap 17).
+/// confirming the read (trap 17).
 /// </summary>
 internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
 {

@@ -32,8 +32,8 @@ internal sealed class ReplicaState
         ElectionFloor = restored.ElectionFloor;
         _missedConfiguration = restored.MissedConfiguration;
 
-        // Even if the voters are the same again, the log lacks the configurations in between, and a candidate may have
-        // one of those.
+        // The log ends before the last reported configuration, so it has missed a membership change. This matters even
+        // if later changes restored the same voters, because a candidate may hold one of the configurations in between.
         if (
             IsSuspect
             && !IsRefilling
@@ -114,7 +114,8 @@ internal sealed class ReplicaState
     public LogPosition LastPosition => new(Log.LastTerm, Log.LastIndex);
 
     /// <summary>
-    /// False while this log is known to lack the group's configuration, or is an empty one that is being refilled.
+    /// True if this replica's log allows it to campaign. False while the log is known to lack the group's
+    /// configuration, or is empty and being refilled.
     /// </summary>
     public bool IsEligibleCandidate =>
         Supports(LastPosition)
@@ -122,7 +123,8 @@ internal sealed class ReplicaState
         && (ElectionFloor is not null || !HasMissedConfiguration);
 
     /// <summary>
-    /// Identifies the current suspicion, so that only a message with this nonce can lift it; 0 if not suspect.
+    /// Identifies the current suspect state, so that only a message with this nonce can clear the state; 0 if the
+    /// replica is not suspect.
     /// </summary>
     public long SuspectNonce { get; private set; }
 
@@ -165,8 +167,8 @@ internal sealed class ReplicaState
     public HardState HardState => new(Term, Vote, Self.ReplicaUuid);
 
     /// <summary>
-    /// True if the current term is persisted, so no entry or vote of this term can survive a crash without it (traps 2
-    /// and 9).
+    /// True if the current term is persisted. Only then is it impossible for a crash to keep an entry or vote of this
+    /// term but lose the term itself (traps 2 and 9).
     /// </summary>
     public bool IsTermDurable => Durable.Term == Term;
 
@@ -210,7 +212,10 @@ internal sealed class ReplicaState
 
     public void Send(in RaftMessage message) => Messages.Add(message);
 
-    /// <summary>Any state → follower: a higher term, a leader of this term, a lost round, or a lost quorum.</summary>
+    /// <summary>
+    /// Becomes a follower, from any role. This happens on seeing a higher term or a leader of this term, and on losing
+    /// an election or the quorum.
+    /// </summary>
     public void BecomeFollower(Term term, Member leader)
     {
         Invariant.Check(term >= Term);
@@ -229,13 +234,15 @@ internal sealed class ReplicaState
             ClearLeader(leader);
         Become(RaftRole.Follower);
 
-        // Only a granted vote or leader contact restarts a running timer. Otherwise a candidate that cannot win would
-        // delay one that can.
+        // Only a granted vote or leader contact restarts a running election timer. Otherwise a candidate that cannot
+        // win would delay a candidate that can.
         if (led)
             RestartElectionTimer(newTimeout: true);
     }
 
-    /// <summary>Follower or candidate → pre-candidate: the election timeout passed. Term and vote stay.</summary>
+    /// <summary>
+    /// Turns a follower or candidate into a pre-candidate after an election timeout. The term and vote do not change.
+    /// </summary>
     public void BecomePreCandidate()
     {
         Invariant.Check(Role != RaftRole.Leader);
@@ -244,7 +251,7 @@ internal sealed class ReplicaState
         RestartElectionTimer(newTimeout: true);
     }
 
-    /// <summary>(Pre-)candidate → candidate of the next term, voting for itself.</summary>
+    /// <summary>Becomes a candidate in the next term, and votes for itself.</summary>
     public void BecomeCandidate()
     {
         Invariant.Check(Role != RaftRole.Leader);
@@ -254,16 +261,22 @@ internal sealed class ReplicaState
         RestartElectionTimer(newTimeout: true);
     }
 
-    /// <summary>Candidate → leader: a quorum voted, and the term and self-vote are durable.</summary>
+    /// <summary>
+    /// Turns a candidate into the leader, once a quorum has voted for it and its term and own vote are durable.
+    /// </summary>
     public void BecomeLeader()
     {
-        // Trap 27: this incarnation must have started the term by campaigning. Leadership is never restored from disk.
+        // This replica must have campaigned for the term since its last restart (trap 27). Leadership is never restored
+        // from disk.
         Invariant.Check(Role == RaftRole.Candidate && IsTermDurable && Durable.Vote == Self.Node);
         ClearLeader(Self);
         Become(RaftRole.Leader);
     }
 
-    /// <summary>Raft §5.2: at most one vote per term, bound to one incarnation.</summary>
+    /// <summary>
+    /// Records a vote. A replica casts at most one vote per term (Raft §5.2), and the vote is bound to the candidate's
+    /// replica UUID.
+    /// </summary>
     public void GrantVote(Member candidate)
     {
         Invariant.Check(Vote.IsNone || (Vote == candidate.Node && VoteReplica == candidate.ReplicaUuid));
@@ -341,8 +354,8 @@ internal sealed class ReplicaState
             return;
         IsRefilling = true;
 
-        // The floor predates the change that made this leader a voter. Every log with an entry of its term has that
-        // change.
+        // The election floor is older than the membership change that made this leader a voter. Raise the floor to the
+        // leader's term, because every log with an entry of that term contains the change.
         if (ElectionFloor is { } floor && LastPosition.Reaches(floor))
             RaiseFloor(new LogPosition(Term, LogIndex.Zero));
     }
@@ -356,15 +369,16 @@ internal sealed class ReplicaState
         (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
 
     /// <summary>
-    /// False for a log that lacks a membership change which this replica may have acknowledged and forgotten.
+    /// True if this replica may vote for a candidate whose log ends at the given position. False if that log lacks a
+    /// membership change that this replica may have acknowledged and then lost.
     /// </summary>
     public bool Supports(LogPosition log) =>
         !(IsRefilling || HasMissedConfiguration)
         || (ElectionFloor is { } floor ? log.Reaches(floor) : !(log.Index < _missedConfiguration));
 
     /// <summary>
-    /// Lifts a leader's suspicion once it has committed in its term and holds the committed entries durably. A leader
-    /// has every committed entry (Raft §5.4.3).
+    /// Clears a leader's own suspect state once the leader has committed in its term and holds the committed entries
+    /// durably. A leader has every committed entry (Raft §5.4.3).
     /// </summary>
     public void ReevaluateSuspect()
     {
@@ -429,7 +443,8 @@ internal sealed class ReplicaState
         Leader = leader;
         LastSequence = 0;
 
-        // Every later leader has the committed entries (Raft §5.4.3). The rest must be validated again.
+        // Every later leader has the committed entries (Raft §5.4.3). Uncommitted entries must be checked against the
+        // new leader's log.
         ValidatedIndex = CommitIndex;
     }
 

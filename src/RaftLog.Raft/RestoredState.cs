@@ -61,9 +61,10 @@ public sealed record RestoredState
     public LogIndex? MissedConfiguration { get; init; }
 
     /// <summary>
-    /// The last reported leader epoch and configuration index, stored outside this log; null if unknown. A log that
-    /// reaches this position contains that configuration. If a replica may have lost a membership change, it votes for
-    /// a candidate (even itself) only if the candidate's log reaches this position (ADR 0028).
+    /// The minimum log position that a candidate needs. It consists of the last reported leader epoch and configuration
+    /// index, stored outside this log; null if unknown. A log that reaches this position contains that configuration.
+    /// If a replica may have lost a membership change, it votes for a candidate (even itself) only if the candidate's
+    /// log reaches this position (ADR 0028).
     /// </summary>
     public LogPosition? ElectionFloor { get; init; }
 }

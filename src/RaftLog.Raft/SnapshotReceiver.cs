@@ -29,8 +29,8 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             return;
         }
 
-        // Figure 13, rule 6: the log holds the snapshot's last entry, so it holds everything in the snapshot, and keeps
-        // what follows.
+        // The log holds the snapshot's last entry, so it already holds everything in the snapshot. Keep the log,
+        // including any later entries (Raft figure 13, rule 6).
         if (state.Log.Matches(snapshot.LastIndex, snapshot.LastTerm))
         {
             state.Validated(snapshot.LastIndex);

@@ -94,9 +94,11 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     }
 
     /// <summary>
-    /// The target's campaign deposes this leader even if it fails, and only a leader can clear suspects. A voter
-    /// therefore counts as clean only after it has responded as clean, not as soon as this leader lifts the suspicion.
-    /// A leader that has not committed in its term serves no requests, so it may always try.
+    /// True if a leadership transfer is expected to elect its target. The check is needed because the target's campaign
+    /// deposes this leader even if the campaign fails, and without a leader no replica's suspect state can be cleared.
+    /// A voter therefore counts as clean only after it has responded without the suspect flag, not as soon as this
+    /// leader clears that state. A leader that has not committed in its term serves no requests, so it may always
+    /// attempt a transfer.
     /// </summary>
     private bool CanElectSuccessor() =>
         !state.HasCommittedOwnTerm
@@ -107,7 +109,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
         {
             { IsSelf: true } => state.IsSuspect ? VoterState.Suspect : VoterState.Clean,
             null or { IsLost: true } or { AckedSequence: 0 } => VoterState.Unavailable,
-            // may be only suspect; assume the worse
+            // The leader cannot tell whether the voter is refilling or only suspect, so assume the worse case.
             { ReportsSuspect: true } or { HasLostTail: true } => VoterState.Refilling,
             _ => VoterState.Clean,
         };

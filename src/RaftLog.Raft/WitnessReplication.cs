@@ -4,12 +4,12 @@ namespace RaftLog.Raft;
 
 /// <summary>
 /// Decides which entries a leader sends to its witnesses (ADR 0012). While the full replicas can commit on their own, a
-/// witness only gets committed entries, periodically. When they fall behind, it also gets the entries that need only
-/// its acknowledgement to commit.
+/// witness only gets committed entries, periodically. When the full replicas fall behind, the witness also gets the
+/// entries that need only its acknowledgement to commit.
 /// </summary>
 /// <remarks>
 /// A witness therefore never knows of an entry that no full replica has. Entries after the witness's log end were
-/// committed without it, and a full replica that has them all can win its vote.
+/// committed without the witness, and a full replica that has all those entries can win the witness's vote.
 /// </remarks>
 internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
 {
@@ -42,7 +42,8 @@ internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
 
     public void Tick()
     {
-        // Under steady load replicas never reach the current log end, so lag is measured against an earlier sample.
+        // Under steady load replicas never reach the current log end, so lag is measured against a log end that was
+        // sampled earlier.
         var held = peers.AckableByCopies();
         if (held >= _catchUpTarget.End)
         {
@@ -62,8 +63,8 @@ internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
     }
 
     /// <summary>
-    /// True if a full replica lacks entries whose commit relied on a witness. If the other full replicas failed, it
-    /// could not take over.
+    /// True if a full replica lacks entries whose commit relied on a witness. If the other full replicas failed, this
+    /// full replica could not become leader.
     /// </summary>
     public bool IsAheadOf(Progress copy)
     {

@@ -16,7 +16,7 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
     /// <summary>The reading after the last jump; null while the clock is trusted.</summary>
     private Reading? _jumped;
 
-    /// <summary>The wall clock's lead over the time predicted by the monotonic clock.</summary>
+    /// <summary>The amount by which the wall clock is ahead of the time that the monotonic clock predicts.</summary>
     internal TimeSpan Deviation => _trusted.Deviation(time);
 
     /// <summary>The time for which the clock must run steadily after the last jump.</summary>

@@ -7,7 +7,7 @@ namespace RaftLog.Replication;
 
 /// <summary>
 /// Deletes the logs of replicas that were removed from their groups. Their terms and votes stay in the journal, because
-/// members that have not seen the removal still count them.
+/// members that have not seen the removal still count these replicas as voters.
 /// </summary>
 internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
 {
@@ -34,7 +34,7 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
 
     /// <summary>
     /// Returns the journal record to keep for a removed replica. Its term is at least the term of the removal, so that
-    /// it rejects a stale leader that would still count its acknowledgements.
+    /// the replica rejects a stale leader that would still count the replica's acknowledgements.
     /// </summary>
     internal static JournaledReplica Emptied(in JournaledReplica replica, Term term)
     {

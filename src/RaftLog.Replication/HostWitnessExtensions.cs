@@ -38,7 +38,7 @@ public static class HostWitnessExtensions
     /// <summary>
     /// Deletes a witness that is absent from a reported configuration. The witness is kept if the reporting leader or a
     /// later leader has sent it entries after that configuration. A witness stores no configurations, but those entries
-    /// show that it belongs to a newer, unreported one. Blocks.
+    /// show that the witness belongs to a newer configuration that has not been reported yet. Blocks.
     /// </summary>
     /// <param name="host">The broker.</param>
     /// <param name="id">The partition.</param>

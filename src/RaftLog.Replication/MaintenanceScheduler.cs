@@ -161,7 +161,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
             return;
         }
 
-        // The reserve is refilled before produces resume, but leaves some space for committed offsets.
+        // Refill the disk reserve before produces resume, but leave some free space for consumer offset commits.
         var freeMin = _space.RejectBelow(space.Total);
         space = space with { Free = space.Free - _environment.Directory.Reserve.Refill(space.Free - (freeMin / 2)) };
         _services.SetDiskHeadroom(space.Free - freeMin);

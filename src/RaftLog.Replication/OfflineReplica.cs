@@ -81,7 +81,8 @@ public sealed class OfflineReplica : IDisposable
 
     /// <summary>
     /// Makes this replica the only voter in <paramref name="term"/>, appends <paramref name="command"/> and closes the
-    /// log. The state journal gets the term last. After a crash before that, repeat the call with the same term.
+    /// log. The term is written to the state journal last. If the process crashes before that write, repeat the call
+    /// with the same term.
     /// </summary>
     /// <exception cref="StorageFailedException">The log cannot be written.</exception>
     /// <exception cref="StateJournalFailedException">The state journal cannot be written.</exception>
@@ -105,7 +106,7 @@ public sealed class OfflineReplica : IDisposable
     {
         public void Schedule(IFlushable flushable)
         {
-            // The caller flushes.
+            // Nothing is scheduled, because the caller flushes on its own thread.
         }
     }
 }

@@ -17,7 +17,8 @@ public sealed record ReplicaDescription(Member Self)
     public bool IsCorrupt { get; init; }
 
     /// <summary>
-    /// True if the replica is closed, and does not vote, until the survivor of an unclean election becomes leader.
+    /// True if the replica stays closed, and does not vote, until the replica chosen in an unclean election becomes
+    /// leader.
     /// </summary>
     public bool IsClosed { get; init; }
 

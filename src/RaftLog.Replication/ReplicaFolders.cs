@@ -8,8 +8,8 @@ internal static class ReplicaFolders
     private const string WitnessSuffix = ".witness";
 
     /// <summary>
-    /// The topic id makes the name unique. The topic name is for readability, and is truncated to fit the 255-byte file
-    /// name limit.
+    /// Returns a replica's directory name. The topic id makes the name unique. The topic name is for readability, and
+    /// is truncated to fit the 255-byte file name limit.
     /// </summary>
     internal static string Of(TopicPartition name, RaftGroupId id)
     {

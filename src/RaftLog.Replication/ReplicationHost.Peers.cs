@@ -140,7 +140,10 @@ public sealed partial class ReplicationHost
         }
     }
 
-    /// <summary>Excludes single-replica groups, whose leadership cannot be transferred.</summary>
+    /// <summary>
+    /// Counts the groups that this broker leads. Excludes single-replica groups, whose leadership cannot be
+    /// transferred.
+    /// </summary>
     private int CountLeadersWithPeers() => AllReplicas().Count(group => group.IsLeaderWithPeers);
 
     private void OnLivenessChanged()
@@ -153,8 +156,8 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>
-    /// The lost broker's followers start elections. Local leaders, even if quiesced, mark that broker's replicas as
-    /// lost.
+    /// Handles the loss of a broker. Local followers in the groups that it led start elections. Local leaders, even if
+    /// quiesced, mark that broker's replicas as lost.
     /// </summary>
     private void OnBrokerLost(NodeId broker)
     {

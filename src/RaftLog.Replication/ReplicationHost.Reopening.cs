@@ -57,7 +57,7 @@ public sealed partial class ReplicationHost
         }
     }
 
-    /// <summary>Blocks.</summary>
+    /// <summary>Reopens a stopped replica. Blocks.</summary>
     private void Reopen(RaftReplica replica, LogCorruption? corruption)
     {
         lock (_replaceLock)

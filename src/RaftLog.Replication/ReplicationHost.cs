@@ -100,7 +100,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _ticks = TickThread.Start(environment.Time, Tick, environment.Options.TickInterval);
     }
 
-    /// <summary>Deadlines of parked requests.</summary>
+    /// <summary>The deadlines of delayed requests, such as long-polling fetches.</summary>
     public DeadlineWheel Deadlines { get; }
 
     /// <summary>Marks replicas as suspect after a data directory rollback.</summary>

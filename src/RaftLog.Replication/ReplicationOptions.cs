@@ -66,14 +66,14 @@ public sealed record ReplicationOptions
     public long UncommittedBytesMax { get; init; } = 64 << 20;
 
     /// <summary>
-    /// The broker-wide limit on those bytes. An idle group may still append one batch; a large batch only while the
-    /// total is below twice this limit.
+    /// The broker-wide limit on leaders' bytes that are uncommitted or not on disk. A group with no such bytes may
+    /// still append one batch. If that batch is large, the total must be below twice this limit.
     /// </summary>
     public long UncommittedBytesTotalMax { get; init; } = 256 << 20;
 
     /// <summary>
-    /// The broker-wide limit on unwritten bytes, with the same exception for idle groups. Above it, followers drop
-    /// records, which the leader resends.
+    /// The broker-wide limit on unwritten bytes. Idle groups have the same exception as in
+    /// <c>UncommittedBytesTotalMax</c>. Above the limit, followers drop records, which the leader resends.
     /// </summary>
     public long UnwrittenBytesTotalMax { get; init; } = 1 << 30;
 
@@ -119,7 +119,7 @@ public sealed record ReplicationOptions
 
     /// <summary>
     /// The number of pump rounds that a thread runs before handing the group to the thread pool. Simulations must never
-    /// reach it.
+    /// reach this limit.
     /// </summary>
     internal int DrainRoundsMax { get; init; } = 4;
 
@@ -140,8 +140,8 @@ public sealed record ReplicationOptions
     public TimeSpan ClockDeviationMax { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// The time that the wall clock must run steadily after a jump before age-based deletion resumes. At least a day
-    /// after a forward jump of more than a day.
+    /// The time that the wall clock must run steadily after a jump before age-based deletion resumes. The wait is at
+    /// least a day after a forward jump of more than a day.
     /// </summary>
     public TimeSpan ClockSettlingTime { get; init; } = TimeSpan.FromMinutes(10);
 }

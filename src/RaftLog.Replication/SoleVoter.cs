@@ -22,8 +22,8 @@ internal readonly record struct SoleVoter(NodeId Node, JournaledReplica Before, 
         new(Term, Node, Before.ReplicaUuid, (Before.Flags & ReplicaFlags.MemoryDurability) | ReplicaFlags.HasLog);
 
     /// <summary>
-    /// Appends the configuration unless an interrupted attempt did, then <paramref name="command"/> unless it is empty,
-    /// and closes the log.
+    /// Appends the single-voter configuration, unless an interrupted attempt has already appended it. Then appends
+    /// <paramref name="command"/>, if it is not empty, and closes the log.
     /// </summary>
     /// <exception cref="StorageFailedException">The entries are not durable.</exception>
     internal void WriteLog(

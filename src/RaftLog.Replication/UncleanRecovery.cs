@@ -123,7 +123,8 @@ public sealed class UncleanRecovery
     /// <summary>
     /// Applies an unclean election to a replica that is not the survivor, including an old disk of the survivor's
     /// broker. Closes the replica so that it neither votes nor serves, and quarantines its log once the survivor has
-    /// led. Until then the log is kept, because it may be the next best if the survivor is also lost.
+    /// become leader. Until then the log is kept, because it may be the best remaining copy if the survivor is also
+    /// lost.
     /// </summary>
     /// <param name="id">The partition.</param>
     /// <param name="name">The partition's name.</param>
@@ -163,7 +164,8 @@ public sealed class UncleanRecovery
 
     /// <summary>
     /// Quarantines the log of a state machine's replica that is not open, after a recovery from another broker (ADR
-    /// 0030). The replica then opens empty and refilling, in <paramref name="term"/>. Durable on return.
+    /// 0030). The replica then opens empty and refilling, in <paramref name="term"/>. The changes are durable when the
+    /// method returns.
     /// </summary>
     public void QuarantineStateMachine(RaftGroupId id, string folder, Term term)
     {
@@ -179,7 +181,7 @@ public sealed class UncleanRecovery
 
     /// <summary>
     /// Quarantines the replica and the witness of a partition that the metadata does not list, and removes both from
-    /// the state journal. Neither is open.
+    /// the state journal. The replica and the witness must not be open.
     /// </summary>
     /// <returns>True when the replica had a log.</returns>
     public bool QuarantineUnknown(RaftGroupId id, TopicPartition name)

@@ -16,7 +16,7 @@ internal sealed class WitnessState : IReplicatedState
 
     public void WriteSnapshot(IBufferWriter<byte> output)
     {
-        // The log itself writes the terms.
+        // There is no state to write. The log itself stores the terms.
     }
 
     public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)

@@ -9,7 +9,8 @@ namespace RaftLog.Replication;
 
 /// <summary>
 /// The open witnesses of this broker (ADR 0012). A witness has a directory, term and vote separate from any full
-/// replica of the same partition. A broker can therefore open either while the other's files await deletion.
+/// replica of the same partition. A broker can therefore open a witness while the full replica's files await deletion,
+/// and vice versa.
 /// </summary>
 internal sealed class Witnesses(
     ReplicationEnvironment environment,

@@ -7,8 +7,8 @@ namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
 /// A FIFO queue of appends to one peer whose entries must be read from disk. While a group has an append queued, all
-/// its later appends are queued too. Otherwise they would overtake on the urgent lane and be rejected. The group is
-/// released once the peer has received its last queued append.
+/// its later appends are queued too. Otherwise the later appends would use the urgent lane, arrive before the queued
+/// append and be rejected. The group stops using this queue once the peer has received the group's last queued append.
 /// </summary>
 internal sealed class CatchUpQueue(PeerLink link, TransportContext context, CatchUpReader reader)
 {
@@ -91,7 +91,9 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         Schedule();
     }
 
-    /// <summary>Handles a pong, which confirms that the peer has received everything sent before that fence.</summary>
+    /// <summary>
+    /// Handles a pong, which confirms that the peer has received everything sent before the matching ping.
+    /// </summary>
     internal void OnPong(ulong number)
     {
         if (Volatile.Read(ref _groupCount) == 0)

@@ -36,8 +36,8 @@ internal readonly record struct SenderLimits(
 /// </summary>
 /// <remarks>
 /// A message is encoded when it is queued, so only bytes and payload references are retained. On an idle lane the
-/// calling thread writes inline, which saves a thread wake-up. On a busy lane that would cost one system call per
-/// message, so a thread-pool thread writes instead and batches the messages queued in the meantime.
+/// calling thread writes inline, which saves a thread wake-up. On a busy lane inline writes would cost one system call
+/// per message, so a thread-pool thread writes instead and batches the messages queued in the meantime.
 /// </remarks>
 internal sealed class FrameSender : IThreadPoolWorkItem
 {
@@ -213,7 +213,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         TrySendCall(id, kind: 0, failed, response, isResponse: true);
 
     /// <summary>
-    /// Queues a heartbeat. It replaces one that was not sent yet, because only the newest digest counts.
+    /// Queues a heartbeat. It replaces any heartbeat that is still queued, because only the newest digest counts.
     /// </summary>
     internal bool TrySendHeartbeat(SleepDigest digest)
     {

@@ -6,7 +6,8 @@ namespace RaftLog.PeerProtocol.Connections;
 /// sender instead, where heartbeats have priority.
 /// </summary>
 /// <remarks>
-/// A ping periodically follows the entries. Its number encodes the total bytes written before it. Not thread-safe.
+/// A ping periodically follows the entries. The ping's number encodes the total bytes written before it. Not
+/// thread-safe.
 /// </remarks>
 /// <param name="bytesMax">The in-flight bytes at which writing pauses. A single write may overshoot this limit.</param>
 internal struct InFlightWindow(long bytesMax)

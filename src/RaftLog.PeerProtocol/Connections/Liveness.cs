@@ -9,8 +9,8 @@ internal sealed class Liveness
     private int _idleTicks;
 
     /// <summary>
-    /// Records a sign of life: bytes arrived, or a large write completed. Kernel buffers alone cannot absorb large
-    /// writes for long.
+    /// Records a sign of life: bytes arrived, or a large write completed. Completed large writes show that the peer is
+    /// reading, because the kernel buffers would otherwise soon be full.
     /// </summary>
     internal void RecordActivity()
     {

@@ -163,7 +163,8 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         Sender.Close();
         Calls.FailAll($"The connection to node {Handshake.Peer.Node} was lost before the response arrived: {reason}.");
 
-        // Dispose only the socket. That ends the pending read, and the stream must not be disposed before then.
+        // Dispose only the socket. Doing so ends the pending read. The stream must not be disposed until that read has
+        // ended.
         _socket.Dispose();
         _ended.TrySetResult();
     }

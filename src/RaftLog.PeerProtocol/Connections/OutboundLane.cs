@@ -45,8 +45,8 @@ internal sealed class OutboundLane : IAsyncDisposable
     internal OutboundConnection? RaftConnection => Current is { Handshake.IsCallsOnly: false } current ? current : null;
 
     /// <summary>
-    /// Completes when a handshake has passed the peer's rollback check of this broker's data directory, or a connection
-    /// attempt has failed.
+    /// Completes when a connection attempt has failed, or when a handshake has succeeded and the peer found no rollback
+    /// of this broker's data directory.
     /// </summary>
     internal Task FirstAttempt => _firstAttempt.Task;
 

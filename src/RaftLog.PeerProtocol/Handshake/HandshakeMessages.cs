@@ -11,8 +11,8 @@ internal sealed record HandshakeIdentity(NodeId Node, Guid NodeUuid, Guid Incarn
 }
 
 /// <summary>
-/// The dialler's first message. <c>Generation</c> is its data directory's generation, or 0 from earlier releases, which
-/// do not send it.
+/// The dialler's first message. <c>Generation</c> is the generation of the dialler's data directory. It is 0 if the
+/// dialler runs an earlier release, which does not send the field.
 /// </summary>
 internal sealed record Hello(
     PeerVersionRange Versions,

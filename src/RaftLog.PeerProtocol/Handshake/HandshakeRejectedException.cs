@@ -1,6 +1,6 @@
 namespace RaftLog.PeerProtocol.Handshake;
 
-/// <summary>One side rejected the handshake. Blast radius: the connection.</summary>
+/// <summary>One side rejected the handshake. Only this connection is affected.</summary>
 /// <param name="code">The reason code.</param>
 /// <param name="message">The reason and the remedy, for the operator.</param>
 internal sealed class HandshakeRejectedException(HandshakeRejectionCode code, string message) : Exception(message)

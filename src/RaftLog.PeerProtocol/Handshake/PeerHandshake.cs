@@ -85,8 +85,8 @@ internal sealed class PeerHandshake(
             var proof = SecretProof.OfDialler(secret, helloBytes, challenge);
             Require(await stream.ReadAsync(HandshakeCodec.ProofType, cancellationToken), proof);
 
-            // Persist the generation before this incarnation's first Raft message, so that a later rollback of its
-            // directory is detected.
+            // Persist the peer's directory generation before accepting any Raft message from this run of the peer, so
+            // that a later rollback of the peer's directory is detected.
             if (generations is not null && hello.Generation > lastSeen)
                 await generations.RecordPeerGenerationAsync(peer, hello.Generation);
             var own = SecretProof.OfAcceptor(secret, helloBytes, challenge, proof);

@@ -59,7 +59,8 @@ internal struct Beat
         beat.IsSuspect = message.Suspect;
         beat.SuspectNonce = message.SuspectNonce;
 
-        // The round trip ensures that no field is lost, even if a later version of the Raft core sets more fields.
+        // Converting the row back and comparing it with the message ensures that no field is lost, even if a later
+        // version of the Raft core sets more fields.
         return beat.ToMessage(message.From, message.To) == message;
     }
 
@@ -87,15 +88,16 @@ internal struct Beat
         };
 
     /// <summary>
-    /// True if this row implies the unsent row <paramref name="earlier"/>, so that only this row must be sent.
+    /// True if this row carries all the information of the unsent row <paramref name="earlier"/>, so that only this row
+    /// must be sent.
     /// </summary>
     /// <remarks>
     /// Dropping the earlier row is equivalent to message loss, so it is always safe for Raft. The conditions ensure
     /// that nothing a replica waits for is lost. Both rows must have the same replicas and term. The sequence must not
     /// decrease, so this row confirms every read and lease that the earlier row confirms. The match, ackable and commit
-    /// indexes must not decrease, so the in-flight window and the commit index advance as far. The last index must not
-    /// decrease and the suspect state must be equal, so a response sent after a refill cannot hide evidence of a lost
-    /// log tail.
+    /// indexes must not decrease, so the in-flight window and the commit index advance at least as far as with the
+    /// earlier row. The last index must not decrease and the suspect state must be equal, so a response sent after a
+    /// refill cannot hide evidence of a lost log tail.
     /// </remarks>
     internal readonly bool Supersedes(in Beat earlier) =>
         Kind == earlier.Kind

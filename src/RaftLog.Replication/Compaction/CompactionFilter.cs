@@ -11,7 +11,10 @@ namespace RaftLog.Replication.Compaction;
 /// </summary>
 internal sealed class CompactionFilter : IRecordSelector
 {
-    /// <summary>Higher than the limit that batches were validated against when produced.</summary>
+    /// <summary>
+    /// The decompression limit for compaction. It is higher than the limit that the batches had to meet when they were
+    /// produced.
+    /// </summary>
     private const int DecompressedBytesMax = 128 << 20;
 
     private readonly CompactionOrder _order;
@@ -19,7 +22,7 @@ internal sealed class CompactionFilter : IRecordSelector
     private readonly KeyMap _keys;
     private readonly BatchFilter _filter = new(DecompressedBytesMax);
 
-    // The producers with a retained record since their last marker.
+    // The producers for which compaction has kept a record since their last transaction marker.
     private readonly HashSet<long> _awaitingMarker = [];
     private readonly CompactionProgress _before;
     private readonly Offset _horizon;
@@ -50,7 +53,10 @@ internal sealed class CompactionFilter : IRecordSelector
         _horizon = Offset.Min(order.Horizon, before.End);
     }
 
-    /// <summary>Transactional records in these ranges may have been aborted, so they supersede nothing.</summary>
+    /// <summary>
+    /// Transactional records in these ranges may have been aborted, so they never cause an earlier record with the same
+    /// key to be removed.
+    /// </summary>
     internal UndecidedRange[] Undecided { get; init; } = [];
 
     /// <summary>False once <see cref="IndexEntry"/> has declined an entry.</summary>
@@ -96,7 +102,8 @@ internal sealed class CompactionFilter : IRecordSelector
     }
 
     /// <summary>
-    /// Replaces <see cref="IndexEntry"/> for a corrupt range. Its keys are unknown, so it supersedes nothing.
+    /// Called instead of <see cref="IndexEntry"/> for a corrupt range. The range's keys are unknown, so it causes no
+    /// earlier record to be removed.
     /// </summary>
     internal bool IndexCorruptRange(LogCorruption range)
     {
@@ -121,7 +128,8 @@ internal sealed class CompactionFilter : IRecordSelector
         if (entry.BaseOffset >= _end)
             return EntryAction.Keep;
 
-        // An order is stored after the range it covers, so any order found here is obsolete.
+        // A compaction order is stored after the range that it covers, so any order inside the range being compacted is
+        // obsolete.
         if (entry.Kind != EntryKind.Data)
             return CompactionOrder.IsCompactionOrder(payload) ? EntryAction.Drop : EntryAction.Keep;
 

@@ -19,7 +19,7 @@ namespace RaftLog.Replication.Compaction;
 /// open transaction starts in the range.
 /// </param>
 /// <param name="Horizon">The offset below which tombstones and markers are also removed.</param>
-/// <param name="Marks">The future positions of the horizon, ascending.</param>
+/// <param name="Marks">The offsets to which the horizon will advance as tombstones expire, ascending.</param>
 /// <param name="RetainedBatchOffsets">
 /// The base offsets of the batches that the producer state refers to, ascending. Their headers are kept.
 /// </param>

@@ -7,19 +7,19 @@ internal sealed class CompactionOrders
 {
     private readonly Queue<(LogIndex Index, CompactionOrder Order)> _uncommitted = new();
 
-    /// <summary>The last committed order.</summary>
+    /// <summary>The last committed compaction order.</summary>
     internal CompactionOrder LastCommitted { get; private set; } = CompactionOrder.None;
 
     /// <summary>True if an uncommitted order follows <see cref="LastCommitted"/>.</summary>
     internal bool HasUncommitted => _uncommitted.Count > 0;
 
-    /// <summary>The last appended order, serialized for snapshots; empty if there is none.</summary>
+    /// <summary>The last appended compaction order, serialized for snapshots; empty if there is none.</summary>
     internal ReadOnlyMemory<byte> Last { get; private set; }
 
     /// <summary>The offset up to which all replicas had compacted, according to the last appended order.</summary>
     internal Offset MarkedEnd { get; private set; }
 
-    /// <summary>The end offset of the last appended order.</summary>
+    /// <summary>The end offset of the last appended compaction order.</summary>
     internal Offset OrderedEnd { get; private set; }
 
     /// <summary>

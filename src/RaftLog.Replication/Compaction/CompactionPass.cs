@@ -49,8 +49,8 @@ internal sealed class CompactionPass(
             return RewriteStatus.More;
         filter.EndIndexing();
 
-        // An empty scan means that the range was trimmed, which fulfills the order, or that the log was closed, which
-        // does not.
+        // An empty scan has two possible causes. If the range was trimmed, the compaction order is fulfilled. If the
+        // log was closed, the order is not fulfilled.
         var first = log.SegmentBoundaries[0];
         if (filter.EndIndex <= first.FirstIndex && filter.Outcome.End > first.BaseOffset)
             return RewriteStatus.LogChanged;

@@ -16,12 +16,15 @@ internal readonly struct CompactionPlanner(
     long? nowMs
 )
 {
-    /// <summary>With this many marks, a tombstone is kept at most about one sixteenth longer than necessary.</summary>
+    /// <summary>
+    /// The maximum number of <c>CleanMark</c>s in a compaction order. With this many marks, a tombstone is kept at most
+    /// about one sixteenth longer than necessary.
+    /// </summary>
     internal const int MarksMax = 32;
 
     /// <summary>
-    /// True if some tombstones or markers have not started their retention period, which depends on the other replicas'
-    /// progress.
+    /// True if some tombstones or markers have not started their retention period. That period starts only when every
+    /// replica has compacted past them.
     /// </summary>
     internal static bool WantsMark(CompactionOrder last, CompactionProgress progress) =>
         progress.Expiring?.Last >= MarkedEnd(last);
@@ -35,7 +38,8 @@ internal readonly struct CompactionPlanner(
         && HasPassed(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
 
     /// <summary>
-    /// Returns the next order, with <c>RetainedBatchOffsets</c> copied from the last order, or null if none is due.
+    /// Returns the next compaction order, with <c>RetainedBatchOffsets</c> copied from the last order, or null if none
+    /// is due.
     /// </summary>
     /// <param name="last">The last order, which the leader has executed.</param>
     /// <param name="progress">The result of that order.</param>
@@ -59,8 +63,8 @@ internal readonly struct CompactionPlanner(
         order.Marks.IsEmpty ? order.Horizon : order.Marks[^1].End;
 
     /// <summary>
-    /// If there are too many marks, drops the mark whose neighbors are closest in time. Its tombstones then expire with
-    /// the next mark.
+    /// If there are too many marks, drops the mark whose neighbors are closest in time. The tombstones that the dropped
+    /// mark covered then expire with the next mark.
     /// </summary>
     private static ImmutableArray<CleanMark> Thinned(ImmutableArray<CleanMark> marks) =>
         marks.Length <= MarksMax
@@ -90,8 +94,8 @@ internal readonly struct CompactionPlanner(
                 end = next.BaseOffset;
                 isOverdue |= HasPassed(settings.MaxLagMs, segment.CreatedTimeMs);
 
-                // Prorate: cleanEnd may fall inside this segment, because an earlier leader had different segment
-                // boundaries.
+                // Count only the uncompacted share of the segment's bytes. cleanEnd may fall inside this segment,
+                // because an earlier leader had different segment boundaries.
                 dirtyBytes += segment.Bytes * Math.Min(1, (double)(end - cleanEnd) / (end - segment.BaseOffset));
             }
 

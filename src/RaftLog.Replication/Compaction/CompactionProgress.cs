@@ -29,8 +29,9 @@ public sealed record CompactionProgress(Offset End, Offset Horizon)
     internal (Offset First, Offset Last)? Expiring { get; init; }
 
     /// <summary>
-    /// Set if a pass has skipped a corrupt segment: the progress before that pass, which holds for the whole log. Only
-    /// that progress is stored, and compaction returns to it after the repair.
+    /// The progress from before the pass that skipped a corrupt segment; null if no segment was skipped. Only this
+    /// earlier progress is valid for the whole log. It is the value stored on disk, and compaction resumes from it
+    /// after the repair.
     /// </summary>
     internal CompactionProgress? BeforeCorruption { get; init; }
 
@@ -69,6 +70,8 @@ public sealed record CompactionProgress(Offset End, Offset Horizon)
         return bytes;
     }
 
-    /// <summary>True if the order needs no more work. An order that ends before <c>End</c> is obsolete.</summary>
+    /// <summary>
+    /// True if the compaction order needs no more work. An order that ends before <c>End</c> is obsolete.
+    /// </summary>
     internal bool Satisfies(CompactionOrder order) => End > order.End || (End == order.End && Horizon >= order.Horizon);
 }

@@ -25,7 +25,7 @@ internal sealed class KeyMap
     private readonly (int Home, Slot Slot)[] _waiting = new (int, Slot)[32];
     private int _waitingCount;
 
-    // Paged, so that growing the map creates no garbage.
+    // The slots are split into pages, so that growing the map creates no garbage.
     private Slot[][] _pages = [];
     private ulong[] _superseded = [];
     private SipHash _hash;

@@ -61,7 +61,9 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             var status => status,
         };
 
-    /// <summary>Reports missing offsets as corruption. Returns null if compaction accounts for them.</summary>
+    /// <summary>
+    /// Reports missing offsets as corruption. Returns null if compaction may have removed the offsets.
+    /// </summary>
     private LogCorruption? FindLoss(Offset from, Offset end) =>
         end <= from || end <= partition.Status.CompactionEnd
             ? null
@@ -89,7 +91,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
     /// range.
     /// </param>
     /// <param name="DecidedEnd">
-    /// The list is complete below this offset: the range's end, unless there is a loss.
+    /// The offset below which the list is complete. It is the range's end, unless offsets are corrupt or missing.
     /// </param>
     /// <param name="Loss">
     /// Corrupt or missing offsets that may have held the marker of a transaction in the range; null for none.
@@ -102,8 +104,9 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
     private readonly record struct Outcome(Offset From, Offset End, bool? IsAborted);
 
     /// <summary>
-    /// Reads the range, and beyond it until its transactions have ended or <paramref name="limit"/> is reached, where
-    /// the history takes over.
+    /// Reads the range, and continues past its end until all transactions in the range have ended or
+    /// <paramref name="limit"/> is reached. The in-memory <c>AbortedHistory</c> covers the transactions that end after
+    /// the limit.
     /// </summary>
     private sealed class Pass(AbortedScan scan, Offset from, Offset end, Offset limit)
     {
@@ -212,7 +215,8 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
                 )
                     continue;
 
-                // The history has evicted more since this was cached, possibly including this transaction.
+                // The cached scan found no marker, but stopped before the current limit. AbortedHistory has since
+                // evicted more transactions, possibly including this one, so the cached result cannot be used.
                 if (known.IsAborted is null && known.End < limit)
                     continue;
                 Open.Remove(producerId);

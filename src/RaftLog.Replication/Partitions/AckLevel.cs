@@ -3,7 +3,7 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>The point at which a produce is acknowledged (Kafka's <c>acks</c>).</summary>
 public enum AckLevel : byte
 {
-    /// <summary>Never (acks=0). The batch is appended like any other.</summary>
+    /// <summary>The produce is never acknowledged (acks=0). The batch is still appended normally.</summary>
     None,
 
     /// <summary>After the leader's append (acks=1), with no durability guarantee.</summary>

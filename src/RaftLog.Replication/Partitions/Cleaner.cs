@@ -34,7 +34,7 @@ public sealed class Cleaner : IIoJob
     private readonly HashSet<PartitionCompaction> _queued = [];
     private bool _isScheduled;
 
-    // Guards the rest, and is held during a step.
+    // Guards the remaining fields, and is held during a compaction step.
     private readonly Lock _stepLock = new();
 
     // A weak reference, so that an idle cleaner's memory is reclaimed and two maps never coexist.

@@ -4,8 +4,9 @@ namespace RaftLog.Replication.Partitions;
 public interface IPartitionWatcher
 {
     /// <summary>
-    /// The high watermark rose, leadership changed, the log start moved or the partition closed. Called outside the
-    /// group's pump; must not block. May be called once more after <see cref="Partition.Unwatch"/> when the two race.
+    /// Reports that the high watermark rose, leadership changed, the log start moved or the partition closed. Called
+    /// outside the group's pump; must not block. May be called once more after <see cref="Partition.Unwatch"/> if a
+    /// change happens concurrently with that call.
     /// </summary>
     /// <param name="partition">The partition that changed.</param>
     /// <param name="isOnlyWatcher">

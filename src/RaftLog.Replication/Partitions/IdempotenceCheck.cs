@@ -26,7 +26,8 @@ internal sealed class IdempotenceCheck(
     private bool _hasHadOtherMembers = !replica.Node.IsLoneVoter();
 
     /// <summary>
-    /// Loaded at the first produce, to include the batches that the broker rejected before this replica was open.
+    /// The recently rejected batches. They are loaded at the first produce, to include the batches that the broker
+    /// rejected before this replica was open.
     /// </summary>
     private RejectedBatches Rejections => _rejected ??= unopened.Take(replica.Id);
 
@@ -47,8 +48,8 @@ internal sealed class IdempotenceCheck(
         (original, inheritedStatus) = (default, ProduceStatus.Ok);
         if (batch.Marker is { } marker)
         {
-            // A duplicate marker waits for the current log end to commit, which covers the entry that ended its
-            // transaction.
+            // The response to a duplicate marker waits until the current log end is committed. The entry that ended the
+            // transaction is then committed too.
             original = new BatchMetadata(
                 -1,
                 -1,
@@ -106,8 +107,8 @@ internal sealed class IdempotenceCheck(
     }
 
     /// <summary>
-    /// Detects a missing first batch, which may have been rejected as too large before reaching the partition and will
-    /// be split and resent.
+    /// True if the first batch of a protocol v2 transaction has not arrived. That batch may have been rejected as too
+    /// large before reaching the partition, in which case the client splits and resends it.
     /// </summary>
     private bool IsFirstBatchMissing(in ProducedBatch batch, long nowMs) =>
         batch is { Verifier.IsProtocolV2: true, BaseSequence: not 0 } && !producers.IsKnown(batch.ProducerId, nowMs);
@@ -120,7 +121,7 @@ internal sealed class IdempotenceCheck(
     /// <remarks>
     /// An unknown producer may validly start at a nonzero sequence, because it keeps counting when its topic is deleted
     /// and recreated. A partition's first leader accepts such a batch immediately, since no earlier leader can have
-    /// rejected a predecessor. A later leader rejects the batch once. Clients retry in order, so if the same batch
+    /// rejected an earlier batch. A later leader rejects the batch once. Clients retry in order, so if the same batch
     /// arrives first again, nothing is missing.
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)

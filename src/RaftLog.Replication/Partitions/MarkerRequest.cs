@@ -58,7 +58,7 @@ internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
             return true;
 
         // Timestamps from different coordinators are not comparable. A new coordinator's duplicate marker is harmless,
-        // because it starts no transaction until that marker is appended.
+        // because that coordinator starts no transaction until that marker is appended.
         return producer.LastMarker is { } last
             && (last.ProducerEpoch, last.CoordinatorEpoch) == (Marker.ProducerEpoch, Marker.CoordinatorEpoch)
             && Marker.TimestampMs <= last.TimestampMs;

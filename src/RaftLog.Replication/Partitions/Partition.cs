@@ -101,8 +101,8 @@ public sealed class Partition : IReplicaListener
     public long SizeInBytes => _log.Bytes;
 
     /// <summary>
-    /// True while this replica may have lost acknowledged entries and its leader is refilling it. Until then it votes
-    /// as a suspect.
+    /// True while this replica may have lost acknowledged entries and its leader is refilling it. Until the refill
+    /// ends, its vote counts as that of a suspect replica.
     /// </summary>
     public bool IsRefilling => Volatile.Read(ref _isRefilling);
 
@@ -138,7 +138,7 @@ public sealed class Partition : IReplicaListener
     /// <summary>
     /// The reason that this replica rejects produces: <see cref="DiskFailure.Full"/>, or
     /// <see cref="DiskFailure.Resources"/> for a lack of file descriptors or kernel memory. Null while the storage
-    /// accepts them.
+    /// accepts writes.
     /// </summary>
     public DiskFailure? StorageShortage =>
         Replica.Backlog.StallCause?.Failure ?? (_services.IsOutOfDiskSpace ? DiskFailure.Full : null);
@@ -147,8 +147,8 @@ public sealed class Partition : IReplicaListener
     public CompactionProgress CompactionProgress => Compaction.Progress;
 
     /// <summary>
-    /// The offset below which tombstones and markers may be removed at any time. The records they canceled are already
-    /// gone.
+    /// The offset below which tombstones and markers may be removed at any time. Compaction has already removed the
+    /// records that they deleted or aborted.
     /// </summary>
     public Offset CompactionHorizon => Compaction.Horizon;
 
@@ -334,8 +334,8 @@ public sealed class Partition : IReplicaListener
 
     /// <summary>
     /// Sets the preferred leader, or <see cref="NodeId.None"/> for none. Call this on every replica. Any other leader
-    /// periodically tries to transfer leadership once the preferred replica is in sync and its broker is stable. A
-    /// changed preference does not wait for that stability.
+    /// periodically tries to transfer leadership once the preferred replica is in sync and its broker is stable. When
+    /// the preferred leader has just been changed, the transfer does not wait for the broker to be stable.
     /// </summary>
     public void PreferLeader(NodeId node) => Replica.Handover.Prefer(node);
 
@@ -446,7 +446,8 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>
-    /// Skips a failed replica, which may have stopped during replay and so may not know every open transaction.
+    /// Updates the last stable offset. Skips a failed replica, which may have stopped during replay and so may not know
+    /// every open transaction.
     /// </summary>
     private void AdvanceTransactions()
     {

@@ -51,13 +51,15 @@ internal sealed class PartitionCompaction : IDeferred
 
     internal Partition Partition { get; }
 
-    /// <summary>Thread-safe.</summary>
+    /// <summary>This replica's compaction progress. Thread-safe.</summary>
     internal CompactionProgress Progress => _progress;
 
-    /// <summary>The horizon of the last committed order. Thread-safe.</summary>
+    /// <summary>
+    /// The offset below which the last committed compaction order removes tombstones and markers. Thread-safe.
+    /// </summary>
     internal Offset Horizon => _order.Horizon;
 
-    /// <summary>True until this replica has executed the last committed order. Thread-safe.</summary>
+    /// <summary>True until this replica has executed the last committed compaction order. Thread-safe.</summary>
     internal bool IsPending => !_progress.Satisfies(_order);
 
     /// <summary>
@@ -65,7 +67,9 @@ internal sealed class PartitionCompaction : IDeferred
     /// </summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
-    /// <summary>Resumes pending work or, on a leader, checks whether a new order is due. Thread-safe.</summary>
+    /// <summary>
+    /// Resumes pending work or, on a leader, checks whether a new compaction order is due. Thread-safe.
+    /// </summary>
     internal void Check(bool mayOrder)
     {
         if (_cleaner.Options.IsPaused)
@@ -122,7 +126,9 @@ internal sealed class PartitionCompaction : IDeferred
 
     void IDeferred.Deliver() => _cleaner.Add(this);
 
-    /// <summary>Passes the order to the cleaner once its whole range is durable in closed local segments.</summary>
+    /// <summary>
+    /// Passes the compaction order to the cleaner once the order's whole range is durable in closed local segments.
+    /// </summary>
     private void Assign()
     {
         var progress = _progress;
@@ -133,10 +139,12 @@ internal sealed class PartitionCompaction : IDeferred
         )
             _progress = progress = complete;
 
-        // A skipped segment may hold values of deleted keys, so their tombstones have to wait for it.
+        // A corrupt segment that compaction skipped may hold values of deleted keys. Their tombstones must be kept
+        // until that segment is compacted too.
         _replica.CompactionTracker.End = progress.Complete.End;
 
-        // Use the horizon, not the end: an in-flight fetch may have read aborted records just before they were removed.
+        // Forget aborted transactions only below the tombstone horizon, not up to the end of the compacted range. An
+        // in-flight fetch may have read aborted records just before they were removed.
         Partition.ForgetAborted(progress.Complete.Horizon);
         if (
             progress.Satisfies(_order)
@@ -166,7 +174,8 @@ internal sealed class PartitionCompaction : IDeferred
         )
             return null;
 
-        // A trim into an open transaction raises the last stable offset to the log start offset.
+        // The last stable offset alone is not enough: if a trim removes the start of an open transaction, the last
+        // stable offset rises to the log start offset.
         var stableEnd = Offset.Min(
             Partition.Status.LastStableOffset,
             _state.Producers.FirstOpenOffset ?? _log.EndOffset
@@ -178,8 +187,8 @@ internal sealed class PartitionCompaction : IDeferred
             : Offset.Zero;
         var next = Planner().Next(_order, progress, cleanedByAll);
 
-        // Replicas that executed the last order skip an order that only adds a mark, so that order must keep the same
-        // batches.
+        // If the new compaction order only adds a CleanMark, replicas that executed the last order skip it. The new
+        // order must therefore retain the same batches as the last order.
         if (next is null || progress.Satisfies(next))
             return next;
         var retained = new List<Offset>();

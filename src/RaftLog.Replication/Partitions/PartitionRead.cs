@@ -20,7 +20,8 @@ public readonly record struct PartitionRead(ReadStatus Status, PartitionStatus P
     /// </summary>
     /// <remarks>
     /// Other overlapping transactions are omitted. A client drops a producer's records from the listed first offset
-    /// until it sees the marker, which compaction may have removed with the rest of the transaction.
+    /// until it sees the marker. Listing another transaction would be unsafe, because compaction may have removed its
+    /// marker with the rest of the transaction.
     /// </remarks>
     public IReadOnlyList<AbortedTransaction> ListAborted()
     {

@@ -96,8 +96,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     }
 
     /// <summary>
-    /// Serves a read_committed read of offsets that the aborted history has evicted. The returned status holds the
-    /// batches' aborted transactions.
+    /// Serves a read_committed read of offsets whose aborted transactions have been evicted from memory. The returned
+    /// status holds the batches' aborted transactions.
     /// </summary>
     private PartitionRead ReadEvicted(
         in PartitionStatus status,
@@ -138,7 +138,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             if (!isCurrent || found.Loss is not { } loss)
                 continue;
 
-            // The records before the first undecided transaction can be served.
+            // The records before the first transaction with an unknown outcome can be served.
             if (found.DecidedEnd > first && found.DecidedEnd < end)
                 end = found.DecidedEnd;
             else if (loss.Kind == CorruptionKind.Missing)
@@ -166,8 +166,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     }
 
     /// <summary>
-    /// Fails the read with the status of the corruption that follows the range. Reading that corruption also starts its
-    /// repair.
+    /// Fails a read of a range whose transaction outcomes are unknown. The error is the result of reading the corrupt
+    /// entries that follow the range. That read also starts their repair.
     /// </summary>
     private PartitionRead Reject(UndecidedRange range)
     {

@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Partitions;
 
 /// <summary>
 /// A partition leader's report to the controller, which clients see in Metadata. Reports may arrive late or more than
-/// once, so the report with the higher term wins, then the higher number.
+/// once. The controller therefore keeps the report with the higher term or, within a term, the higher number.
 /// </summary>
 /// <param name="Group">Topic id and partition.</param>
 /// <param name="Leader">The leader, which sends the report.</param>

@@ -25,7 +25,9 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     /// <summary>The ISR size; 0 on a non-leader. Thread-safe.</summary>
     internal int InSyncCount => Volatile.Read(ref _inSyncCount);
 
-    /// <summary>The replica count; during a joint phase, that of the smaller voter set. Thread-safe.</summary>
+    /// <summary>
+    /// The replica count. During a joint phase, it is the replica count of the smaller voter set. Thread-safe.
+    /// </summary>
     internal int ReplicaCount => Volatile.Read(ref _replicaCount);
 
     /// <summary>See <see cref="Partition.HasUnhealthyWitness"/>. Thread-safe.</summary>

@@ -9,7 +9,8 @@ namespace RaftLog.Replication.Partitions;
 public sealed record PartitionSettings
 {
     /// <summary>
-    /// The replicas required to acknowledge acks=all, if more than a majority. Capped at the replica count.
+    /// The number of replicas that must acknowledge an acks=all produce. It matters only if it exceeds a majority, and
+    /// is capped at the replica count.
     /// </summary>
     public int MinInSyncReplicas { get; init; } = 1;
 
@@ -49,8 +50,8 @@ public sealed record PartitionSettings
     public bool SyncsBeforeAck { get; init; } = true;
 
     /// <summary>
-    /// True for a coordinator's topic. Its writes do not throttle backlogged logs, or a bulk load would be throttled by
-    /// its own commits (ADR 0023).
+    /// True for a coordinator's topic. Writes to such a topic do not cause logs with a write backlog to be throttled.
+    /// Otherwise a bulk load would be throttled by its own commits (ADR 0023).
     /// </summary>
     public bool IsInternal { get; init; }
 

@@ -88,8 +88,8 @@ internal sealed class PartitionState : IReplicatedState
         && endOffset > _appendedStart;
 
     /// <summary>
-    /// Replay tolerates lost entries: a batch's producer state is lost with its records, and retention repeats a lost
-    /// trim.
+    /// Always true: replay may skip lost entries. A lost batch loses only its own records and producer state, and a
+    /// lost trim is repeated by retention.
     /// </summary>
     public bool MayLackEntries => true;
 

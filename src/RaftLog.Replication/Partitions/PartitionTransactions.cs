@@ -15,8 +15,9 @@ namespace RaftLog.Replication.Partitions;
 internal sealed class PartitionTransactions(ProducerTable producers, int abortedMax)
 {
     /// <summary>
-    /// A snapshot stores the evicted part of the history as an undecided range that starts here. Release 0.1.0 can read
-    /// that, and rejects read_committed fetches in the range instead of serving aborted records.
+    /// A sentinel start offset. A snapshot stores the offsets whose aborted transactions were evicted from memory as an
+    /// <c>UndecidedRange</c> with this start. Release 0.1.0 can read such a range, and rejects read_committed fetches
+    /// in the range instead of serving aborted records.
     /// </summary>
     private static readonly Offset EvictedRangeStart = new(-1);
 
@@ -24,12 +25,12 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     private readonly Queue<(Offset Marker, Offset StableBefore)> _uncommittedEnds = new();
 
     /// <summary>
-    /// The restored snapshot's last index. Its markers may be uncommitted, so the last stable offset is held until this
-    /// index commits.
+    /// The restored snapshot's last index. The markers that the snapshot covers may be uncommitted, so the last stable
+    /// offset does not advance until this index commits.
     /// </summary>
     private LogIndex _restoredIndex;
 
-    /// <summary>As of the last <see cref="Advance"/>; never moves back.</summary>
+    /// <summary>The last stable offset as of the last <see cref="Advance"/>; never moves back.</summary>
     internal Offset LastStableOffset { get; private set; }
 
     /// <summary>
@@ -40,7 +41,10 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     /// <summary>The aborted history, including uncommitted markers.</summary>
     internal AbortedHistory Aborted { get; private set; } = AbortedHistory.Empty;
 
-    /// <summary>Sorted by offset. The array is copy-on-write.</summary>
+    /// <summary>
+    /// The ranges whose transaction outcomes are unknown because of corruption, sorted by offset. The array is
+    /// copy-on-write.
+    /// </summary>
     internal UndecidedRange[] Undecided { get; private set; } = [];
 
     /// <summary>Applies a transactional batch.</summary>
@@ -78,8 +82,9 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     }
 
     /// <summary>
-    /// Handles entries that replay skips, starting at <paramref name="offset"/>. Open transactions end there as
-    /// undecided. Otherwise they could stay open forever, or take the outcome of the producer's next transaction.
+    /// Handles entries that replay skips, starting at <paramref name="offset"/>. Open transactions are closed at that
+    /// offset with an unknown outcome. Otherwise they could stay open forever, or take the outcome of the producer's
+    /// next transaction.
     /// </summary>
     internal void SkipCorruptRange(Offset offset)
     {
@@ -90,7 +95,8 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     }
 
     /// <summary>
-    /// Returns the ranges to store in a snapshot. One may represent the evicted part of <see cref="Aborted"/>.
+    /// Returns the ranges to store in a snapshot. One of the ranges may represent the evicted part of
+    /// <see cref="Aborted"/>.
     /// </summary>
     internal UndecidedRange[] StoredRanges() =>
         Aborted.CompleteFrom == Offset.Zero ? Undecided : [new(EvictedRangeStart, Aborted.CompleteFrom), .. Undecided];
@@ -106,8 +112,8 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
 
     /// <summary>
     /// Applies the leader's guarantee that no transaction is open below <paramref name="end"/>. A replica restored from
-    /// a snapshot may still track a transaction whose records and marker were since compacted away, and may have merged
-    /// the producer's next transaction into it.
+    /// a snapshot may still track a transaction whose records and marker were since compacted away. The replica may
+    /// also have treated the producer's next transaction as part of the old transaction.
     /// </summary>
     internal void EndTransactionsBefore(Offset end)
     {
@@ -123,8 +129,8 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     }
 
     /// <summary>
-    /// Updates the last stable offset. An open transaction whose first records were trimmed holds it at the log start
-    /// offset.
+    /// Updates the last stable offset. If the first records of an open transaction were trimmed, the last stable offset
+    /// stays at the log start offset.
     /// </summary>
     internal void Advance(LogIndex commitIndex, Offset highWatermark, Offset logStartOffset)
     {

@@ -70,7 +70,7 @@ internal sealed class PartitionTrims(
             if (!segment.HasSnapshot)
                 continue;
 
-            // A segment's snapshot is guaranteed to be on disk only once a later entry is.
+            // A segment's snapshot is guaranteed to be on disk only once a later entry is on disk.
             _isDeletionPending = segment.FirstIndex > _log.AckableIndex;
             if (_isDeletionPending)
                 break;
@@ -91,7 +91,8 @@ internal sealed class PartitionTrims(
     }
 
     /// <summary>
-    /// Logs once for each segment why retention by age stops there, so that an operator can find the reason.
+    /// Logs that a future timestamp keeps time-based retention from deleting a segment, so that an operator can find
+    /// the reason. Logs once per segment.
     /// </summary>
     private void WarnOfFutureTimestamp(in SegmentBoundary segment, long nowMs)
     {
@@ -174,7 +175,8 @@ internal sealed class PartitionTrims(
                 var isActive = i + 1 == segments.Length;
                 var end = isActive ? log.EndOffset : segments[i + 1].BaseOffset;
 
-                // On a full disk the last records may commit only together with a trim.
+                // On a full disk, the last records may be unable to commit until a trim is proposed. Trim up to the
+                // high watermark instead of waiting for those records.
                 if (partition.Replica.Health == ReplicaHealth.DiskFull)
                     end = Offset.Min(end, highWatermark);
                 if (end > highWatermark)

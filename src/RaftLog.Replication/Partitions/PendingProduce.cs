@@ -69,7 +69,8 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
 
     internal void StampAppendTime(long timeMs)
     {
-        RecordBatch.StampLogAppendTime(_payload!.Span, timeMs); // TakePayload has not run yet
+        // _payload is not null: TakePayload has not run yet.
+        RecordBatch.StampLogAppendTime(_payload!.Span, timeMs);
         LogAppendTimeMs = timeMs;
     }
 
@@ -79,7 +80,8 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     internal void Appended(in LogEntry entry)
     {
         (Index, BaseOffset) = (entry.Index, entry.BaseOffset);
-        var batch = entry.Payload!.Span; // a data entry always has a payload
+        // Payload is not null: a data entry always has a payload.
+        var batch = entry.Payload!.Span;
         RecordBatch.StampBaseOffset(batch, entry.BaseOffset);
         RecordBatch.StampLeaderEpoch(batch, entry.Term);
     }

@@ -11,10 +11,10 @@ namespace RaftLog.Replication.Partitions;
 /// </summary>
 /// <remarks>
 /// A batch is held <em>before</em> its append during a leadership transfer, and while too many bytes are uncommitted or
-/// unwritten. Rejecting it would cost more than waiting. During a transfer the client would refresh its metadata, find
-/// the old leader and keep backing off. Later batches could also be written before the retry. After its append, a batch
-/// is parked until its entry (same term and index) commits. The first batch of a transaction also waits for the
-/// coordinator, in the <see cref="VerificationGuard"/>.
+/// unwritten. Rejecting the batch would cost more than waiting. During a transfer the client would refresh its
+/// metadata, find the old leader and keep backing off. Later batches could also be written before the retry. After its
+/// append, a batch is parked until its entry (same term and index) commits. The first batch of a transaction also waits
+/// for the coordinator, in the <see cref="VerificationGuard"/>.
 /// </remarks>
 internal sealed class ProduceQueue
 {
@@ -117,7 +117,8 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// Handles the coordinator's response. Batches from another epoch, or that raced with a marker, are verified again.
+    /// Handles the coordinator's response. A batch is verified again if it has another producer epoch, or if a marker
+    /// was appended during the verification.
     /// </summary>
     internal void Verified(TransactionVerification verification, ProduceStatus status)
     {
@@ -161,8 +162,8 @@ internal sealed class ProduceQueue
         );
 
     /// <summary>
-    /// Completes committed batches. No term check is needed: only a leader parks batches, and it fails them all when
-    /// its term ends.
+    /// Completes committed batches. No term check is needed: only a leader has batches that wait for a commit, and it
+    /// fails all of them when its term ends.
     /// </summary>
     internal void Committed(LogIndex commitIndex)
     {
@@ -210,9 +211,9 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// Fails parked batches with a retriable error while the local disk is full. Other voters, if any, first get an
-    /// election timeout to commit without this replica. The records may still be written once space is freed, so the
-    /// outcome is unknown; an idempotent producer's retry is deduplicated.
+    /// Fails the batches that wait for a commit with a retriable error while the local disk is full. Other voters, if
+    /// any, first get an election timeout to commit without this replica. The records may still be written once space
+    /// is freed, so the outcome is unknown; an idempotent producer's retry is deduplicated.
     /// </summary>
     internal void FailUncommittedOnFullDisk()
     {
@@ -288,8 +289,8 @@ internal sealed class ProduceQueue
 
         if (batch.UsesLogAppendTime)
         {
-            // Keep append times monotonic if the clock stepped back slightly or lags the previous leader's. A time far
-            // in the future was wrong, and must not propagate to later batches.
+            // Keep append times monotonic if the clock stepped back slightly or lags the previous leader's. A previous
+            // append time that is far in the future came from a wrong clock, and must not propagate to later batches.
             var lastMs = _producers.LastAppendTimeMs;
             if (lastMs > nowMs && lastMs - nowMs <= PartitionTrims.FutureMsMax)
                 nowMs = lastMs;
@@ -373,8 +374,9 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// A duplicate gets the original's offset and timestamp. With acks=all the response waits for the original to
-    /// commit, because a failover could still lose it (KP-9).
+    /// Responds to a batch that did not pass the idempotence check. A duplicate gets the original batch's offset and
+    /// timestamp. With acks=all the response waits for the original to commit, because a failover could still lose it
+    /// (KP-9).
     /// </summary>
     private void RespondToFailedCheck(
         PendingProduce produce,
@@ -453,7 +455,9 @@ internal sealed class ProduceQueue
         _duplicatesAwaitingCommit.Clear();
     }
 
-    /// <summary>After stepping down, delays the responses to parked batches until the new leader is known.</summary>
+    /// <summary>
+    /// After stepping down, delays the responses to uncommitted batches until the new leader is known.
+    /// </summary>
     private void AwaitNewLeader()
     {
         while (_awaitingCommit.TryDequeue(out var produce))
@@ -464,9 +468,9 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>
-    /// Tracks the handover period. It starts with a leadership transfer, and ends when a leader is known or an election
-    /// timeout after stepping down. A deposed leader has no such period, because it may not learn of its successor for
-    /// a long time.
+    /// Tracks the handover period. It starts with a leadership transfer, and ends when a leader is known or when an
+    /// election timeout has passed since this replica stepped down. A leader that is deposed without a transfer has no
+    /// such period, because it may not learn of its successor for a long time.
     /// </summary>
     private void UpdateHandoverState()
     {
@@ -545,7 +549,9 @@ internal sealed class ProduceQueue
         _released = null;
     }
 
-    /// <summary>Drops abandoned batches, so that they do not fill memory while the disk hangs.</summary>
+    /// <summary>
+    /// Drops held batches whose requests were abandoned, so that they do not fill memory while the disk hangs.
+    /// </summary>
     private void RejectAbandoned()
     {
         for (var i = _held.Count; i > 0; i--)

@@ -7,8 +7,8 @@ internal enum ProducerCheck : byte
     Accept,
 
     /// <summary>
-    /// A retry of one of the last five batches, which gets the original's offset, or a marker whose transaction has
-    /// ended.
+    /// The batch is a retry of one of the producer's last five batches, and gets the original batch's offset. Also used
+    /// for a marker whose transaction has already ended.
     /// </summary>
     Duplicate,
 

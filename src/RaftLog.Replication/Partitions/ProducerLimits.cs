@@ -17,7 +17,8 @@ internal sealed class ProducerLimits(long expirationMs)
     internal const int PartitionMax = 50_000;
 
     /// <summary>
-    /// The soft limit on producers across all partitions. Above it, each new producer evicts two from its partition.
+    /// The soft limit on producers across all partitions. Above it, each new producer evicts two older producers from
+    /// its partition.
     /// </summary>
     internal const int BrokerMax = 500_000;
 

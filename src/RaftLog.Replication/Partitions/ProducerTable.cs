@@ -19,11 +19,12 @@ internal sealed class ProducerTable(ProducerLimits limits)
 {
     private const byte SnapshotVersion = 2;
 
-    /// <summary>The version whose batches have no append time.</summary>
+    /// <summary>The snapshot version whose batches have no append time.</summary>
     private const byte SnapshotVersionWithoutTimes = 1;
 
     /// <summary>
-    /// The version used once a log has had transactions. Releases without transaction support cannot host such a log.
+    /// The snapshot version used once a log has had transactions. Releases without transaction support cannot host such
+    /// a log.
     /// </summary>
     private const byte SnapshotVersionWithTransactions = 3;
 
@@ -31,8 +32,8 @@ internal sealed class ProducerTable(ProducerLimits limits)
 
     private readonly Dictionary<long, ProducerStateEntry> _producers = [];
 
-    // Each producer is in one list: _silent, ordered by last write, or _inTransaction, ordered by the transaction's
-    // first offset.
+    // Each producer is in one list: _byLastAppend, ordered by last write, or _inTransaction, ordered by the
+    // transaction's first offset.
     private readonly ProducerChain _byLastAppend = new();
     private readonly ProducerChain _inTransaction = new();
     private long _producersBytes;
@@ -106,8 +107,8 @@ internal sealed class ProducerTable(ProducerLimits limits)
     }
 
     /// <summary>
-    /// Checks a batch's transaction state: until its marker, a producer may append only to its open transaction
-    /// (KP-49).
+    /// Checks a batch's transaction state: a producer with an open transaction may append only to that transaction
+    /// until a marker ends it (KP-49).
     /// </summary>
     internal ProducerCheck CheckTransaction(in ProducedBatch batch, long nowMs)
     {
@@ -282,7 +283,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
             Attach(producer);
         }
 
-        // Releases without a limit may have written more producers than this one keeps.
+        // A snapshot from a release without a producer limit may hold more producers than this release keeps.
         EvictExcess();
         return input.Length - rest.Length;
     }
@@ -299,14 +300,17 @@ internal sealed class ProducerTable(ProducerLimits limits)
 
     private void AdvanceTo(long appendTimeMs)
     {
-        // Use the last time, not the maximum. Otherwise every producer would look expired after a fast clock was
-        // corrected.
+        // Use the last entry's append time, not the highest time seen. Otherwise every producer would look expired
+        // after a fast clock was corrected.
         _lastAppendTimeMs = appendTimeMs;
         while (_byLastAppend.First is { } oldest && IsExpired(oldest, _lastAppendTimeMs))
             RemoveProducer(oldest);
     }
 
-    /// <summary>The producer of the entry that was just appended, detached until <see cref="EndWrite"/>.</summary>
+    /// <summary>
+    /// Returns the state of the producer whose entry was just appended. The state stays detached from the table's
+    /// bookkeeping until <see cref="EndWrite"/>.
+    /// </summary>
     private ProducerStateEntry BeginWrite(long producerId, short epoch, out bool isNew)
     {
         isNew = !_producers.TryGetValue(producerId, out var producer);
@@ -329,8 +333,8 @@ internal sealed class ProducerTable(ProducerLimits limits)
     }
 
     /// <summary>
-    /// Evicts the least recently active producers: all above the partition limit, and at least
-    /// <paramref name="count"/>.
+    /// Evicts the least recently active producers until the partition limit is met. Evicts at least
+    /// <paramref name="count"/> producers, if that many are evictable.
     /// </summary>
     private void EvictExcess(int count = 0)
     {

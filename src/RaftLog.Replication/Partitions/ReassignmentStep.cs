@@ -9,14 +9,15 @@ namespace RaftLog.Replication.Partitions;
 internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, RaftConfigurationChange? Change = null)
 {
     /// <summary>
-    /// The unhealthy voters without which the step would leave no quorum; null when it does not wait for a quorum.
+    /// The unhealthy voters that the step waits for, because the group would have no quorum without them. Null if the
+    /// step is not waiting for a quorum.
     /// </summary>
     internal IReadOnlyList<Member>? AwaitedVoters { get; init; }
 
     /// <summary>
     /// Chooses the next step from a committed, non-joint configuration. New members join as learners. Once all have
-    /// caught up, voters are added and removed in one joint change. A departing leader transfers leadership, and its
-    /// successor removes it.
+    /// caught up, voters are added and removed in one joint change. A departing leader transfers leadership, and the
+    /// new leader then removes the old leader.
     /// </summary>
     /// <remarks>
     /// A new witness is added first, because it stores no records (ADR 0012) and catches up at once, while full
@@ -139,7 +140,8 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
 
     /// <summary>
     /// Removes members. If the remaining voters would have no quorum, also removes unreachable voters that are not in
-    /// the target. With two full replicas and a witness, this applies as soon as one full replica is lost.
+    /// the target. With two full replicas and a witness, that extra removal is needed as soon as one full replica is
+    /// lost.
     /// </summary>
     private static ReassignmentStep Remove(
         RaftConfiguration current,

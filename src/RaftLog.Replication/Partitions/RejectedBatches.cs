@@ -3,9 +3,9 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>
 /// Tracks each idempotent producer's batches that this replica recently rejected with a retriable error. Requests are
 /// pipelined, so later batches arrive before the retry, possibly after the replica has become leader or regained
-/// capacity. They get the same error. Reporting a sequence gap instead would make the client bump its epoch and resend,
-/// with new sequence numbers, batches that other partitions may already have written. Those duplicates could not be
-/// detected.
+/// capacity. Those later batches get the same error as the rejected batch. Reporting a sequence gap instead would make
+/// the client bump its epoch and resend, with new sequence numbers, batches that other partitions may already have
+/// written. Those duplicates could not be detected.
 /// </summary>
 /// <remarks>This is only an in-memory hint; without it, a gap is reported as out of order. Not thread-safe.</remarks>
 internal sealed class RejectedBatches(TimeProvider time)
@@ -43,8 +43,9 @@ internal sealed class RejectedBatches(TimeProvider time)
     }
 
     /// <summary>
-    /// Records a rejection separately from earlier rejections. A follower learns late that another leader accepted the
-    /// earlier retries, and must not treat this rejection as resolved with them.
+    /// Records a rejection separately from earlier rejections. A follower may learn only later that another leader
+    /// accepted the retries of earlier batches. That resolves the earlier rejections, but must not resolve this
+    /// rejection.
     /// </summary>
     /// <param name="producerId">Negative for a non-idempotent producer, which is ignored.</param>
     /// <param name="epoch">The producer epoch.</param>

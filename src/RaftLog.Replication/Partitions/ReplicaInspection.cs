@@ -20,11 +20,12 @@ public sealed record ReplicaInspection(
 )
 {
     /// <summary>
-    /// The brokers that a leader's reassignment waits for, because its next step would leave no quorum without them.
+    /// The brokers that a reassignment waits for, because the group would have no quorum without them after the next
+    /// step.
     /// </summary>
     public IReadOnlyList<NodeId> AwaitedVoters { get; init; } = [];
 
-    /// <summary>Thread-safe.</summary>
+    /// <summary>Captures the replica's state on its pump. Thread-safe.</summary>
     internal static Task<ReplicaInspection> TakeAsync(
         RaftReplica replica,
         ReplicationServices services,

@@ -32,7 +32,8 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
     internal TimestampLookup? FindMax()
     {
         TimestampLookup? best = null;
-        var latestMs = log.MaxTimestampMs; // upper bound for readable records
+        // No readable record has a timestamp above latestMs.
+        var latestMs = log.MaxTimestampMs;
         var backMs = 0L;
         while (best is not { } found || found.TimestampMs < latestMs)
         {
@@ -109,7 +110,8 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
         var segments = log.SegmentBoundaries;
         for (var i = segments.Length - 1; i >= 0; i--)
         {
-            // Skip only a strictly smaller maximum: the scan runs backward, and on a tie the earlier record wins.
+            // Skip a segment only if its largest timestamp is strictly smaller than the best so far. The scan runs
+            // backward, and on a tie the earlier record wins.
             if (best is { } known && segments[i].MaxTimestampMs < known.TimestampMs)
                 continue;
             var segmentEnd = i + 1 < segments.Length ? Offset.Min(segments[i + 1].BaseOffset, end) : end;

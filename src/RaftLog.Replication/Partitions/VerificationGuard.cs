@@ -58,8 +58,9 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
     }
 
     /// <summary>
-    /// Invalidates a pending verification, unless the marker bumps the epoch to at most the waiting batch's epoch. Such
-    /// a marker ends the previous transaction, which is normal in protocol v2 and needs no second verification.
+    /// Invalidates the producer's pending verification when a marker is appended. The exception is a marker that bumps
+    /// the producer epoch to no more than the waiting batch's epoch. Such a marker ends the previous transaction, which
+    /// is normal in protocol v2 and needs no second verification.
     /// </summary>
     internal void MarkerAppended(in TransactionMarker marker, MarkerKind kind)
     {

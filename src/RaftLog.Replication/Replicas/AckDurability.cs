@@ -13,7 +13,7 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardSta
 {
     private readonly PartitionLog _log = replica.Store;
 
-    // The log options to apply once the flag is durable.
+    // The log options to apply once the journal's memory-durability flag is durable.
     private LogOptions? _pendingOptions;
 
     // After a switch to fsync mode: the last index that may have been acknowledged without an fsync.
@@ -24,8 +24,8 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardSta
         replica.Post(new ConfigureOperation(this, options, acksFromMemory));
 
     /// <summary>
-    /// Clears the flag once all entries acknowledged from memory are fsynced; pump only. Also called at the switch,
-    /// because the log reports an fsync only if one was needed.
+    /// Clears the memory-durability flag once all entries acknowledged from memory are fsynced; pump only. Also called
+    /// when the replica switches to fsync mode, because the log reports an fsync only if one was needed.
     /// </summary>
     internal void ClearMemoryFlagWhenSynced()
     {

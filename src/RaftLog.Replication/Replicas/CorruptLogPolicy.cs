@@ -22,9 +22,9 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
         var log = open(CorruptionTolerance.KeepTail);
 
         // A replica that lost its log tail may have acknowledged the lost entries, and could help elect a leader that
-        // lacks them. A sole replica continues after the lost range. Otherwise the replica drops the tail and continues
-        // as a suspect, because the other replicas may have lost their tails too, and then the longest remaining log
-        // must win.
+        // lacks them. A group's only replica continues after the lost range. A replica with peers drops the tail and
+        // continues as a suspect. It keeps the rest of its log because the other replicas may have lost their tails
+        // too, and then the longest remaining log must win.
         if (log.Log.Corruption is { Kind: not CorruptionKind.UnreadableEnd })
         {
             var tolerance = IsAlone(log) ? CorruptionTolerance.ContinueAfterLostTail : CorruptionTolerance.DiscardTail;
@@ -53,7 +53,9 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
             ? RedundancyCheck.OthersFormMajority(Members(log), self)
             : RedundancyCheck.HasOtherCopies(Members(log), self); // no segments remain, so no data can be lost
 
-    /// <summary>A log that recovery could read to its end can be repaired while it is closed.</summary>
+    /// <summary>
+    /// Closes a corrupt log. A log that recovery could read to its end can be repaired while it is closed.
+    /// </summary>
     private static RecoveredLog Close(RecoveredLog log, LogCorruption corruption)
     {
         if (log.Log.Corruption is null)

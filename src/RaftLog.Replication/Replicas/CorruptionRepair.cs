@@ -45,7 +45,7 @@ internal sealed class CorruptionRepair
             recovered.Failed,
             recovered.MayLackConfiguration
         );
-        // until Started filters out the repairable ranges
+        // Treat the first skipped range as needing a refill, until Started filters out the repairable ranges.
         _corruption = _skippedRanges.Count > 0 ? _skippedRanges[0] : null;
         _isAlive = services.Liveness.IsAlive;
         _redundancyProbe = new RedundancyProbe(replica, services.Random);
@@ -82,8 +82,8 @@ internal sealed class CorruptionRepair
         AwaitsLeader ? _reported : new ReportedMembers(_replica.Node.Configuration, _replica.Node.ConfigurationIndex);
 
     /// <summary>
-    /// The log whose fsync and failure state is used when reopening. A replica that stayed closed passes on the
-    /// earlier, failed log.
+    /// The log whose fsync and failure state is used when reopening. If this replica stayed closed, it is the earlier
+    /// log instance that failed.
     /// </summary>
     internal PartitionLog LastOpenLog => AwaitsLeader && _failed is not null ? _failed : _replica.Store;
 
@@ -198,7 +198,7 @@ internal sealed class CorruptionRepair
         if (_replica.Repair.MaySucceed || !IsFromLeader(message))
             return;
         _hasLeaderContact = true;
-        // Damage is set, or the log would be open
+        // Store.Corruption is not null: the log is closed only because it is corrupt.
         _replica.Defer(new RefillRequest(_replica, _services, _replica.Store.Corruption!));
     }
 
@@ -224,8 +224,8 @@ internal sealed class CorruptionRepair
     }
 
     /// <summary>
-    /// A repair closes the segment with a snapshot, which would record the wrong members if the corruption hides the
-    /// current ones.
+    /// True if the corruption can be repaired without a full refill. A repair rolls the segment and writes a snapshot.
+    /// If the corruption hides the current configuration, that snapshot would record the wrong members.
     /// </summary>
     private bool IsRepairable(LogCorruption corruption) => RangeRepair.Handles(corruption) && !_mayLackConfiguration;
 

@@ -4,9 +4,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Protects a replica's log from the leader of an unclean election that happened without it (ADR 0013). That leader
-/// would overwrite entries that may exist nowhere else. The log is kept until the metadata update arrives and
-/// determines what to do with it. Used only on the pump.
+/// Protects a replica's log from the leader of an unclean election that happened without this replica (ADR 0013). That
+/// leader would overwrite entries that may exist nowhere else. The log is kept until the metadata update arrives and
+/// determines what happens to the log. Used only on the pump.
 /// </summary>
 internal sealed class DivergedLogGuard(RaftReplica replica, ILogger logger)
 {

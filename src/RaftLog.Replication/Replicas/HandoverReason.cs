@@ -16,7 +16,8 @@ internal enum HandoverReason : byte
     Corrupt,
 
     /// <summary>
-    /// The log is corrupt and this leader has committed nothing, possibly because followers need the corrupt entries.
+    /// The log is corrupt and this leader has committed nothing in its term, possibly because followers need the
+    /// corrupt entries.
     /// </summary>
     Stuck,
 

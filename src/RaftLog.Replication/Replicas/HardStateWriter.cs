@@ -91,8 +91,8 @@ internal sealed class HardStateWriter
 
     /// <summary>
     /// Persists a change of the refilling flag. The flag must be durable before the replica writes a partial log that
-    /// it must not campaign with. Clearing it must be durable before the leader is notified: the leader may promote
-    /// several such replicas, which could not form a quorum if a crash restored their flags.
+    /// it must not campaign with. The cleared flag must be durable before the leader is notified. The leader may
+    /// promote several refilled replicas to voters, and they could not form a quorum if a crash restored their flags.
     /// </summary>
     internal void PersistRefillingChange()
     {
@@ -135,9 +135,9 @@ internal sealed class HardStateWriter
     }
 
     /// <summary>
-    /// True if a suspect, refilling or memory-durability flag is not yet in the journal. It must be durable before the
-    /// first write. Otherwise, after a crash, a partial log would look complete and the replica's vote would be
-    /// trusted.
+    /// True if a suspect, refilling or memory-durability flag is not yet in the journal. Such a flag must be durable
+    /// before the first log write. Otherwise, after a crash, a partial log would look complete and the replica's vote
+    /// would be trusted.
     /// </summary>
     private bool HasNewSuspectFlags()
     {

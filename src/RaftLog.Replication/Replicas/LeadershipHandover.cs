@@ -10,7 +10,8 @@ namespace RaftLog.Replication.Replicas;
 internal sealed class LeadershipHandover(RaftReplica replica, ReplicationServices services)
 {
     /// <summary>
-    /// The election timeouts that a stuck leader allows for a repair or a transfer before it steps down.
+    /// The number of election timeouts after which a leader that cannot commit because of corruption steps down. Until
+    /// then it waits for a repair or a leadership transfer.
     /// </summary>
     private const int StuckTimeoutsMax = 6;
 
@@ -99,8 +100,8 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         if (reason != _reason)
             Begin(reason);
 
-        // A transfer needs a follower with the whole log. There is none if the only copy of an uncommitted entry is
-        // corrupt.
+        // A transfer needs a follower with the whole log. No such follower exists if the only copy of an uncommitted
+        // entry is corrupt.
         if (reason == HandoverReason.Stuck && _ticks - _reasonSinceTick >= StuckTimeoutsMax * _electionTimeoutTicks)
             _node.StepDownIfDispensable();
         if (!_node.IsLeader)
@@ -193,7 +194,8 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
             )
                 continue;
 
-            // For a full disk or corrupt log, pick at random, because a replica with the same problem declines.
+            // For a full disk or corrupt log, pick the successor at random, because a replica with the same problem
+            // declines the transfer.
             candidates++;
             var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Corrupt
                 ? services.Random.Next(candidates) == 0

@@ -42,7 +42,8 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         }
         catch (LogCorruptException e)
         {
-            // Report it: followers would otherwise wait forever, and no other read may ever reach these entries.
+            // Report the corruption: followers would otherwise wait forever, and no other read may ever reach these
+            // entries.
             onCorruption(e.Corruption);
             return false;
         }

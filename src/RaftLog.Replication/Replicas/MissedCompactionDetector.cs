@@ -8,14 +8,14 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Detects a replica that missed compaction. Tombstones are kept until all members have applied them
-/// (<see cref="ReplicaCompactionTracker"/>), which does not protect a replica that was restored from backup or
+/// (<see cref="ReplicaCompactionTracker"/>). That rule does not protect a replica that was restored from backup or
 /// temporarily removed. Such a replica may hold records whose tombstones it will never receive, so it is treated as
 /// corrupt and refilled. Used only on the pump.
 /// </summary>
 /// <remarks>
 /// Each AppendEntries carries the offset up to which all members had compacted. A replica that lacks entries below that
-/// offset was not one of those members. It is still consistent if it started empty and copied only from logs that were
-/// compacted that far.
+/// offset was not one of those members. Such a replica is still consistent if it started empty and copied only from
+/// logs that were compacted that far.
 /// </remarks>
 internal sealed class MissedCompactionDetector
 {
@@ -25,7 +25,7 @@ internal sealed class MissedCompactionDetector
     private OriginState _state;
     private bool _isSaving;
 
-    /// <summary>Blocks.</summary>
+    /// <summary>Loads the detector's state from disk. Blocks.</summary>
     /// <exception cref="StorageFailedException">
     /// A disk read failed. The log is closed so that it can be reopened.
     /// </exception>
@@ -47,8 +47,8 @@ internal sealed class MissedCompactionDetector
     internal bool HasMissedCompaction => _state.MissedAt >= _log.FirstIndex;
 
     /// <summary>
-    /// Returns false to drop a message whose compaction offset must be persisted before its entries are appended. The
-    /// leader resends it.
+    /// Returns false if the message must be dropped, because the compaction offset that it carries has to be persisted
+    /// before its entries are appended. The leader resends the message.
     /// </summary>
     internal bool Admits(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
@@ -132,7 +132,10 @@ internal sealed class MissedCompactionDetector
         );
     }
 
-    /// <summary><c>u8 version (1), i64 cleaned end, i64 left behind at</c>, little-endian.</summary>
+    /// <summary>
+    /// Records how far the logs that this replica copied from were compacted. Stored as <c>u8 version (1), i64 cleaned
+    /// end, i64 missed at</c>, little-endian.
+    /// </summary>
     /// <param name="CleanedEnd">The offset up to which the source logs were compacted.</param>
     /// <param name="MissedAt">The last index that came from a less compacted source; 0 if none.</param>
     private readonly record struct OriginState(Offset CleanedEnd, LogIndex MissedAt)

@@ -224,7 +224,8 @@ internal sealed class PeerLivenessMonitor
             if (was && !isAlive)
                 (lost ??= []).Add(peer);
 
-            // A peer that responds as soon as this broker starts was running before.
+            // A peer that responds right after this broker starts is assumed to have been running already, so it needs
+            // no stability delay.
             if (isAlive && !was && _now > _options.ElectionTimeoutTicks)
                 RestartStabilityDelay(peer);
         }

@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the
-/// leader quiesces. Any input to the core wakes the replica. At the end of that round it notifies the
+/// leader quiesces. Any input to the core wakes the replica. At the end of that pump round the replica notifies the
 /// <c>PeerLivenessMonitor</c>, and a follower also notifies its leader.
 /// </summary>
 internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationServices services)
@@ -31,7 +31,9 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     /// <summary>Handles a follower's notice that it has woken. Thread-safe.</summary>
     internal void FollowerWoke(in SleepTie tie) => replica.Post(new FollowerWokeOperation(this, tie));
 
-    /// <summary>Wakes the replica if it is still in the quiescent period numbered <c>nap</c>. Thread-safe.</summary>
+    /// <summary>
+    /// Wakes the replica if it is still in the quiescent period numbered <c>quiesceEpoch</c>. Thread-safe.
+    /// </summary>
     internal void WakeUp(long quiesceEpoch, SleepWakeCause cause) =>
         replica.Post(new WakeUpOperation(this, quiesceEpoch, cause));
 
@@ -39,7 +41,7 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     internal void TickBegan() => _ticksSinceHeartbeat++;
 
     /// <summary>
-    /// Cancels the offer when a heartbeat is sent, because the responses would wake this replica again.
+    /// Cancels the offer to quiesce when a heartbeat is sent, because the responses would wake this replica again.
     /// </summary>
     internal void OnHeartbeatSent() => (_ticksSinceHeartbeat, _offer) = (0, null);
 
@@ -106,9 +108,9 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     }
 
     /// <summary>
-    /// Quiesces the leader once all members on live brokers have agreed. They must form a quorum, so that enough
-    /// replicas notice a leader failure. The core must also see them as active; otherwise a member whose broker just
-    /// returned would stay out of the ISR until the group wakes.
+    /// Quiesces the leader once all members on live brokers have agreed. Those members must form a quorum, so that
+    /// enough replicas notice a leader failure. The core must also see them as active; otherwise a member whose broker
+    /// just returned would stay out of the ISR until the group wakes.
     /// </summary>
     private void QuiesceAsLeader(NodeId from, in SleepTie tie)
     {

@@ -60,7 +60,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor liven
 
     /// <summary>
     /// Reports that a broker is down or has restarted. Wakes a quiesced group only if the broker is already back,
-    /// because no later event would trigger a probe of its replica. Thread-safe.
+    /// because no later event would trigger a probe of that broker's replica. Thread-safe.
     /// </summary>
     internal void BrokerLost(NodeId broker) => replica.Post(new BrokerLostOperation(broker, liveness));
 

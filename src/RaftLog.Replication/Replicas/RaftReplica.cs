@@ -252,7 +252,8 @@ internal sealed partial class RaftReplica : ILogObserver
     }
 
     /// <summary>
-    /// Rolls the active segment, unless it is empty, so that it can be compacted. Call from an operation, in any role.
+    /// Rolls the active segment, unless it is empty, so that it can be compacted. Call it from a
+    /// <c>ReplicaOperation</c>, on a leader or a follower.
     /// </summary>
     internal void Roll()
     {
@@ -526,8 +527,8 @@ internal sealed partial class RaftReplica : ILogObserver
     private void SaveState(LogSnapshot state) => _services.Io.TryRun(new DelegateIoJob(() => Store.SaveState(state)));
 
     /// <summary>
-    /// Subscribes to ticks or unsubscribes. A quiesced replica needs none, nor does a single-replica leader unless it
-    /// is gaining members.
+    /// Subscribes to ticks or unsubscribes. A quiesced replica needs no ticks. The leader of a single-replica group
+    /// needs ticks only for pending work, such as adding members.
     /// </summary>
     private void UpdateTickRegistration()
     {

@@ -9,14 +9,15 @@ namespace RaftLog.Replication.Replicas;
 /// pump.
 /// </summary>
 /// <remarks>
-/// Two replicas can never each discard their log in reliance on the other: the commit that frees one needs the
-/// acknowledgement of the other, or of enough further replicas. Writes stall if too few replicas acknowledge them. An
-/// attempt lasts at most one election timeout (two with a witness), and the backoff between attempts doubles.
+/// Two replicas can never both discard their logs, each relying on the other's copy. A replica may discard its log only
+/// after a commit without it, and that commit needs an acknowledgement from the other replica or from enough further
+/// replicas. Writes stall if too few replicas acknowledge them. An attempt lasts at most one election timeout (two with
+/// a witness), and the backoff between attempts doubles.
 /// </remarks>
 internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
 {
     /// <summary>
-    /// The longest pause, as a multiple of <see cref="ReplicaSettings.RebalanceTicks"/>: five minutes.
+    /// The longest pause between attempts, as a multiple of <see cref="ReplicaSettings.RebalanceTicks"/>: five minutes.
     /// </summary>
     private const int BackoffIntervalsMax = 60;
 

@@ -5,8 +5,8 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Tracks the compaction progress of each replica. A tombstone may be removed only when no replica still has the record
-/// it deletes. Otherwise the record could reappear through a new leader or a partly filled replica. The messages bypass
-/// the Raft core, so they wake no group. Used only on the pump.
+/// it deletes. Otherwise the record could reappear through a new leader or a partly filled replica. The progress
+/// requests and responses bypass the Raft core, so they wake no group. Used only on the pump.
 /// </summary>
 /// <remarks>
 /// A replica may be wiped and refilled after it responds. Its response is therefore capped at the leader's progress at
@@ -65,8 +65,8 @@ internal sealed class ReplicaCompactionTracker(RaftReplica replica)
     }
 
     /// <summary>
-    /// True if the member may have lost the log it reported on. Using that report would let tombstones expire before it
-    /// has them (<see cref="MissedCompactionDetector"/>).
+    /// True if the member may have lost its log since it reported its compaction progress. Using that report would let
+    /// tombstones expire before the member has received them (<see cref="MissedCompactionDetector"/>).
     /// </summary>
     private bool IsBeingRefilled(Member member) =>
         replica.Node.TryGetProgress(member.Node, out var progress)

@@ -86,8 +86,8 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         {
             replica = replica with { Flags = replica.Flags | ReplicaFlags.Suspect };
 
-            // Opening the log clears the failed-fsync marker, so persist the flag first. A running broker does not wait
-            // for a stalled journal.
+            // Opening the log clears the failed-fsync marker, so persist the suspect flag first. A running broker does
+            // not wait for a stalled journal.
             if (Failed is null || environment.Journal.IsFullySynced)
                 PersistSuspectFlag(key);
         }
@@ -135,7 +135,8 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         var awaitsLeader = mayBeRefilled && !mustRefill && recovered.HasSegments;
         if (mayBeRefilled && !awaitsLeader)
         {
-            var reason = recovered.Log.Corruption!.ToString(); // mayBeRefilled implies that Damage is set
+            // Corruption is not null: mayBeRefilled is true only for a corrupt log.
+            var reason = recovered.Log.Corruption!.ToString();
             if (IsWitness)
                 Log.WitnessBeginsAnew(logger, ReplicaFolders.NameOf(directory), reason);
             else
@@ -195,7 +196,8 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         {
             if (tolerance == CorruptionTolerance.DiscardTail)
             {
-                // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the lost tail.
+                // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the log's lost
+                // tail.
                 PersistSuspectFlag(key);
                 environment.Checkpoint?.Forget(key, LogIndex.Zero);
             }
@@ -244,7 +246,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
 
     /// <summary>
     /// Returns the position up to which the log is known to be durable. A refilling replica ignores the startup
-    /// checkpoint, because it may since have been reassigned away and returned empty.
+    /// checkpoint, because the replica may since have been reassigned away and returned empty.
     /// </summary>
     private LogCheckpoint? LastSynced(RaftGroupId key, in JournaledReplica replica)
     {
@@ -283,16 +285,17 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         && recovered.LatestSnapshot is null;
 
     /// <summary>
-    /// A suspect may have lost every entry, through a power loss in memory mode or a dropped log tail, and is then
-    /// refilled. Its segment file must still exist, because the file name and header are durable before the first
-    /// entry.
+    /// True if an empty log can be explained by known data loss. A suspect replica may have lost every entry, through a
+    /// power loss with <c>quorum-memory</c> durability or through a dropped log tail. The replica is then refilled. Its
+    /// segment file must still exist, because the file name and header are durable before the first entry.
     /// </summary>
     private static bool MayHaveLostAll(RecoveredLog recovered, in JournaledReplica replica) =>
         recovered.HasSegments && (recovered.HasDiscardedTail || (replica.Flags & ReplicaFlags.Suspect) != 0);
 
     /// <summary>
-    /// A data directory copied from a running broker may have a log that is newer than its journal. The lost vote is
-    /// harmless, because a suspect's vote does not count toward a majority.
+    /// True if a suspect replica's log has a higher term than its journal record. This can happen when a data directory
+    /// is copied from a running broker. The lost vote is harmless, because a suspect's vote does not count toward a
+    /// majority.
     /// </summary>
     private static bool IsLogAheadOfJournal(PartitionLog log, in JournaledReplica replica) =>
         (replica.Flags & ReplicaFlags.Suspect) != 0 && log.Corruption is null && log.LastTerm > replica.Term;
@@ -307,8 +310,8 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         );
 
     /// <summary>
-    /// Recovery skips checkpointed data, so corruption there first appears during this replay. The log is then marked
-    /// corrupt.
+    /// Replays the log into the state machine. Log recovery does not check the data before the checkpoint, so
+    /// corruption in that data first appears during this replay. The log is then marked corrupt.
     /// </summary>
     private static StateReplay TryRestoreState(
         RecoveredLog recovered,
@@ -358,8 +361,9 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     }
 
     /// <summary>
-    /// A sole voter has no peer to compare with, so it ignores the suspect flag, except in memory mode, where the
-    /// possible loss is logged on election.
+    /// True if the replica starts as a suspect. A sole voter has no peer to compare its log with, so it ignores the
+    /// suspect flag. The exception is <c>quorum-memory</c> durability, where the flag is kept so that the possible data
+    /// loss is logged at the next election.
     /// </summary>
     private bool IsSuspect(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration current) =>
         recovered.HasDiscardedTail
@@ -374,7 +378,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
 
     /// <summary>
     /// Returns the index of a reported voter addition that a suspect's log lacks, or null. Such a replica could
-    /// otherwise help former members elect a leader without their replacements.
+    /// otherwise help former members elect a leader without the votes of the members that replaced them.
     /// </summary>
     private LogIndex? MissedConfiguration(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration current)
     {
@@ -400,7 +404,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
                 );
             if (entry.Index <= boundary)
                 atBoundary = configuration;
-            // a closed log has no entries
+            // A corrupt log is closed and exposes no entries, so its later configurations are skipped.
             else if (recovered.Log.Corruption is null)
                 later.Add((entry.Index, configuration));
         }

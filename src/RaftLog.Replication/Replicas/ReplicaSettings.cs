@@ -11,7 +11,9 @@ internal sealed record ReplicaSettings
     /// <summary>The idle ticks after which a leader offers to quiesce the group.</summary>
     internal int QuiesceAfterTicks { get; init; } = int.MaxValue;
 
-    /// <summary>The campaigns of a lost broker's groups begin within this many ticks; at least 1.</summary>
+    /// <summary>
+    /// When a broker dies, the elections of the groups that it led are spread over this many ticks; at least 1.
+    /// </summary>
     internal int CampaignSpreadTicks { get; init; } = 1;
 
     /// <summary>The delay between the campaigns of successive surviving replicas, in ticks.</summary>

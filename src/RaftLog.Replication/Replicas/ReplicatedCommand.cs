@@ -3,9 +3,9 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// A request to a group's state machine, in the decide/replay pattern. It runs on the pump and sees all appended
-/// entries. A command completes when its entry is committed. A command that wrote no entry completes when the state it
-/// read is committed.
+/// A request to a group's state machine. <c>Decide</c> chooses the entry to append, and replaying that entry changes
+/// the state. The command runs on the pump and sees all appended entries. A command completes when its entry is
+/// committed. A command that wrote no entry completes when the state it read is committed.
 /// </summary>
 public abstract class ReplicatedCommand
 {

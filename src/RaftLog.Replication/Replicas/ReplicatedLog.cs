@@ -13,8 +13,8 @@ namespace RaftLog.Replication.Replicas;
 internal sealed class ReplicatedLog
 {
     /// <summary>
-    /// A clean shutdown saves the state after the usual byte interval divided by this number, so idle partitions write
-    /// nothing.
+    /// A clean shutdown saves the state only if the bytes appended since the last save reach the usual save interval
+    /// divided by this number. Idle partitions therefore write nothing.
     /// </summary>
     private const int StateIntervalParts = 64;
 
@@ -101,7 +101,8 @@ internal sealed class ReplicatedLog
                     start = i;
                 }
 
-                // Not proposed here: a follower's entry, or the core's own no-op or configuration.
+                // The entry has not been applied yet, because it did not go through Propose. It came from the leader,
+                // or is a no-op or configuration entry that the Raft core created.
                 var freesTheLog = FreesTheLog(entry.Kind, entry.PayloadSpan, entry.BaseOffset);
                 if (
                     _log.ShouldRollBefore(
@@ -147,9 +148,9 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>
-    /// Starts a new segment. A snapshot is written only after at least its size in log bytes, so snapshots never take
-    /// more space than the log. With many producers and few writes, most segments therefore have none. In a compacted
-    /// log every segment gets a snapshot, which is dropped when segments are merged.
+    /// Starts a new segment. A snapshot is written only after the log has grown by at least the snapshot's size, so
+    /// snapshots never take more space than the log. With many producers and few writes, most segments therefore have
+    /// no snapshot. In a compacted log every segment gets a snapshot, which is dropped when segments are merged.
     /// </summary>
     internal void Roll(bool freesTheLog)
     {
@@ -202,7 +203,8 @@ internal sealed class ReplicatedLog
         {
             _recoveredEnd = from - 1;
 
-            // The commit may have been reported before, while its offset was still unknown.
+            // This index may have been committed earlier, while its end offset was still unknown. If so, update the
+            // high watermark now.
             if (_recoveredEnd == CommitIndex)
                 HighWatermark = Offset.Max(HighWatermark, _log.EndOffset);
             else
@@ -270,16 +272,17 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>
-    /// Throws if a truncation reaches compacted entries. Only committed entries are compacted, so such a leader was
-    /// elected after data loss (ADR 0006). It may still have records that were removed here because now-lost records
-    /// superseded them, so no prefix of this log can be reused.
+    /// Throws if a truncation reaches compacted entries. Only committed entries are compacted, so a leader that
+    /// truncates them was elected after data loss (ADR 0006). Compaction may have removed local records because of
+    /// newer records that are now lost, while that leader still has the older records. No prefix of the local log can
+    /// therefore be reused.
     /// </summary>
     private void RequireUncompacted(LogIndex from, ReadOnlySpan<LogEntry> replacements, Offset compactedEnd)
     {
         if (compactedEnd == Offset.Zero)
             return;
 
-        // Rewritten segments beyond the compacted part were repaired, which changes no entry.
+        // A rewritten segment beyond the compacted range was rewritten by a repair, and a repair changes no entry.
         var segments = _log.SegmentBoundaries;
         var last = Array.FindLastIndex(segments, segment => segment.IsRewritten && segment.BaseOffset < compactedEnd);
         var cutsRewritten = last >= 0 && last + 1 < segments.Length && from < segments[last + 1].FirstIndex;

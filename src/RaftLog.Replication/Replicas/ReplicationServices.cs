@@ -42,7 +42,9 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>The maximum number of concurrent leadership transfers on this broker.</summary>
     internal int HandoversMax { get; } = options.HandoversMax;
 
-    /// <summary>Bytes that the leaders have appended and not both committed and written.</summary>
+    /// <summary>
+    /// The bytes that this broker's leaders have appended and that are still uncommitted or not yet written to disk.
+    /// </summary>
     internal SharedBacklog Uncommitted { get; } = new(options.UncommittedBytesTotalMax);
 
     /// <summary>Bytes that all replicas have appended and not yet written.</summary>

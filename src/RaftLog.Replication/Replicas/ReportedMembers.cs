@@ -17,7 +17,8 @@ internal sealed record ReportedMembers(RaftConfiguration Configuration, LogIndex
         configuration is null ? null : new ReportedMembers(configuration, index);
 
     /// <summary>
-    /// Returns the configuration, or null if the log has a newer one, since removed members cannot refill this replica.
+    /// Returns the configuration, or null if the log has a newer configuration. An outdated configuration may list
+    /// removed members, which cannot refill this replica.
     /// </summary>
     internal RaftConfiguration? NotBefore(RecoveredLog log) =>
         log.Configurations.Count > 0 && Index < log.Configurations[^1].Index ? null : Configuration;

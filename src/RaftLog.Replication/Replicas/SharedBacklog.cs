@@ -14,7 +14,8 @@ internal sealed class SharedBacklog(long bytesMax)
     internal void Add(long change) => Interlocked.Add(ref _bytes, change);
 
     /// <summary>
-    /// A group with nothing waiting may always add a small batch, and a large one until twice the bound is reached.
+    /// True if a group may add the bytes. A group with no pending bytes may always add a small batch, and may add a
+    /// large batch while the total is below twice the limit.
     /// </summary>
     internal bool Admits(long bytes, bool isGroupIdle) =>
         isGroupIdle ? bytes <= SmallBytesMax || Bytes / 2 < bytesMax : Bytes + bytes <= bytesMax;

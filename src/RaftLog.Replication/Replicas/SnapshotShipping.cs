@@ -29,8 +29,8 @@ internal sealed class SnapshotShipping(
     internal bool MayQuiesce => _outgoingBytes.Length == 0 && !_isReading;
 
     /// <summary>
-    /// Reads the snapshot the log starts from, so that the core can send it. It was durable and committed before the
-    /// log was trimmed to it.
+    /// Reads the snapshot the log starts from, so that the core can send it. The snapshot was durable and committed
+    /// before the entries that it replaces were trimmed.
     /// </summary>
     internal void Read()
     {
@@ -96,7 +96,7 @@ internal sealed class SnapshotShipping(
 
     /// <summary>
     /// Selects the oldest snapshot, so that the whole retained log is sent as entries. With a later snapshot the
-    /// follower would lack retained records, which consumers would lose if it became leader (ADR 0007).
+    /// follower would lack retained records, which consumers would lose if that follower became leader (ADR 0007).
     /// </summary>
     private LogIndex? SnapshotBoundary()
     {
@@ -119,12 +119,12 @@ internal sealed class SnapshotShipping(
     }
 
     /// <summary>
-    /// Reports a missing start snapshot as corruption, because this leader could never catch up a follower that needs
-    /// it. Another voter can then lead and refill this replica. A sole voter keeps its log.
+    /// Reports a missing snapshot at the log's start as corruption, because this leader could never catch up a follower
+    /// that needs it. Another voter can then lead and refill this replica. A sole voter keeps its log.
     /// </summary>
     private void Lost(LogIndex firstIndex)
     {
-        // When the log has been trimmed meanwhile, that snapshot was deleted with it.
+        // If the log has been trimmed in the meantime, the trim deleted the snapshot, so there is no corruption.
         if (firstIndex != _log.FirstIndex || _node.Configuration.Voters.Count == 1)
             return;
         replica.ReportCorruption(

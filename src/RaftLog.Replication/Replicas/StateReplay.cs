@@ -25,8 +25,8 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     internal IReadOnlyList<LogIndex> Skipped => [.. _skipped];
 
     /// <summary>
-    /// Adds the ranges that the state itself shows as skipped. The on-disk record may be lost, and release 0.1.0 wrote
-    /// none.
+    /// Adds the ranges that the state itself shows as skipped. This is needed because the on-disk record of skipped
+    /// entries may be lost, and release 0.1.0 did not write that record.
     /// </summary>
     internal void RecordUndecided(IEnumerable<LogCorruption> ranges) =>
         _skipped.UnionWith(

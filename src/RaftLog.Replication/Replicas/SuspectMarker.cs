@@ -64,7 +64,8 @@ internal sealed class SuspectMarker(StateJournal journal) : IStateSaveListener
             if (replica.IsWitness || replica.Node.Configuration.HasOthersThan(replica.Node.SelfId))
                 replica.Node.Distrust();
             replica.PersistSuspectFlags();
-            marker.Save(replica.Store.Group, ReplicaFlags.None); // completes once the earlier saves are durable
+            // This save adds no flag. It completes once the earlier saves are durable.
+            marker.Save(replica.Store.Group, ReplicaFlags.None);
         }
 
         /// <summary>A stopped replica saves nothing more, so set the flag in the journal for when it reopens.</summary>

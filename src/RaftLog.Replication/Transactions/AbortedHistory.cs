@@ -27,8 +27,8 @@ internal sealed class AbortedHistory
     internal int Count { get; }
 
     /// <summary>
-    /// Transactions that end before this offset were evicted, though their records may still be read. Zero when there
-    /// are none.
+    /// Transactions that end before this offset were evicted, though their records may still be read. Zero if no
+    /// transaction was evicted.
     /// </summary>
     internal Offset CompleteFrom { get; }
 

@@ -54,7 +54,7 @@ internal sealed class CorruptSegment
             return !wasKnown;
         }
 
-        // One range is enough until the scan, which finds all of them.
+        // Until the segment is scanned, recording one corrupt range is enough, because the scan finds all ranges.
         if ((ScannedIn is null && _ranges.Count > 0) || _ranges.Exists(range => Overlap(range.Corruption, corruption)))
             return false;
         Insert(corruption);

@@ -16,8 +16,8 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Replicas that have sent messages. They are also tried, because a closed replica may not know the current
-    /// members.
+    /// The replicas from which this replica has received messages. They are also asked for entries, because a closed
+    /// replica may not know the current members.
     /// </summary>
     private readonly List<Member> _discoveredSources = [];
     private NodeId _lastSource = NodeId.None;
@@ -38,7 +38,8 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     {
         var log = replica.Store;
 
-        // The terms in a corrupt range are certain only if no term begins around it.
+        // The terms of the corrupt entries are certain only if the entries just before and after the range have the
+        // same term, or if the range ends the log.
         var isCertain = range.NextIndex > log.LastIndex || log.TermAt(range.Index - 1) == log.TermAt(range.NextIndex);
         var cleanedEnd = CleanedEnd() is var end && range.Offset < end ? end : Offset.Zero;
         var request = new RepairRequest(
@@ -81,7 +82,8 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     }
 
     /// <summary>
-    /// A closed replica does not know its compaction progress, so it assumes that all rewritten segments are compacted.
+    /// Returns the offset up to which the local log is compacted. A closed replica does not know its compaction
+    /// progress, so it assumes that all rewritten segments are compacted.
     /// </summary>
     private Offset CleanedEnd()
     {
@@ -106,7 +108,9 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         var hasOurTerms = block.Entries.All(each => HasTermOfLog(each.Entry, range));
         if (!hasOurTerms)
         {
-            // Without an anchor the source is stale. With one, this replica's terms in the range are wrong.
+            // The received terms differ from the local terms. If the request had no anchor entry, the local terms are
+            // certain, so the source is stale. If it had an anchor, the source's log matches, so the local terms in the
+            // range are wrong.
             if (fetch.Request.Anchor is null)
                 return false;
             Finish(fetch, new FetchResult(null, []) { RefillReason = "the corrupt range contains a leader change" });

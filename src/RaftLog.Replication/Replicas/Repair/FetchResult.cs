@@ -10,7 +10,10 @@ namespace RaftLog.Replication.Replicas.Repair;
 /// </param>
 internal readonly record struct FetchResult(EntryBlock? Block, IReadOnlyList<NodeId> Awaited)
 {
-    /// <summary>Without a block: the first later entry of the range that a replica has.</summary>
+    /// <summary>
+    /// If no replica sent the start of the range, the position of the first later entry in the range that a replica
+    /// has.
+    /// </summary>
     internal (LogIndex Index, Offset Offset)? FirstAvailable { get; init; }
 
     /// <summary>The reason that the range needs a full refill of the log; null if it does not.</summary>

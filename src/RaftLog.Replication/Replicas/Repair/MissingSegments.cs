@@ -10,8 +10,8 @@ namespace RaftLog.Replication.Replicas.Repair;
 /// entry; otherwise refills would repeat forever. Used only on the pump.
 /// </summary>
 /// <remarks>
-/// A follower queries only its leader, which would refill it. A leader queries all replicas, and transfers leadership
-/// if one has older entries.
+/// A follower queries only its leader, because a refill would come from the leader. A leader queries all replicas, and
+/// transfers leadership if another replica has older entries.
 /// </remarks>
 internal sealed class MissingSegments(RaftReplica replica, ReplicationServices services)
 {
@@ -25,12 +25,14 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     private ITimer? _retry;
     private bool _isReported;
 
-    /// <summary>True when no trim in the log accounts for its first offset, as of the last commit.</summary>
+    /// <summary>
+    /// True if the log's first offset is higher than its trim entries explain, as of the last commit.
+    /// </summary>
     internal bool StartsLate => _logStartOffset < _log.FirstOffset;
 
     /// <summary>
-    /// Requires a commit in the current term. Until then, a follower restored from a snapshot may not have received the
-    /// trim.
+    /// True if the oldest segments are known to be missing. This requires a commit in the current term. Until then, a
+    /// follower restored from a snapshot may not have received the trim.
     /// </summary>
     private bool AreMissing =>
         StartsLate
@@ -43,8 +45,8 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     /// become leader.
     /// </summary>
     /// <param name="logStartOffset">
-    /// Includes uncommitted trims: after a restart, the commit index may lie before a trim that has already deleted
-    /// segments.
+    /// The log start offset, including uncommitted trims. After a restart, the commit index may lie before a trim that
+    /// has already deleted segments.
     /// </param>
     internal void Check(Offset logStartOffset)
     {
@@ -83,7 +85,8 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     /// <summary>Handles a repair response. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
-        // With SnapshotDone the entry comes from a quarantined log, which a refill does not read.
+        // In a repair response, SnapshotDone means that the entry comes from a quarantined log. Ignore such an entry,
+        // because a refill does not read quarantined logs.
         if (_retry is null || message is not { SnapshotDone: false, Chunk: { } chunk } || !AreMissing)
             return;
         if (EntryBlock.TryDecode(chunk.Span) is not { } block || block.Entries[0].Entry.Index >= _log.FirstIndex)
@@ -103,7 +106,10 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
         );
     }
 
-    /// <summary>Not called once the replica has stopped, which ends the retries.</summary>
+    /// <summary>
+    /// Repeats the check for missing segments. The retries end when the replica stops, because this method is then no
+    /// longer called.
+    /// </summary>
     private void Retry()
     {
         _retry?.Dispose();

@@ -24,7 +24,9 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     /// <summary>The first unrepaired corruption, or null. Thread-safe.</summary>
     internal LogCorruption? Corruption => _corruption;
 
-    /// <summary>False if there is nothing to repair, or if an attempt has failed since the last new source.</summary>
+    /// <summary>
+    /// False if there is nothing to repair, or if an attempt has failed since a new source replica was last added.
+    /// </summary>
     internal bool MaySucceed => _segments.Count > 0 && _segments.TrueForAll(static segment => segment.Failures == 0);
 
     internal MissingSegments MissingSegments { get; } = new(replica, services);
@@ -222,7 +224,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     }
 
     /// <summary>
-    /// Checks timeouts and backoffs. Not called once the replica has stopped, which ends the polling.
+    /// Checks timeouts and backoffs. Polling ends when the replica stops, because this method is then no longer called.
     /// </summary>
     private void Poll()
     {

@@ -5,9 +5,9 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
-/// One attempt to repair a segment (ADR 0029): scan the segment, check that each corrupt range is available, close the
-/// segment, write a copy with the fetched entries, and swap in the copy. Decisions run on the pump, and disk work runs
-/// in short jobs on the I/O workers.
+/// One attempt to repair a segment (ADR 0029): scan the segment, check that another replica can supply each corrupt
+/// range, close the segment, write a copy with the fetched entries, and swap in the copy. Decisions run on the pump,
+/// and disk work runs in short jobs on the I/O workers.
 /// </summary>
 /// <param name="replica">The replica.</param>
 /// <param name="services">Shared by the broker's replicas.</param>
@@ -37,7 +37,10 @@ internal sealed class RepairAttempt(
 
     private bool IsClosed => replica.Corruption.AwaitsLeader;
 
-    /// <summary>A closed replica, or one whose state lacks the repaired entries, has to be opened again.</summary>
+    /// <summary>
+    /// True if the replica must be reopened after the repair, because it is closed or its state machine skipped the
+    /// repaired entries.
+    /// </summary>
     private bool NeedsReopening => IsClosed || replica.Replay.LacksEntries(_first, _end);
 
     internal void Start()
@@ -152,7 +155,7 @@ internal sealed class RepairAttempt(
                 return;
             }
 
-            // The swap needs a later segment with a snapshot, which recovery never removes.
+            // Swapping in the repaired copy needs a later segment with a snapshot, which recovery never removes.
             _awaitsRollSince ??= services.Time.GetTimestamp();
             if (!Array.Exists(_log.SegmentBoundaries, each => each.HasSnapshot && each.FirstIndex > _first))
                 replica.Roll();
@@ -199,9 +202,9 @@ internal sealed class RepairAttempt(
 
     private void Swap(SegmentRepair repair)
     {
-        // Stop the replica before the swap: with its incomplete state it would serve a repaired batch of an aborted
-        // transaction as committed. The record of skipped entries, which triggers the state rebuild, must be durable
-        // first.
+        // Stop the replica before swapping in the repaired copy. With its incomplete state, the replica would serve a
+        // repaired batch of an aborted transaction as committed. The record of skipped entries, which triggers the
+        // state rebuild, must be durable first.
         var skipped = replica.Replay.Skipped;
         if (NeedsReopening)
             Reopen(() => (skipped.Count == 0 || _log.Repairer.States.TrySaveSkipped(skipped)) && TryCommit(repair));

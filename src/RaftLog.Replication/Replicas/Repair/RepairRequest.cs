@@ -33,7 +33,8 @@ internal readonly record struct RepairRequest(
         );
 
     /// <summary>
-    /// The envelope of a request or response. Its term is 0, so a broker that does not know the kind drops it as stale.
+    /// The envelope of a request or response. Its term is 0, so a broker that does not know this message kind drops the
+    /// message as stale.
     /// </summary>
     internal static RaftMessage Envelope(RaftMessageKind kind, RaftNode sender, Member to, long sequence) =>
         new()

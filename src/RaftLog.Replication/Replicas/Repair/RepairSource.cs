@@ -57,15 +57,19 @@ internal sealed class RepairSource : IIoJob
         if (!_isOpen || isTrimmed || _request.Anchor is not var (index, term))
             return;
 
-        // A log that ends before the anchor may be waiting for this repair, so serve its committed entries. If the
-        // anchor's term differs, one of the two logs is about to be truncated.
+        // If the local log ends before the request's anchor entry, this replica may be unable to catch up until the
+        // requester is repaired, so serve the locally committed entries. If the anchor's term differs, one of the two
+        // logs is about to be truncated.
         if (index > log.LastIndex)
             _last = LogIndex.Min(_last, replica.CommitIndex);
         else
             _mustWait |= log.TermAt(index) != term;
     }
 
-    /// <summary>Pump only. If the I/O queue is full, the requester times out and tries again.</summary>
+    /// <summary>
+    /// Schedules the response to a repair request. Call only on the pump. If the I/O queue is full, the requester times
+    /// out and tries again.
+    /// </summary>
     internal static void Serve(RaftReplica replica, ReplicationServices services, in RaftMessage message)
     {
         if (replica.IsWitness || !RepairRequest.Of(message).IsValid)
@@ -121,8 +125,9 @@ internal sealed class RepairSource : IIoJob
     }
 
     /// <summary>
-    /// A quarantined log may hold the last intact copy of an entry that the refilled log still lacks. Its compaction
-    /// progress is unknown, so it serves only ranges that the requester has not compacted, and no gaps.
+    /// Reads the entries from a quarantined log, which may hold the last intact copy of an entry that the refilled log
+    /// still lacks. The quarantined log's compaction progress is unknown, so it serves only ranges that the requester
+    /// has not compacted, and never serves gap entries.
     /// </summary>
     private void ReadQuarantined(EntryLease lease)
     {
