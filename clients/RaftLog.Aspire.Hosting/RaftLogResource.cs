@@ -12,7 +12,7 @@ public sealed class RaftLogResource([ResourceName] string name)
 
     internal BootstrapServers Servers { get; } = new(name);
 
-    /// <summary>A full path; null keeps everything in memory.</summary>
+    /// <summary>The full path of the data folder, or null to keep all data in memory.</summary>
     internal string? DataFolder { get; set; }
 
     internal int Nodes { get; set; } = 1;

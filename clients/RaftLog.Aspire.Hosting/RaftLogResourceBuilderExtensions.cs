@@ -27,7 +27,7 @@ public static class RaftLogResourceBuilderExtensions
         var resource = new RaftLogResource(name);
         var brokers = new HostedBrokers(resource);
 
-        // Services stop in reverse order, so everything that uses the brokers stops first.
+        // Services stop in reverse order. Insert the brokers first, so that they stop after the services that use them.
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(brokers));
         var check = $"{name}_check";
         builder.Services.AddHealthChecks().AddAsyncCheck(check, brokers.CheckAsync);

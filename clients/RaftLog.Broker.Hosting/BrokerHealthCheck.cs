@@ -15,7 +15,7 @@ internal sealed class BrokerHealthCheck(RaftLogBroker broker) : IHealthCheck
     {
         if (broker.Server is not { } server)
             return new HealthCheckResult(failure, "The broker has not started yet.");
-        // faulted
+        // InnerException is not null: the task has faulted.
         if (server.Completion.IsFaulted)
             return new HealthCheckResult(
                 failure,

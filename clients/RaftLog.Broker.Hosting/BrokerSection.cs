@@ -14,7 +14,8 @@ internal static class BrokerSection
         var configuration = BrokerConfiguration.OfSection(section.Path, Leaves(section, ""), new KafkaConfigRules());
         List<string> errors = [.. configuration.Errors.Select(static e => e.ToString())];
 
-        // Otherwise a misspelled section name would start an empty broker in a different folder.
+        // Reject a missing section. Otherwise a misspelled section name would start an empty broker in a different
+        // folder.
         if (!section.Exists())
             errors.Add(
                 $"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one."

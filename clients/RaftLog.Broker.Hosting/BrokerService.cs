@@ -35,7 +35,7 @@ internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker brok
     public Task StoppedAsync(CancellationToken cancellationToken) =>
         broker.Server?.StopAsync(DrainTimeout) ?? Task.CompletedTask;
 
-    // set at startup
+    // Server is not null: it was set when the broker started.
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         broker.Server!.Completion.WaitAsync(stoppingToken);
 }

@@ -57,10 +57,10 @@ public sealed record HandlerOptions<TKey, TValue>
     public string? DeadLetterTopic { get; set; }
 
     /// <summary>
-    /// The maximum number of records to dead-letter or skip for deserialization errors while no record has been
-    /// deserialized since startup. Beyond this limit the handler's types are probably wrong, so the health check fails
-    /// and further such records wait until a record deserializes. Unlimited by default, because a topic may begin with
-    /// many malformed records.
+    /// The maximum number of records to dead-letter or skip because of deserialization errors. The limit applies from
+    /// startup until the first record is deserialized successfully. If the limit is exceeded, the handler's key or
+    /// value type is probably wrong. The health check then fails, and further malformed records wait until some record
+    /// is deserialized successfully. Unlimited by default, because a topic may begin with many malformed records.
     /// </summary>
     public int UnreadableMax { get; set; } = int.MaxValue;
 
@@ -73,7 +73,8 @@ public sealed record HandlerOptions<TKey, TValue>
     /// <summary>
     /// How long the application keeps its partitions without a successful heartbeat. After that it stops reading them
     /// and rejoins. The classic protocol sends this value to the coordinator. With KIP-848, set it to the brokers'
-    /// <c>group.consumer.session.timeout.ms</c>. Defaults to 45 seconds, like that config.
+    /// <c>group.consumer.session.timeout.ms</c>. Defaults to 45 seconds, which is also the default of that broker
+    /// config.
     /// </summary>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
 

@@ -101,7 +101,8 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
         else if (!section.Exists())
         {
-            // Otherwise a misspelled section name would silently select the default broker on localhost.
+            // Report a missing section. Otherwise a misspelled section name would silently select the default broker on
+            // localhost.
             _errors.Add(
                 $"{section.Path}: the configuration has no such section. Add it with a {nameof(RaftLogClientOptions.BootstrapServers)}."
             );
@@ -150,7 +151,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         if (part.Value is null && part.GetChildren().Any())
         {
-            // Only a warning, because existing applications run with such configuration.
+            // Log a warning instead of failing, because existing applications override sections with null.
             if (IsOverriddenWithNull(part.Path))
                 OptionsLog.NullChangesNothing(_log, part.Path, remedy);
             return true;

@@ -18,8 +18,8 @@ internal sealed class FlushScope
     }
 
     /// <summary>
-    /// The producer whose flush ends the scope. Null if no flush does: the scope spans several producers, or belongs to
-    /// a handler.
+    /// The producer whose flush ends the scope. Null if no flush ends the scope, because the scope spans several
+    /// producers, or belongs to a handler.
     /// </summary>
     internal object? EndedBy { get; set; }
 }

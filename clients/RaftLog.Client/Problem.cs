@@ -52,7 +52,10 @@ internal sealed record Problem(
     internal static Problem? OfPartitions(Problem? earlier, Problem? later) =>
         later is null || earlier is { IsRetriable: false } ? earlier : later;
 
-    /// <summary>Programs get one code for an unknown topic, whether the request had its name or its id.</summary>
+    /// <summary>
+    /// Maps both unknown-topic errors to one code, so that applications see the same error whether the request used the
+    /// topic's name or its id.
+    /// </summary>
     internal static ErrorCode ByName(ErrorCode code) =>
         code is ErrorCode.UnknownTopicId or ErrorCode.InconsistentTopicId ? ErrorCode.UnknownTopicOrPartition : code;
 

@@ -62,8 +62,8 @@ public sealed class RaftLogClient : IAsyncDisposable
     internal ClusterMetadata Metadata { get; }
 
     /// <summary>
-    /// Connections shared by all non-transactional producers. They carry no requests that a broker holds for longer
-    /// than a write.
+    /// Connections shared by all non-transactional producers. They carry no long-running requests, which would delay
+    /// the produce requests behind them.
     /// </summary>
     internal ConnectionSet ProduceConnections { get; }
 
@@ -150,7 +150,8 @@ public sealed class RaftLogClient : IAsyncDisposable
         }
         catch (CallFailedException e)
         {
-            // All brokers share their users, so rejected credentials matter more than a broker that is down.
+            // Prefer to report an authentication failure over an unreachable broker, because all brokers have the same
+            // users.
             throw retryDeadline.Failure(e.Problem.AuthenticationFailure ?? e.Problem);
         }
     }
@@ -190,8 +191,8 @@ public sealed class RaftLogClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Closes the connections after the last child has closed. A consumer disposed from its own callback closes later
-    /// and must still commit.
+    /// Closes the connections after the last producer, consumer or reader has closed. A consumer disposed from its own
+    /// callback closes later and must still commit.
     /// </summary>
     private void CloseIfUnused()
     {

@@ -116,7 +116,7 @@ public sealed record RaftLogClientOptions
         CheckPositive(RetryBackoffMax, nameof(RetryBackoffMax));
         CheckPositive(MetadataAgeMax, nameof(MetadataAgeMax));
         CheckSecondsOrInfinite(ConnectionIdleMax, nameof(ConnectionIdleMax), TimeSpan.FromDays(24), "24 days");
-        // Linux accepts no more
+        // Linux accepts a keep-alive idle time of at most about 9 hours.
         CheckSecondsOrInfinite(TcpKeepAlive, nameof(TcpKeepAlive), TimeSpan.FromHours(9), "9 hours");
     }
 

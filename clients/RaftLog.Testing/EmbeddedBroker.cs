@@ -47,7 +47,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         try
         {
             await broker.StartAsync(cancellationToken).ConfigureAwait(false);
-            // set at startup
+            // Server is not null: the broker has started.
             await security.WriteAsync(broker.Server!.Member.Metadata, cancellationToken).ConfigureAwait(false);
             await broker.CreateTopicsAsync(topics, cancellationToken).ConfigureAwait(false);
             return new EmbeddedBroker(broker);
@@ -106,7 +106,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         return new NewTopic
         {
             Name = name,
-            Id = Guid.Empty, // chosen by the broker that creates it
+            Id = Guid.Empty, // The broker that creates the topic chooses the id.
             Partitions = partitions,
             Configs =
             [

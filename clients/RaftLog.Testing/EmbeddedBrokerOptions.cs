@@ -42,8 +42,8 @@ public sealed class EmbeddedBrokerOptions
     public IDictionary<string, string> Users { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>
-    /// ACLs to create. If there are any, or <see cref="SuperUsers"/>, the broker denies every request that no ACL
-    /// allows.
+    /// ACLs to create. If this list or <see cref="SuperUsers"/> is not empty, the broker denies every request that no
+    /// ACL allows.
     /// </summary>
     public IList<AclRule> Acls { get; } = [];
 

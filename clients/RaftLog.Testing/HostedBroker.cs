@@ -23,7 +23,10 @@ internal sealed class HostedBroker : IAsyncDisposable
 
     private const int ReplicasMax = 3;
 
-    /// <summary>Short because the in-process network is reliable, but with headroom for a busy machine.</summary>
+    /// <summary>
+    /// The heartbeat interval between brokers. It is short because the in-process network is reliable, but with
+    /// headroom for a busy machine.
+    /// </summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromMilliseconds(300);
 
@@ -86,7 +89,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         Time = node?.Time ?? new BrokerTime(() => _server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask);
     }
 
-    /// <summary>Valid after the first start.</summary>
+    /// <summary>The broker's address for clients. Valid after the first start.</summary>
     internal string BootstrapServers =>
         string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_options.Listeners[0].Port}");
 
@@ -179,7 +182,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     {
         _isDisposed = true;
 
-        // A test that is over does not wait for a slow disk.
+        // Clear the faults, so that a finished test does not wait for a simulated slow disk.
         Faults.Heal();
         await StopAsync().ConfigureAwait(false);
         _port?.Dispose();

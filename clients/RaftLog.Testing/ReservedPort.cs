@@ -23,7 +23,7 @@ internal sealed class ReservedPort : IDisposable
     /// <summary>Releases the port before the broker binds it, on systems where both sockets cannot share it.</summary>
     internal void OnBrokerStarting()
     {
-        // Only on Linux may a second socket be bound to a port on which the first does not listen.
+        // Only Linux lets a second socket bind to a port that another socket has bound without listening.
         if (!OperatingSystem.IsLinux())
             Dispose();
     }

@@ -15,7 +15,9 @@ namespace RaftLog.Testing;
 /// </summary>
 internal sealed class SecuritySetup
 {
-    /// <summary>The broker requires a super user. No client has a password for this one.</summary>
+    /// <summary>
+    /// A placeholder, because the broker requires a super user. No client has a password for this user.
+    /// </summary>
     private const string UnusedSuperUser = "raftlog-testing";
     private const int SaltBytes = 16;
 
@@ -71,7 +73,7 @@ internal sealed class SecuritySetup
 
     internal bool IsEmpty => _credentials.IsEmpty && _acls.IsEmpty;
 
-    /// <summary>Switches SASL and the authorizer on, as far as the options need them.</summary>
+    /// <summary>Enables SASL and the authorizer if the options need them.</summary>
     internal static void Configure(EmbeddedBrokerOptions options, BrokerOptions broker)
     {
         if (options.Users.Count > 0)
@@ -124,7 +126,7 @@ internal sealed class SecuritySetup
     internal bool IsIn(MetadataImage image) =>
         _acls.All(image.Acls.Contains)
         && _credentials.All(c =>
-            // none is a deletion
+            // Credential is not null: only deletions lack one, and this list has no deletions.
             image.Users.GetValueOrDefault(c.User)?.Find(c.Mechanism)
                 is { } stored
             && stored.Salt.SequenceEqual(c.Credential!.Salt)

@@ -180,8 +180,8 @@ public sealed class TestCluster : IAsyncDisposable
             : OnControllerAsync(controller => controller.CreateHereAsync(topics, cancellationToken), cancellationToken);
 
     /// <summary>
-    /// Waits for every broker, because clients do not retry a failed authentication or authorization. All brokers are
-    /// running.
+    /// Creates the users and ACLs. Waits until every broker has them, because clients do not retry a failed
+    /// authentication or authorization. All brokers are running.
     /// </summary>
     private async Task SetUpAsync(SecuritySetup security, CancellationToken cancellationToken)
     {

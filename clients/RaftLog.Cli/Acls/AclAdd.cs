@@ -32,7 +32,7 @@ internal sealed class AclAdd : Verb
         {
             var hint =
                 $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed.";
-            // topic names cannot contain *, so the ACL would never match
+            // Topic names cannot contain *, so the ACL would never match.
             if (withAsterisk.Resource == AclResource.Topic)
                 throw run.UsageError(hint);
             run.Terminal.WriteInfo(hint);

@@ -23,7 +23,7 @@ internal sealed class BenchRoundtrip()
         var warmedUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Row? result = null;
         await ConcurrentLoops.RunAsync([WriteAsync, ReadAsync], run.Token);
-        return result!; // set by ReadAsync after the last record
+        return result!; // The result is not null: ReadAsync sets it after the last record.
 
         async Task WriteAsync(CancellationToken ct)
         {

@@ -15,7 +15,9 @@ internal abstract class WritingBench : Verb
     private const int RecordBytesDefault = 1024;
     private const int RecordBytesMax = 16 << 20;
 
-    /// <summary>Short, because pending records need not be delivered after an aborted run.</summary>
+    /// <summary>
+    /// The producer's dispose timeout. It is short, because pending records need not be delivered after an aborted run.
+    /// </summary>
     private static readonly TimeSpan DisposeTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly (int Records, int? PerSecond, TimeSpan Linger) _defaults;

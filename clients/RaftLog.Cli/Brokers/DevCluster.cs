@@ -11,7 +11,10 @@ namespace RaftLog.Cli.Brokers;
 /// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
-    /// <summary>Short, because all brokers stop together and none can take over leadership.</summary>
+    /// <summary>
+    /// The time for a broker's graceful shutdown. It is short, because all brokers stop together and none can take over
+    /// leadership.
+    /// </summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     private DevCluster(IEnumerable<BrokerServer> brokers) => Brokers = [.. brokers];
@@ -65,7 +68,7 @@ internal sealed class DevCluster : IAsyncDisposable
             }
             catch
             {
-                // The other brokers would wait for this one forever.
+                // Cancel the startup of the other brokers, which would otherwise wait forever for the failed broker.
                 await cancellation.CancelAsync();
                 throw;
             }

@@ -67,8 +67,8 @@ internal static class MetadataFolders
         };
 
     /// <summary>
-    /// The partitions that have a folder in one of the data directories <paramref name="folders"/>, and that
-    /// <paramref name="copy"/> does not list.
+    /// Returns the partitions that exist in the data directories <paramref name="folders"/> but are missing from the
+    /// metadata in <paramref name="copy"/>.
     /// </summary>
     internal static List<string> UnknownPartitions(MetadataCopy copy, params IEnumerable<string> folders) =>
         [

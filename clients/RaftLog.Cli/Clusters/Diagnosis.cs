@@ -17,8 +17,8 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
     internal string Health => NameOf(HealthRules.HealthOf(Findings));
 
     /// <summary>
-    /// The most severe problem that fails <c>cluster health</c>. The early disk warning must not block a rolling
-    /// restart.
+    /// The most severe problem that fails <c>cluster health</c>. The early warning about disk space is excluded,
+    /// because it must not block a rolling restart.
     /// </summary>
     internal Finding? Failure => Findings.FirstOrDefault(static finding => finding.Code != ProblemCodes.DiskLow);
 

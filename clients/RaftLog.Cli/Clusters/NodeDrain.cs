@@ -26,7 +26,8 @@ internal sealed class NodeDrain()
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
         var leaving = snapshot.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 
-        // A new broker is indistinguishable from one that was just drained.
+        // Warn about empty target brokers: the plan cannot distinguish a new broker from a broker that was just
+        // drained.
         run.Terminal.WriteInfo(
             runner.EmptyTargets.Select(static target =>
                 $"This drain will reassign replicas to broker {target}, which is empty. If you plan to remove that broker too, stop it first."

@@ -115,7 +115,8 @@ internal sealed class ReassignmentRunner
             var (name, state) in (_snapshot with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name))
         )
         {
-            // The target order of an earlier reassignment is not reported, so ignore the order there.
+            // The cluster does not report the target replica order of an earlier reassignment, so ignore the order for
+            // those partitions.
             var isThere = Planned.TryGetValue(name, out var replicas)
                 ? replicas.SequenceEqual(state.Replicas)
                 : targets[name].Order().SequenceEqual(state.Replicas.Order());

@@ -41,8 +41,8 @@ internal sealed class ReassignmentsThrottle : Verb
                         run.Token
                     );
 
-                    // A per-broker value, such as kafka-reassign-partitions sets, would override the cluster-wide
-                    // default.
+                    // A per-broker throttle would override the cluster-wide default. kafka-reassign-partitions sets
+                    // such throttles.
                     foreach (var broker in brokers.Where(static broker => !broker.IsFenced))
                         await admin.AlterBrokerConfigAsync(
                             broker.Id,
@@ -54,7 +54,7 @@ internal sealed class ReassignmentsThrottle : Verb
         );
     }
 
-    /// <returns>0 for the default.</returns>
+    /// <returns>The throttle rate, or 0 to use the default rate.</returns>
     private static long Parse(string text)
     {
         if (text == "default")

@@ -38,8 +38,8 @@ internal static class VoterPlanner
             return null;
         var staying = quorum.Voters.Where(voter => voter.Id != broker).ToList();
 
-        // An odd number of voters needs no replacement: one more voter would not tolerate more failures. Prefer a
-        // replacement with many replicas, since an empty broker may be about to leave too.
+        // If an odd number of voters remains, no replacement is needed: one more voter would not tolerate more
+        // failures. Prefer a replacement with many replicas, since an empty broker may be about to leave too.
         var replacement =
             staying.Count % 2 == 1
                 ? null

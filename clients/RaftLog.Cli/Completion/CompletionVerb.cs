@@ -20,7 +20,7 @@ internal sealed class CompletionVerb(string shell, string example)
 
     internal override async Task RunAsync(Invocation run)
     {
-        // embedded for every shell
+        // The stream is not null: the assembly embeds a script for every shell.
         using var script = new StreamReader(
             typeof(CompletionVerb).Assembly.GetManifestResourceStream($"completion.{Name}")!
         );

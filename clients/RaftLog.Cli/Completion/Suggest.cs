@@ -6,8 +6,8 @@ namespace RaftLog.Cli.Completion;
 
 /// <summary>
 /// <c>raftlog __suggest WORD... :TYPED</c> prints the completions for the last word, one per line. The colon keeps that
-/// argument non-empty, because some shells drop empty arguments. The user is waiting, so it never prompts, ignores
-/// failures, and gives the cluster half a second to respond.
+/// argument non-empty, because some shells drop empty arguments. The user is waiting, so the command never prompts,
+/// ignores failures, and gives the cluster half a second to respond.
 /// </summary>
 internal static partial class Suggest
 {
@@ -91,7 +91,8 @@ internal static partial class Suggest
         catch (Exception e)
             when (e is OperationCanceledException or InvalidOperationException || Failures.Translate(e) is not null)
         {
-            // This includes a connection option whose value has not been typed yet.
+            // Suggest nothing after a failure. One possible cause is a connection option whose value has not been typed
+            // yet.
             return [];
         }
     }

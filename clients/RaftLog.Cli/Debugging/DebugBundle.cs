@@ -111,8 +111,8 @@ internal sealed class DebugBundle : Verb
     }
 
     /// <summary>
-    /// Ignores a failed check: a user rejected by the API may still read metrics and probes. Each page records its own
-    /// failure.
+    /// Checks whether the endpoint belongs to another cluster. If the check itself fails, the error is ignored, because
+    /// a user rejected by the API may still read metrics and probes. Each page records its own failure.
     /// </summary>
     private static async Task<CliException?> FindMismatchAsync(
         Invocation run,

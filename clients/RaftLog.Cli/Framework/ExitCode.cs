@@ -16,7 +16,7 @@ internal enum ExitCode
     /// <summary>The resource already exists, or is not in the required state.</summary>
     Conflict = 6,
 
-    /// <summary>Matches timeout(1).</summary>
+    /// <summary>The command timed out. The Unix timeout command uses the same exit code.</summary>
     TimedOut = 124,
 
     /// <summary>Matches the shell convention for SIGINT.</summary>

@@ -10,7 +10,7 @@ internal static class HelpText
 {
     private const int Width = 100;
 
-    /// <summary>A longer name gets a line of its own.</summary>
+    /// <summary>The maximum width of the name column. A longer name is printed on a separate line.</summary>
     private const int NameWidthMax = 32;
 
     private const string ExitCodes = """

@@ -106,7 +106,7 @@ internal sealed class Printer : IDisposable
     internal void Add(Row item) => _document?.Add(item);
 
     /// <summary>
-    /// Adds an item. Human-readable output shows the sentence and the item's nested tables, unless the sentence is null
+    /// Adds an item. Human-readable output shows the message and the item's nested tables, unless the message is null
     /// or <c>--quiet</c> is given.
     /// </summary>
     internal void AddWithMessage(Row item, string? message) =>

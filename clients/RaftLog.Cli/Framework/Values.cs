@@ -169,7 +169,7 @@ internal static class Values
         catch (FormatException e)
         {
             result.AddError($"{name} is '{token.Value}', but must be {e.Message}.");
-            return default!; // no command runs after a parse error
+            return default!; // This value is never used: no command runs after a parse error.
         }
     }
 }

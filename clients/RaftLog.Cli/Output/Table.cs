@@ -56,7 +56,7 @@ internal static class Table
     private static string HeadingOf(Row.Field field)
     {
         var hasUnit = field.Value.Unit is { } unit && field.Name.EndsWith(unit, StringComparison.Ordinal);
-        // checked by hasUnit
+        // Unit is not null when hasUnit is true.
         return JsonNamingPolicy.KebabCaseUpper.ConvertName(
             hasUnit ? field.Name[..^field.Value.Unit!.Length] : field.Name
         );

@@ -90,7 +90,7 @@ internal sealed partial class YamlResult(Stream output) : IDocument
                 );
                 break;
             default:
-                // a number or a bool
+                // Convert.ToString does not return null here: the value is a number or a bool.
                 emitter.Emit(
                     new Scalar(
                         cell.Value is null

@@ -94,7 +94,7 @@ internal sealed class Consume : Verb
             await client.Admin.DescribeTopicAsync(topic, run.Token);
         var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue);
         run.Output.Begin("RecordList");
-        // checked above
+        // Position is not null when a group is given: the options were validated above.
         if (group is not null && !run.IsDryRun)
             await ReadInGroupAsync(run, client, group, topics, from.Position!, printer);
         else
@@ -225,8 +225,8 @@ internal sealed class Consume : Verb
     {
         var from = await (run.Get(_from) ?? PositionSpec.Start).ToPositionAsync(admin, topic, run.Get(_partitions), ct);
 
-        // A dry run shows what the group would read without joining it. If retention has passed a committed offset,
-        // start at the log start offset.
+        // A dry run shows what the group would read without joining it. If retention has deleted the record at a
+        // committed offset, start at the log start offset.
         if (run.Get(_group) is { } group)
         {
             var starts = await PositionSpec.Start.ResolveOffsetsAsync(admin, topic, ct);

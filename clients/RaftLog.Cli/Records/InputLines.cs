@@ -11,7 +11,9 @@ namespace RaftLog.Cli.Records;
 /// </summary>
 internal static class InputLines
 {
-    /// <summary>Larger than brokers accept, but small enough to buffer.</summary>
+    /// <summary>
+    /// The size limit of an input record. It is larger than brokers accept, but small enough to buffer.
+    /// </summary>
     private const int RecordBytesMax = 64 << 20;
 
     private static readonly StreamPipeReaderOptions ReaderOptions = new(bufferSize: 64 << 10, leaveOpen: true);

@@ -104,7 +104,8 @@ internal sealed class Produce : Verb
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
         {
-            // A real run may auto-create the topic, with the brokers' default partition count.
+            // A missing topic does not fail a dry run. A real run may auto-create the topic, with the brokers' default
+            // partition count.
         }
 
         return count;

@@ -65,7 +65,8 @@ internal sealed class RecordSink
         if (succeeded)
             return;
 
-        // --timeout or Ctrl-C alone would hide the error that the producer kept retrying, such as a full disk.
+        // Reporting only the timeout or Ctrl-C would hide the error that the producer kept retrying, such as a full
+        // disk.
         if (run.Token.IsCancellationRequested && sink._failure is { ErrorCode: not ErrorCode.RequestTimedOut } retried)
             run.Terminal.WriteLines(retried.Message);
         run.Token.ThrowIfCancellationRequested();
@@ -96,7 +97,7 @@ internal sealed class RecordSink
                 Timestamp = timestamp,
                 Headers = record.Headers,
             };
-            // null keys and values are valid
+            // Key and Value may be null: the producer accepts null for both.
             _inFlight.Enqueue(
                 (await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)
             );

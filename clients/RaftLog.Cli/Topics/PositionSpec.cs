@@ -70,7 +70,7 @@ internal sealed class PositionSpec
     )
     {
         if (_offsetOf is null)
-            return await admin.ListOffsetsAsync(topic, Position!, ct); // set when _offsetOf is null
+            return await admin.ListOffsetsAsync(topic, Position!, ct); // Position is not null when _offsetOf is null.
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
         var ends = await admin.ListOffsetsAsync(topic, Position.End, ct);
         return ends.ToDictionary(

@@ -114,7 +114,8 @@ internal sealed class TopicDiscardCorrupt : Verb
     }
 
     /// <summary>
-    /// A listing returns the last known states and starts a new repair attempt, so an unresolved range is listed again.
+    /// Lists the corrupt ranges. Each request returns their last known states and starts a new repair attempt. The
+    /// request is therefore repeated, a limited number of times, until every range is reported as lost.
     /// </summary>
     private static async Task<(Uri Url, CorruptRangeList List)> ListAsync(Invocation run, string path)
     {
@@ -127,7 +128,9 @@ internal sealed class TopicDiscardCorrupt : Verb
         }
     }
 
-    /// <summary>The reason not to discard yet; null when every range is lost.</summary>
+    /// <summary>
+    /// Returns an error that explains why the corrupt ranges cannot be discarded yet, or null if every range is lost.
+    /// </summary>
     private static CliException? FindBlockingError(IReadOnlyList<CorruptRangeDetail> ranges)
     {
         if (ranges.All(static range => range.State == CorruptRangeState.Lost))

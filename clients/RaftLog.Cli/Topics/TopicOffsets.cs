@@ -26,7 +26,7 @@ internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts
     }
 
     /// <summary>
-    /// The offsets of a position in those partitions that have a leader; null when they are not known.
+    /// Resolves a position to an offset in each partition that has a leader. Returns null if the offsets are unknown.
     /// </summary>
     internal static Task<Dictionary<int, long>?> FindAsync(
         Invocation run,

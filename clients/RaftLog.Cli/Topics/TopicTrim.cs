@@ -33,8 +33,8 @@ internal sealed class TopicTrim : Verb
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
 
         // Resolve the offsets now, so that only the previewed records are deleted, whatever is produced during the
-        // prompt. Fetch the end offsets first, as a cap: a time with no later record resolves to the end, and a newer
-        // record may have arrived by then.
+        // prompt. Fetch the end offsets first and use them as an upper limit. A timestamp with no later record resolves
+        // to the log end, and a newer record may have arrived by then.
         var ends = await admin.ListOffsetsAsync(topic, Position.End, run.Token);
         var found = await before.ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var offsets = found.ToDictionary(

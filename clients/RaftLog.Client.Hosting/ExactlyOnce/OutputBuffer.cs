@@ -64,8 +64,8 @@ internal sealed class OutputBuffer
     }
 
     /// <summary>
-    /// Halves the round size after a failure. The round may have been too large for the transaction timeout, for
-    /// example under a quota.
+    /// Halves the amount of output per transaction after a failure. The failed transaction may have been too large to
+    /// finish within its timeout, for example under a quota.
     /// </summary>
     internal void Shrink()
     {
@@ -73,7 +73,9 @@ internal sealed class OutputBuffer
             _batchBytes = Math.Max(_batchBytes / 2, 1);
     }
 
-    /// <summary>Removes a committed round's output and records its offsets.</summary>
+    /// <summary>
+    /// Removes the output of a committed transaction from the buffer, and stores the committed offsets.
+    /// </summary>
     internal void MarkCommitted(CommitBatch batch)
     {
         lock (_gate)

@@ -25,8 +25,8 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
         record.Write(topic, key, keys, value, isTombstone: false, values);
         options = options with { Headers = record.Headers, Partitioner = formats.CreatePartitioner() };
 
-        // Capture now: by the time the record is written, the handler may have changed the headers and its span has
-        // ended.
+        // Capture the headers and the trace context now. By the time the record is written, the handler may have
+        // changed the headers and its span has ended.
         if (options.Headers is { } headers)
             options = options with
             {

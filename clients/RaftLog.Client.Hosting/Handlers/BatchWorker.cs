@@ -6,9 +6,9 @@ using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Feeds a batch handler. A failed batch is split by partition and then in halves, until a failing record is alone and
-/// can be retried. That runs in the background with the partition paused, so that the other partitions continue. A
-/// record is acknowledged only when it is done.
+/// Passes batches to a batch handler. A failed batch is split by partition and then in halves, until the failing record
+/// is isolated and can be retried. This recovery runs in the background while the record's partition is paused, so that
+/// the other partitions continue. A record is acknowledged only after its processing has finished.
 /// </summary>
 /// <param name="worker">Processes single records. Its consumer has <see cref="AckMode.Explicit"/>.</param>
 /// <param name="call">Calls the handler.</param>
@@ -19,7 +19,9 @@ internal sealed class BatchWorker<TKey, TValue>(
     SemaphoreSlim handlerLock
 )
 {
-    /// <summary>The latest recovery of each partition. These tasks do not fail.</summary>
+    /// <summary>
+    /// The latest background task of each partition that splits and retries a failed batch. These tasks never fault.
+    /// </summary>
     private readonly ConcurrentDictionary<TopicPartition, Task> _recoveries = new();
     private Exception? _recoveryFailure;
 
@@ -47,8 +49,8 @@ internal sealed class BatchWorker<TKey, TValue>(
     }
 
     /// <summary>
-    /// Waits until no record of these partitions is being processed. They are revoked or lost, so their recoveries
-    /// begin no further attempt.
+    /// Waits until no record of these partitions is being processed. The partitions are already revoked or lost, so
+    /// their background retries start no new attempts.
     /// </summary>
     internal ValueTask WaitForRecoveriesAsync(PartitionsChange change) =>
         new(
@@ -118,7 +120,8 @@ internal sealed class BatchWorker<TKey, TValue>(
             }
             catch (Exception e)
             {
-                // Error boundary: later records of the partition must not overtake these, so restart consumption.
+                // Error boundary: later records of the partition must not be processed before the failed records, so
+                // restart consumption.
                 Interlocked.CompareExchange(ref _recoveryFailure, e, null);
                 await run.CancelAsync().ConfigureAwait(false);
             }

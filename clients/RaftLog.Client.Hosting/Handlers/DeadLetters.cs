@@ -34,13 +34,13 @@ internal sealed class DeadLetters(
         var letter = Of(record, reason, attempts);
         try
         {
-            // the producer accepts null
+            // Key and Value may be null: the producer accepts null for both.
             await producer.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false);
         }
         catch (RaftLogException e) when (e.ErrorCode is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
         {
-            // The original may have fitted its topic only because it was compressed.
-            // the producer accepts null
+            // Retry with compression: the original record may have fitted its topic only because it was compressed. The
+            // producer accepts a null key or value.
             await compressing.SendAsync(topic, letter.Key!, letter.Value!, letter.Options, ct).ConfigureAwait(false);
         }
     }

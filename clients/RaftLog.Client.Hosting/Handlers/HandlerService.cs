@@ -44,10 +44,10 @@ internal sealed class HandlerService<
 
     internal required HandlerPipeline Pipeline { get; init; }
 
-    /// <summary>Null for an at-least-once handler.</summary>
+    /// <summary>The transaction options of an exactly-once handler; null for an at-least-once handler.</summary>
     internal required ExactlyOnceOptions? Transactions { get; init; }
 
-    /// <summary>Null unless it is a batch handler.</summary>
+    /// <summary>The registration of a batch handler; null for other handlers.</summary>
     internal required Batching<TKey, TValue>? Batching { get; init; }
 
     private TimeProvider Time => client.Options.TimeProvider;
@@ -180,7 +180,7 @@ internal sealed class HandlerService<
 
         // The handler ignores its cancellation token. Leave the group anyway to release the partitions.
         HandlerLog.OutOfTime(log, status.Handler);
-        // started
+        // _consumer is not null: StartingAsync has created it.
         await _consumer!
             .LeaveAsync()
             .WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None)
@@ -219,8 +219,8 @@ internal sealed class HandlerService<
                 {
                     if (Batching is null)
                         await consumer.RunAsync(worker.HandleAsync, options.Processing, stopping).ConfigureAwait(false);
-                    // created with the worker
                     else
+                        // _batchWorker is not null for a batch handler: it was created together with _worker.
                         await _batchWorker!.RunAsync(Batching.Options, stopping).ConfigureAwait(false);
                 }
                 catch (Exception e) when (!stopping.IsCancellationRequested)

@@ -5,8 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Builds the error for a handler that needs an unregistered producer. The container's error does not name the missing
-/// call.
+/// Builds the error for a handler that needs an unregistered producer. The error from the dependency injection
+/// container does not mention the missing AddProducer call.
 /// </summary>
 internal static class MissingProducer
 {

@@ -14,7 +14,9 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
 
     /// <summary>Monitors the topics until cancelled, because an existing topic may be deleted later.</summary>
     /// <param name="topics">The handler's topics.</param>
-    /// <param name="deadLetterTopic">If missing, it is logged only once, because a broker may auto-create it.</param>
+    /// <param name="deadLetterTopic">
+    /// The dead-letter topic. If it is missing, that is logged only once, because a broker may auto-create it.
+    /// </param>
     /// <param name="ct">Stops monitoring.</param>
     internal Task RunAsync(IEnumerable<string> topics, string? deadLetterTopic, CancellationToken ct)
     {

@@ -9,8 +9,8 @@ namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
 /// Commits a handler's output and offsets in consecutive transactions. Each transaction contains the output that became
-/// due during the previous one. An aborted transaction is retried from the <see cref="OutputBuffer"/> without calling
-/// the handler again. Thread-safe.
+/// ready to commit during the previous transaction. An aborted transaction is retried from the
+/// <see cref="OutputBuffer"/> without calling the handler again. Thread-safe.
 /// </summary>
 internal sealed class OutputCommitter(
     RaftLogClient client,
@@ -34,7 +34,7 @@ internal sealed class OutputCommitter(
     private readonly AsyncSignal _progress = new();
     private Producer<byte[], byte[]> _producer = client.CreateProducer(options);
 
-    /// <summary>The last round and its transaction, kept until the outcome is known.</summary>
+    /// <summary>The last batch of output and its transaction, kept until the transaction's outcome is known.</summary>
     private (CommitBatch Round, Transaction<byte[], byte[]> Transaction)? _unresolved;
     private volatile int _failures;
 
@@ -45,8 +45,8 @@ internal sealed class OutputCommitter(
     internal bool IsFull => _backlog.IsFull;
 
     /// <summary>
-    /// True while handlers must wait. False if nothing is due, so that the record that blocks all output can be
-    /// processed.
+    /// True while handlers must wait because the output buffer is full. False if none of the output can be committed
+    /// yet: an unfinished record then blocks all output, and its handler must be allowed to run.
     /// </summary>
     internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(OutputBuffer.IsDue);
 
@@ -63,7 +63,7 @@ internal sealed class OutputCommitter(
             _backlog.Put(new HandledRecord(partition, record, output, isDeadLetter));
     }
 
-    /// <summary>Signals that more output may be due.</summary>
+    /// <summary>Signals that more output may be ready to commit.</summary>
     internal void Wake() => _due.Set();
 
     internal Task CatchUpAsync(CancellationToken ct) => WaitWhileAsync(() => IsBehind, ct);
@@ -136,7 +136,7 @@ internal sealed class OutputCommitter(
         }
     }
 
-    /// <returns>False when nothing was due.</returns>
+    /// <returns>False if nothing was ready to commit.</returns>
     private async Task<bool> TryCommitAsync(CancellationToken ct)
     {
         await ResolveOutcomeAsync(ct).ConfigureAwait(false);
@@ -158,8 +158,8 @@ internal sealed class OutputCommitter(
         }
         catch (RaftLogException e) when (e.IsFatal)
         {
-            // The transactional id is unique, so the cause is a transaction timeout. Instances are fenced by the group
-            // (KIP-447).
+            // The producer was fenced. No other producer uses this transactional id, so the cause is a transaction
+            // timeout, and a new producer is safe. The consumer group fences stale application instances (KIP-447).
             await _producer.DisposeAsync().ConfigureAwait(false);
             _producer = client.CreateProducer(options);
             return await _producer.BeginTransactionAsync(ct).ConfigureAwait(false);
@@ -167,8 +167,8 @@ internal sealed class OutputCommitter(
     }
 
     /// <summary>
-    /// Commits a round. If a record's output is rejected, aborts and queues the record's dead letter for the next
-    /// round.
+    /// Commits a batch of output. If a record's output is rejected, aborts the transaction and queues the record's dead
+    /// letter for the next transaction.
     /// </summary>
     private async Task WriteAsync(CommitBatch batch, Transaction<byte[], byte[]> transaction, CancellationToken ct)
     {
@@ -179,7 +179,8 @@ internal sealed class OutputCommitter(
             foreach (var record in batch.Records)
             {
                 current = record;
-                foreach (var (topic, key, value, extras) in record.Output) // the producer writes null as null
+                // The key and the value may be null: the producer accepts null for both.
+                foreach (var (topic, key, value, extras) in record.Output)
                     deliveries.Add(
                         (record, await transaction.EnqueueAsync(topic, key!, value!, extras, ct).ConfigureAwait(false))
                     );
@@ -197,7 +198,8 @@ internal sealed class OutputCommitter(
                 throw;
             DeadLetter(record, reason);
 
-            // Each attempt finds one rejected record. With full rounds, many of them would delay every commit.
+            // Make transactions smaller. Each attempt finds only one rejected record, so with full-size transactions
+            // many rejected records would delay every commit.
             _backlog.Shrink();
         }
     }
@@ -242,13 +244,13 @@ internal sealed class OutputCommitter(
         HandlerLog.BecomesDeadLetter(log, reason, status.Handler, partition, offset, DeadLetters.Topic);
     }
 
-    /// <summary>Resolves the outcome of the last round. Nothing is written until the outcome is known.</summary>
+    /// <summary>Resolves the outcome of the last transaction. Nothing is written until the outcome is known.</summary>
     private async Task ResolveOutcomeAsync(CancellationToken ct)
     {
         if (_unresolved is not var (batch, transaction))
             return;
 
-        // The producer is still retrying the commit. Awaiting it again surfaces the reason that it gets no response.
+        // The producer is still retrying the commit. Await the commit again to get the error that is delaying it.
         if (transaction.Outcome == TransactionOutcome.Unknown && !transaction.Work.Ended.IsCompleted)
             await transaction.CommitAsync(ct).ConfigureAwait(false);
         var isCommitted = transaction.Outcome == TransactionOutcome.Committed;

@@ -190,7 +190,7 @@ internal sealed class RecordWorker<TKey, TValue>
         var partition = new TopicPartition(record.Topic, record.Partition);
         if (Committer is not null)
         {
-            // checked by the caller
+            // DeadLetters is not null: the caller has checked it.
             Committer.Put(record, [DeadLetters!.Of(record, reason, attempt)], isDeadLetter: true);
             HandlerLog.BecomesDeadLetter(Log, reason, Status.Handler, partition, record.Offset, DeadLetters.Topic);
             return;
@@ -201,7 +201,7 @@ internal sealed class RecordWorker<TKey, TValue>
         {
             try
             {
-                // checked by the caller
+                // DeadLetters is not null: the caller has checked it.
                 await DeadLetters!.WriteAsync(record, reason, attempt, ShutdownTimeout).ConfigureAwait(false);
                 HandlerLog.IsDeadLetter(
                     Log,
@@ -284,8 +284,9 @@ internal sealed class RecordWorker<TKey, TValue>
     internal async ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(ConsumedRecord<byte[], byte[]> record)
     {
         var typed = await RawRecords.DeserializeAsync(record, Keys, Values, ShutdownTimeout).ConfigureAwait(false);
+        // A tombstone does not show that the value type is right, because null fits any type.
         if (!record.IsTombstone)
-            _hasDeserialized = true; // a tombstone's value fits any type
+            _hasDeserialized = true;
         return typed;
     }
 }

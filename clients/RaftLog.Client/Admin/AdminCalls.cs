@@ -96,8 +96,8 @@ internal sealed class AdminCalls(RaftLogClient client)
                 }
             }
 
-            // An unknown topic is normally retriable because it may be about to appear, but admin calls fail
-            // immediately.
+            // An unknown-topic error is normally retriable, because the topic may be about to appear. Admin calls fail
+            // immediately instead.
             Invariant.Check(problem is not null);
             if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition)
                 throw retryDeadline.Failure(problem);
@@ -126,7 +126,7 @@ internal sealed class AdminCalls(RaftLogClient client)
                 ct
             )
             .ConfigureAwait(false);
-        return last!; // set on success
+        return last!; // The result is not null: the successful attempt has set it.
     }
 
     /// <summary>Like <see cref="ReadAnyAsync"/>, for a specific broker.</summary>

@@ -39,7 +39,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnsupportedVersion)
         {
-            // A broker that is too old for that protocol has classic groups only.
+            // A broker that is too old for the KIP-848 protocol has classic groups only.
             hasConsumers = false;
         }
 
@@ -277,7 +277,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
                 ct
             )
             .ConfigureAwait(false);
-        return found!; // set on success
+        return found!; // The result is not null: the successful attempt has set it.
     }
 
     private static Problem? FirstProblem(IEnumerable<(string Topic, int Partition, ErrorCode Code)> results) =>

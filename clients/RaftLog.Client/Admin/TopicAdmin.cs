@@ -31,7 +31,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
             .Topics.OrderBy(static t => t.Name, StringComparer.Ordinal)
             .Select(static t => new TopicDescription
             {
-                Name = t.Name!, // all have names
+                Name = t.Name!, // Name is not null: a listing of all topics includes their names.
                 Id = t.TopicId,
                 IsInternal = t.IsInternal,
                 Partitions =
@@ -219,7 +219,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 
     /// <summary>
     /// Decides whether an "already exists" error after a lost response counts as success. This call or another client
-    /// may have made the change, so it succeeds if the topic has the requested partition count. Throws the error
+    /// may have made the change, so the call succeeds if the topic has the requested partition count. Throws the error
     /// otherwise, or if the user may not describe the topic.
     /// </summary>
     private static void VerifyEarlierAttempt(

@@ -56,7 +56,7 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
                 ct
             )
             .ConfigureAwait(false);
-        return found!; // set on success
+        return found!; // The result is not null: the successful attempt has set it.
     }
 
     internal async Task<Dictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(

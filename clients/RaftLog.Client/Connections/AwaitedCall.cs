@@ -48,7 +48,7 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request)
 
     void IContinuation.Continue(bool mayRunUserCode)
     {
-        var frame = _frame!; // set by Take
+        var frame = _frame!; // _frame is not null: OnResponse has set it.
         if (Interlocked.Exchange(ref _isEnded, 1) != 0)
         {
             frame.Release();

@@ -41,7 +41,10 @@ internal sealed class BrokerApiVersions
         return false;
     }
 
-    /// <summary>The newest version for a request that may lack topic ids, as with brokers that have none.</summary>
+    /// <summary>
+    /// Returns the highest version that a request can use. The version is capped if the request lacks topic ids, as it
+    /// does when the brokers do not support them.
+    /// </summary>
     internal static short VersionMaxOf(IWireMessage request) =>
         request switch
         {

@@ -20,12 +20,12 @@ internal sealed partial class BrokerConnection
     private bool IsBusy => _isAuthenticating || PendingCalls.Any();
 
     /// <summary>
-    /// Restarts the idle time, so that the caller's request does not race with the limit. False if the connection is
-    /// closed.
+    /// Resets the idle time, so that the connection is not closed as idle just before the caller sends its request.
+    /// Returns false if the connection is closed.
     /// </summary>
     internal bool TryReuse()
     {
-        // The timer is late after the process was suspended.
+        // Check the idle time here too, because the timer fires late if the process was suspended.
         var now = Time.GetTimestamp();
         Close(IdleProblem, ifIdleAt: now);
         lock (_gate)

@@ -58,7 +58,7 @@ internal sealed partial class BrokerConnection
                 }
 
                 RunInline(continuation);
-                // application code may have changed the context
+                // Restore the reader thread's execution context, because application code may have changed it.
                 if (readerContext is not null)
                     ExecutionContext.Restore(readerContext);
                 lock (_gate)

@@ -52,7 +52,8 @@ internal sealed partial class BrokerConnection
 
         foreach (var call in due)
         {
-            // A call without a Watch is due only at its deadline.
+            // LeaderDetector is not null unless the call has timed out: a call without a detector is checked only at
+            // its deadline.
             var isTimedOut = call.Deadline <= now;
             if (isTimedOut || call.LeaderDetector!.HasLeaderChanged())
             {

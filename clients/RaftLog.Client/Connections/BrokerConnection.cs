@@ -166,7 +166,7 @@ internal sealed partial class BrokerConnection : IDisposable
     internal TResponse Decode<TResponse>(Payload frame, ApiKey api, short version)
         where TResponse : class, IWireMessage
     {
-        // decoded
+        // The body is not null when TryDecode returns Done.
         if (ResponseDecoder.TryDecode(frame.Memory, api, version, out _, out var body) == DecodeStatus.Done)
             return (TResponse)body!;
         var problem = new Problem(
@@ -402,7 +402,9 @@ internal sealed partial class BrokerConnection : IDisposable
 
     /// <summary>Closes the connection and fails its calls.</summary>
     /// <param name="problem">The reason.</param>
-    /// <param name="ifIdleAt">The current timestamp, to close the connection only if it is idle for too long.</param>
+    /// <param name="ifIdleAt">
+    /// If set, the connection is closed only if it has exceeded the idle limit at this timestamp.
+    /// </param>
     private void Close(Problem problem, long? ifIdleAt = null)
     {
         PendingCall[] unsent;

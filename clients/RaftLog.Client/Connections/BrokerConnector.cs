@@ -69,7 +69,8 @@ internal static class BrokerConnector
     }
 
     /// <summary>
-    /// Call it after connecting: with these options set, a socket on Unix cannot try a host's second address.
+    /// Configures TCP keep-alive. Call this method after connecting: with these options set, a socket on Unix cannot
+    /// try a host's second address.
     /// </summary>
     private static void KeepAlive(Socket socket, TimeSpan idle)
     {

@@ -20,8 +20,8 @@ public sealed record CertificateStoreOptions
     public string? Thumbprint { get; set; }
 
     /// <summary>
-    /// The whole common name (<c>billing</c>) or distinguished name (<c>CN=billing, O=Shop</c>). Of several valid
-    /// client certificates the newest is used; all matching CAs are trusted.
+    /// The whole common name (<c>billing</c>) or distinguished name (<c>CN=billing, O=Shop</c>). If several valid
+    /// client certificates match, the newest is used. All matching CAs are trusted.
     /// </summary>
     public string? Subject { get; set; }
 

@@ -1,7 +1,8 @@
 namespace RaftLog.Client.Connections;
 
 /// <summary>
-/// One connection to each broker, opened when it is first needed and again after it broke or was idle. Thread-safe.
+/// Holds one connection per broker. A connection is opened on first use, and reopened if it has failed or was closed as
+/// idle. Thread-safe.
 /// </summary>
 internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
 {
@@ -9,8 +10,8 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     private readonly Dictionary<BrokerAddress, Task<BrokerConnection>> _connections = [];
 
     /// <summary>
-    /// Brokers that accepted the latest connection attempt. An entry outlives a failed attempt, because a caller's
-    /// timeout may fire at the same moment.
+    /// The brokers that accepted the TCP connection in the latest connection attempt. An entry remains after the
+    /// attempt fails, because a caller may time out at the same moment and need the entry for its error message.
     /// </summary>
     private readonly HashSet<BrokerAddress> _accepted = [];
     private readonly CancellationTokenSource _shutdown = new();
@@ -31,7 +32,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
                 _connections[address] = opening = OpenAsync(address, _shutdown.Token);
         }
 
-        return opening!.WaitAsync(ct); // found or created above
+        return opening!.WaitAsync(ct); // The task is not null: it was found or created above.
     }
 
     /// <summary>Returns the start of the error message for a connection that takes too long to open.</summary>

@@ -40,7 +40,10 @@ public sealed record OidcOptions
     /// </summary>
     public string? CaFile { get; set; }
 
-    /// <summary>The endpoint for messages, without user info and query: either may hold a secret.</summary>
+    /// <summary>
+    /// The endpoint URL for log and error messages. It omits the user info and the query, because either may hold a
+    /// secret.
+    /// </summary>
     internal string? EndpointName =>
         TokenEndpoint is { IsAbsoluteUri: true } url
             ? url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped)

@@ -52,7 +52,8 @@ internal sealed class SocketStream : Stream
             if (_isDrained)
                 _socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
             var read = _socket.Receive(buffer, SocketFlags.None, out var error);
-            // a zero-byte read only waits for data
+            // A read into an empty buffer only waits for data, so its result of 0 does not mean that the socket is
+            // drained.
             _isDrained = read < buffer.Length || error == SocketError.WouldBlock;
             if (error == SocketError.Success)
                 return read;

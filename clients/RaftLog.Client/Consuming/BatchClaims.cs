@@ -2,8 +2,8 @@ namespace RaftLog.Client.Consuming;
 
 /// <summary>
 /// Ensures that each batch of a <c>PartitionFetchState</c> belongs to exactly one committed transaction. A transaction
-/// can claim only the batch that starts where the last claim ends. Delivered but unclaimed records are redelivered.
-/// Thread-safe.
+/// claims a batch by adding the batch's offset. It can claim only the batch that starts where the last claim ends.
+/// Delivered but unclaimed records are redelivered. Thread-safe.
 /// </summary>
 internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
 {
@@ -31,7 +31,8 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
     internal OwnedPartition Partition => fetchState.Partition;
 
     /// <summary>
-    /// True if the claiming transaction ended with an unknown outcome. The group's committed offset resolves it.
+    /// True if the claiming transaction ended with an unknown outcome. The group's committed offset then shows whether
+    /// the transaction committed.
     /// </summary>
     internal bool IsOutcomeUnknown => _isOutcomeUnknown;
 

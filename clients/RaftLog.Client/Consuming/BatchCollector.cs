@@ -76,7 +76,7 @@ internal sealed class BatchCollector<TKey, TValue>(
     private async ValueTask FillAsync(CancellationToken ct)
     {
         using var due = new CancellationTokenSource(Timeout.InfiniteTimeSpan, flow.PollTimer.Time);
-        // the state argument
+        // The state argument is not null: it is the flow that is passed to UnsafeRegister.
         using var waking = due.Token.UnsafeRegister(static state => ((ConsumerFlow)state!).Wake(), flow);
         var isTimed = false;
         while (true)

@@ -3,7 +3,7 @@ using RaftLog.Client.Consuming;
 
 namespace RaftLog.Client;
 
-// Batches by count and time.
+// The methods that read batches limited by record count and wait time.
 public sealed partial class Consumer<TKey, TValue>
 {
     /// <summary>
@@ -75,8 +75,8 @@ public sealed partial class Consumer<TKey, TValue>
 
         async Task ProcessAsync(ConsumedRecord<TKey, TValue>[] batch)
         {
-            // DisposeAsync ends each Passage and then reads this task. Here the order is reversed, so at least one side
-            // sees the other's write.
+            // DisposeAsync ends each PartitionFetchState and then reads this task. This code publishes the task and
+            // then checks the fetch states, so at least one of the two threads sees the other's write.
             var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _ = Interlocked.Exchange(ref handled, done.Task);
             FlushScope.Current = new FlushScope();

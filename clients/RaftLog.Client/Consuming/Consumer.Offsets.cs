@@ -67,9 +67,9 @@ public sealed partial class Consumer<TKey, TValue>
     }
 
     /// <summary>
-    /// Commits exactly these offsets, however far the loop has read since. Needs <see cref="AckMode.Manual"/>. An
-    /// offset below the consumer's last commit changes nothing: to go back, or ahead of the delivered records, call
-    /// <see cref="SeekAsync"/> and <see cref="CommitAsync"/>.
+    /// Commits exactly these offsets, even if the read loop has advanced past them. Needs <see cref="AckMode.Manual"/>.
+    /// An offset below the consumer's last commit changes nothing. To move the offset backwards, or past the delivered
+    /// records, call <see cref="SeekAsync"/> and <see cref="CommitAsync"/>.
     /// </summary>
     /// <remarks>
     /// With <see cref="RunAsync"/>, whose records finish in any order, no offset beyond the first unfinished record is

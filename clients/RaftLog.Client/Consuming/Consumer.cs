@@ -53,7 +53,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     internal Action? OnFinished { get; set; }
 
     /// <summary>
-    /// Returns true while an exactly-once host cannot buffer more output for records that follow an unfinished record.
+    /// Returns true while the output buffer of an exactly-once handler is full. Records that follow an unfinished
+    /// record must then wait.
     /// </summary>
     internal Func<bool>? IsBackpressured { get; set; }
 
@@ -314,7 +315,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     internal Task AbandonAsync() => _flow.AbandonAsync();
 
     /// <summary>
-    /// Returns only if the lanes were drained for an undeserializable record that the consumer no longer has to report.
+    /// Dispatches records to the workers until cancellation or a failure. Returns normally in one case: the workers
+    /// were drained because a record could not be deserialized, and a revocation or seek has made that error obsolete.
     /// </summary>
     private async Task RunWorkersAsync(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
@@ -324,7 +326,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     {
         using var reading = _flow.BeginReading();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using var call = _flow.BeginCall(); // the lane workers inherit this AsyncLocal
+        using var call = _flow.BeginCall(); // The workers inherit the AsyncLocal value that BeginCall sets.
 
         // A hosted handler retries until it succeeds. Cancel it when reading fails, or this run would never end; the
         // next run retries.
@@ -393,16 +395,17 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                 await _flow.WaitAsync(workers.DrainAsync(fetchState), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
 
-                // A revocation drops the queued records, and a seek past this one would then commit them unprocessed.
+                // Do not report the error after a revocation. The revocation dropped the queued records, so a seek past
+                // the malformed record would commit their offsets although they were not processed.
                 if (fetchState.IsEnded && e == failure)
                     return;
                 throw;
             }
 
             var decoded = decoder.Of(fetchState.Partition.Id.Topic);
-            var keys = decoded.KeyHashes!; // requested with hashesKeys
+            var keys = decoded.KeyHashes!; // KeyHashes is not null: the decoder was created with hashesKeys.
 
-            // The partitions of a topic get consecutive lanes.
+            // The partitions of a topic get consecutive workers.
             var partitionWorker =
                 (fetchState.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue)
                 + fetchState.Partition.Id.Partition;

@@ -12,7 +12,9 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
 {
     private readonly Dictionary<string, BatchDecoder<TKey, TValue>> _decoders = [];
 
-    /// <summary>The decoder of a topic, which has the key hashes and the size of the topic's last batch.</summary>
+    /// <summary>
+    /// Returns a topic's decoder. The decoder holds the key hashes and the size of the last batch that it decoded.
+    /// </summary>
     internal BatchDecoder<TKey, TValue> Of(string topic)
     {
         if (_decoders.TryGetValue(topic, out var decoder))
@@ -31,13 +33,13 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
         For(batch).PrepareAsync(batch.Batch, ct);
 
     /// <summary>
-    /// The records before the first undeserializable one, valid until the next call. The rest of the batch becomes the
-    /// flow's next batch.
+    /// Returns a batch's records up to the first record that cannot be deserialized. The result is valid until the next
+    /// call. The rest of the batch is requeued as the consumer's next batch.
     /// </summary>
     /// <param name="batch">The batch.</param>
     /// <param name="failure">
-    /// Null unless the first record is undeserializable. So the application gets all earlier records before the
-    /// failure.
+    /// The deserialization error. It is set only if the first record fails, so that the application gets all earlier
+    /// records before the failure.
     /// </param>
     internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in ReadyBatch batch, out RecordFormatException? failure)
     {

@@ -17,8 +17,8 @@ internal sealed class ConsumerFetcher(
 )
 {
     /// <summary>
-    /// The longest wait of a fetch while a partition waits for room in its lane: that partition cannot join a fetch
-    /// that is in flight.
+    /// The maximum fetch wait while a partition is left out because its worker queue is full. The wait is short,
+    /// because the partition cannot be added to a fetch that is already in flight.
     /// </summary>
     private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(25);
 
@@ -35,7 +35,7 @@ internal sealed class ConsumerFetcher(
     private bool _hasHealthyPartition;
 
     /// <summary>
-    /// When the first fetch failed since the last successful one. An outage can span several periods of
+    /// The time of the first fetch failure after the last successful fetch. An outage can span several periods of
     /// <see cref="_retryDeadline"/>.
     /// </summary>
     private long? _failingSince;
@@ -104,7 +104,7 @@ internal sealed class ConsumerFetcher(
         _response = await finished.TryGetAsync().ConfigureAwait(false);
         if (_response is null || _response.Body.ErrorCode != ErrorCode.None)
         {
-            // set on failure
+            // Problem is not null when the fetch has no response.
             var problem = _response is null
                 ? finished.Problem!
                 : new Problem(_response.Body.ErrorCode, finished.Leader.ToString());
@@ -365,7 +365,7 @@ internal sealed class ConsumerFetcher(
 
     private async Task EndMetadataRefreshAsync()
     {
-        var refresh = _metadataRefresh!; // checked by the caller
+        var refresh = _metadataRefresh!; // _metadataRefresh is not null: the caller has checked it.
         _metadataRefresh = null;
         foreach (var fetchState in _blocked)
             fetchState.IsBlocked = false;

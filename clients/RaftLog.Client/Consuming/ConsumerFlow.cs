@@ -32,8 +32,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private readonly ConsumerShutdown _disposal;
 
     /// <summary>
-    /// Seeks in manually assigned partitions before the first read. Also the lock under which those partitions become
-    /// owned.
+    /// The offsets of seeks that were made in manually assigned partitions before the first read. The consumer also
+    /// locks this dictionary while it takes ownership of those partitions.
     /// </summary>
     private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
 
@@ -44,7 +44,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private ClusterView? _checkedView;
 
     /// <summary>
-    /// Completes when the handlers of the revoked partitions have ended; null if no revocation waits for any.
+    /// Completes when the handlers of the revoked partitions have ended; null if no revocation is waiting for handlers.
     /// </summary>
     private Task? _draining;
     private Task? _timers;
@@ -102,7 +102,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     /// <summary>
     /// Waits until no record of the given partitions is in progress. Null for read loops, where requesting the next
-    /// record implies that.
+    /// record implies that the previous record is finished.
     /// </summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? DrainHandlers { get; set; }
 
@@ -124,7 +124,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             );
         foreach (var partition in _owned.Values)
         {
-            // Keep the current Passage, because an in-flight transaction commit may refer to it.
+            // Keep the current PartitionFetchState, because an in-flight transaction commit may refer to it.
             if (_offsets.IsTransactional)
                 partition.FetchState.Claims.RewindUnclaimed(isFetchLost: true);
             else
@@ -149,7 +149,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// </exception>
     internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct, CancellationToken due = default)
     {
-        // the state argument
+        // The callback's argument is not null: it is _changed, which is passed to UnsafeRegister.
         using var cancellation = ct.UnsafeRegister(static changed => ((AsyncSignal)changed!).Set(), _changed);
         await EnterPollAsync(ct).ConfigureAwait(false);
         try
@@ -192,8 +192,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     }
 
     /// <summary>
-    /// Also false for a lost partition that is still in <see cref="Owned"/> because the application is stuck on a
-    /// record.
+    /// Returns true if the consumer has a position in the partition. Returns false for a lost partition that is still
+    /// in <see cref="Owned"/> because the application is stuck on a record.
     /// </summary>
     internal bool HasPosition(OwnedPartition partition) =>
         partition is { IsVisible: true, HasStart: true, IsUnassigned: false } && !_membership.Target.IsLost;
@@ -260,7 +260,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _disposal.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
 
     /// <summary>
-    /// Seeks in those given partitions that belong to a topic, optionally restricted to one partition number.
+    /// Seeks in the given partitions, skipping those of other topics. If a partition number is given, seeks only in
+    /// that partition.
     /// </summary>
     internal async Task SeekAsync(
         IReadOnlyCollection<OwnedPartition> partitions,
@@ -453,7 +454,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     }
 
     /// <summary>
-    /// Only for partitions that are assigned by name. A coordinator that assigns by id changes the target itself.
+    /// Returns true if the partition was assigned by topic name and its topic has been recreated. A coordinator that
+    /// assigns by topic id handles a recreated topic itself, by changing the target assignment.
     /// </summary>
     private bool IsRecreated(OwnedPartition partition) =>
         partition.Id.TopicId == Guid.Empty && _client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
@@ -500,8 +502,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     }
 
     /// <summary>
-    /// Stops delivering some partitions. False while handlers still run for them: the other partitions are read
-    /// meanwhile.
+    /// Stops delivering records of the given partitions. Returns false while handlers are still processing their
+    /// records. The consumer keeps reading the other partitions in the meantime.
     /// </summary>
     private bool TryDrain(OwnedPartition[] partitions)
     {

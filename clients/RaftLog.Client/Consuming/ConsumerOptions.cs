@@ -89,13 +89,16 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// The maximum time until the application requests the next record (<c>max.poll.interval.ms</c>). If it is
     /// exceeded, the consumer leaves the group and rejoins on the next read. Defaults to five minutes.
     /// </summary>
-    /// <remarks>With <c>RunAsync</c> it limits a handler that blocks a backlog of records.</remarks>
+    /// <remarks>
+    /// With <c>RunAsync</c> this limit applies to a handler call that has a backlog of records waiting behind it.
+    /// </remarks>
     public TimeSpan ProcessingTimeMax { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
     /// How long the consumer keeps its partitions without a successful heartbeat. After that it stops reading them and
     /// rejoins. The classic protocol sends this value to the coordinator. With KIP-848, set it to the brokers'
-    /// <c>group.consumer.session.timeout.ms</c>. Defaults to 45 seconds, like that config.
+    /// <c>group.consumer.session.timeout.ms</c>. Defaults to 45 seconds, which is also the default of that broker
+    /// config.
     /// </summary>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(45);
 

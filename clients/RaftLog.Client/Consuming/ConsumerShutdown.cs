@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Runs a consumer's shutdown once. The first caller chooses the shutdown routine, and all callers wait for it, except
-/// callbacks and handlers, which the shutdown itself waits for. Thread-safe.
+/// Runs a consumer's shutdown once. The first caller chooses the shutdown routine. All callers wait for the shutdown to
+/// finish, except callbacks and handlers: the shutdown waits for them, so they would deadlock. Thread-safe.
 /// </summary>
 /// <param name="ended">Called when the shutdown has completed.</param>
 internal sealed class ConsumerShutdown(Action ended)

@@ -12,11 +12,15 @@ namespace RaftLog.Client.Consuming;
 internal sealed class GroupMembership : IMembership
 {
     /// <summary>
-    /// Heartbeat responses are immediate, and an unresponsive coordinator must be detected before the session expires.
+    /// The heartbeat timeout. It is short, because heartbeat responses are immediate, and an unresponsive coordinator
+    /// must be detected before the session expires.
     /// </summary>
     private static readonly TimeSpan HeartbeatTimeMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>Can be short: if the leave request fails, the session timeout removes the member.</summary>
+    /// <summary>
+    /// The timeout for leaving the group. It can be short: if the leave request fails, the session timeout removes the
+    /// member.
+    /// </summary>
     private static readonly TimeSpan LeaveTimeMax = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -251,7 +255,8 @@ internal sealed class GroupMembership : IMembership
             _client.Metadata.TryGetTopic(topic, out _);
         try
         {
-            // A classic leader assigns the topics that a join names, so a join must not name a deleted one.
+            // In the classic protocol, the group leader assigns the topics listed in JoinGroup. Refresh the pattern's
+            // matches before joining, so that the request lists no deleted topic.
             var isJoining = _member is ClassicProtocolMember { IsAboutToJoin: true };
             if (
                 _pattern is not null
@@ -318,14 +323,14 @@ internal sealed class GroupMembership : IMembership
                         )
                         .ConfigureAwait(false);
 
-                    // These errors mean a classic group that cannot be converted.
+                    // These errors mean that the group uses the classic protocol and cannot be converted to KIP-848.
                     return
                         _identity is null
                         && rejection?.Code is ErrorCode.UnsupportedVersion or ErrorCode.GroupIdNotFound
                         ? FallBackToClassic()
                         : rejection;
 
-                // The coordinator holds these two responses until all members have joined.
+                // The coordinator holds the JoinGroup and SyncGroup responses until all members have joined.
                 case JoinGroupRequest join:
                     return await ExchangeRebalanceAsync<JoinGroupRequest, JoinGroupResponse>(join)
                         .ConfigureAwait(false);
@@ -491,7 +496,7 @@ internal sealed class GroupMembership : IMembership
                 return false;
             }
 
-            // A host retries by itself, and needs the failure for its health check.
+            // A hosted handler's service does its own retries, and needs the failure for its health check.
             if (_isRejoining && problem.IsRetriable && !_settings.IsHosted)
             {
                 ConsumerLog.RejoinFailed(_log, _settings.GroupId, e.Message);

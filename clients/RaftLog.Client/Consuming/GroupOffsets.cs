@@ -38,14 +38,14 @@ internal sealed class GroupOffsets(
 
     /// <summary>
     /// True if transactions commit the offsets. This class then commits only start offsets, because a later commit
-    /// could undo a transaction's.
+    /// could overwrite the offsets that a transaction committed.
     /// </summary>
     internal bool IsTransactional { get; init; }
 
     /// <summary>
     /// Resolves each partition's start: the committed offset, or else the given position. A partition with a slow
     /// leader starts at <see cref="OwnedPartition.UnknownOffset"/>, so that it does not delay the others. If the
-    /// position is null, so does every partition without a committed offset.
+    /// position is null, every partition without a committed offset also starts at that unknown offset.
     /// </summary>
     /// <exception cref="RaftLogException">
     /// The coordinator did not respond within the call timeout, or a leader rejected the lookup.
@@ -151,7 +151,8 @@ internal sealed class GroupOffsets(
             )
                 return;
 
-            // An offset that differs was committed by another client, such as an operator's reset.
+            // Do not recommit a partition whose stored offset differs from this consumer's last commit. Another client
+            // changed that offset, for example in an operator's reset.
             var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, retryDeadline)
                 .ConfigureAwait(false);
             unchanged.RemoveAll(p =>
@@ -196,7 +197,7 @@ internal sealed class GroupOffsets(
     internal TxnOffsetCommitRequest? RequestFor(IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets)
     {
         // Read the epoch before checking ownership. The epoch advances only after a revocation, and the coordinator
-        // accepts it for any partition.
+        // accepts the current epoch for any partition.
         if (
             membership.Identity is not { } identity
             || membership.Target.IsLost
@@ -232,8 +233,8 @@ internal sealed class GroupOffsets(
         code is ErrorCode.StaleMemberEpoch or ErrorCode.IllegalGeneration or ErrorCode.RebalanceInProgress;
 
     /// <summary>
-    /// A commit by name would store the offset of a deleted topic for its successor, whose first records would then be
-    /// skipped.
+    /// Returns true if the partition's offset may be committed. Commits identify topics by name, so a deleted topic's
+    /// offset would be stored for the recreated topic, and the new topic's first records would be skipped.
     /// </summary>
     private bool MayCommit(OwnedPartition partition) =>
         !partition.IsUnassigned && !client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
@@ -247,7 +248,8 @@ internal sealed class GroupOffsets(
         || (code == ErrorCode.IllegalGeneration && identity == membership.Identity);
 
     /// <summary>
-    /// Commits the offsets that have changed; for a renewal, the others too. False if there were none.
+    /// Commits the offsets that have changed. A renewal, which keeps offsets from expiring, also commits unchanged
+    /// offsets. Returns false if there was nothing to commit.
     /// </summary>
     private async Task<bool> SendAsync(
         IReadOnlyCollection<OwnedPartition> partitions,

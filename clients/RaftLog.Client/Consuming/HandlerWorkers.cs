@@ -3,12 +3,13 @@ using System.Threading.Channels;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Processes records concurrently in lanes. A lane is a short queue whose records are processed in order. Only one
-/// caller may add records. Queued records of a revoked partition are dropped.
+/// Processes records concurrently on a pool of workers. Each worker has a short queue, and processes its records in
+/// order. Only one caller may add records. Queued records of a revoked partition are dropped.
 /// </summary>
 /// <remarks>
-/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one lane, so a short queue would block the caller
-/// while other lanes are idle. These "long" lanes are bounded by <see cref="QueuedBytes"/> instead.
+/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one worker, so a short queue would block the caller
+/// while other workers are idle. In that mode the queues have no record limit, and are bounded by
+/// <see cref="QueuedBytes"/> instead.
 /// </remarks>
 internal sealed class HandlerWorkers<TKey, TValue>
 {
@@ -30,7 +31,7 @@ internal sealed class HandlerWorkers<TKey, TValue>
     private int _next;
 
     /// <param name="handler">The application's record handler.</param>
-    /// <param name="options">Order and number of lanes.</param>
+    /// <param name="options">The ordering guarantee and the number of workers.</param>
     /// <param name="pollTimer">Tracks the progress of the handlers.</param>
     /// <param name="stop">Cancelled when a record fails.</param>
     /// <param name="ct">Passed to the handler.</param>
@@ -62,18 +63,19 @@ internal sealed class HandlerWorkers<TKey, TValue>
     internal required Action OnCapacity { get; init; }
 
     /// <summary>
-    /// True if the application acknowledges records itself, so that returning from the handler does not.
+    /// True if the application acknowledges records itself. Returning from the handler then does not acknowledge the
+    /// record.
     /// </summary>
     internal bool IsExplicit { get; init; }
 
-    /// <summary>Puts a record in its lane; false when there is no room.</summary>
+    /// <summary>Adds a record to its worker's queue. Returns false if there is no room.</summary>
     /// <param name="record">The record.</param>
     /// <param name="fetchState">The partition's fetch state.</param>
     /// <param name="order">
     /// The ordering key. Records with equal keys are processed in order; null for an unordered record.
     /// </param>
     /// <param name="batchBytes">
-    /// For the last record of a batch in a long lane, the memory of the batch; otherwise 0.
+    /// The batch's memory size, if ordering is per partition and this is the batch's last record; otherwise 0.
     /// </param>
     internal bool TryAdd(
         in ConsumedRecord<TKey, TValue> record,
@@ -86,7 +88,7 @@ internal sealed class HandlerWorkers<TKey, TValue>
             return false;
         if (batchBytes > 0)
         {
-            // A long lane always accepts the record.
+            // The bytes can be counted now: with per-partition ordering, the worker's queue always accepts the record.
             _queued.Add(batchBytes);
             fetchState.Queued.Add(batchBytes);
         }
@@ -114,8 +116,8 @@ internal sealed class HandlerWorkers<TKey, TValue>
         var next = _finished.Next;
         _isAwaited = true;
 
-        // A worker finishes and then reads the flag. Here the order is reversed, so at least one side sees the other's
-        // write.
+        // A worker finishes its record and then reads _isAwaited. The caller sets _isAwaited and then checks the
+        // workers, so at least one of the two threads sees the other's write.
         Interlocked.MemoryBarrier();
         return next;
     }
@@ -123,7 +125,8 @@ internal sealed class HandlerWorkers<TKey, TValue>
     /// <summary>Waits until no handler is running for these revoked or lost partitions.</summary>
     internal async Task WaitForHandlersAsync(IReadOnlyCollection<OwnedPartition> partitions)
     {
-        // A worker publishes Current before it checks IsOver, so it is either seen here or skips the record.
+        // A worker sets Current before it checks IsEnded. So either this loop sees that the worker is busy, or the
+        // worker skips the record.
         while (true)
         {
             var finished = NextFinished();
@@ -137,10 +140,13 @@ internal sealed class HandlerWorkers<TKey, TValue>
         }
     }
 
-    /// <summary>Wakes the lanes after a partition is resumed, so that they process the records set aside.</summary>
+    /// <summary>
+    /// Wakes the workers after a partition is resumed, so that they process the records that were deferred during the
+    /// pause.
+    /// </summary>
     internal void Wake()
     {
-        // A non-empty lane checks after its next record anyway.
+        // A worker with queued records needs no wake-up: it checks for resumed partitions after its next record.
         foreach (var worker in _pool.Where(static worker => worker.Queue.Reader.Count == 0))
             worker.Queue.Writer.TryWrite(default);
     }
@@ -170,8 +176,8 @@ internal sealed class HandlerWorkers<TKey, TValue>
     }
 
     /// <summary>
-    /// Returns the age of the oldest running handler that has a backlog. Only long lanes need this: a full short lane
-    /// blocks the read loop, which <c>PollTimer</c> detects.
+    /// Returns the age of the oldest running handler that has a backlog. Only per-partition ordering needs this value.
+    /// In the other modes a full worker queue blocks the read loop, which <c>PollTimer</c> detects.
     /// </summary>
     private TimeSpan BlockedTime() =>
         _pool.Max(worker =>
@@ -183,7 +189,8 @@ internal sealed class HandlerWorkers<TKey, TValue>
 
     private async Task WorkAsync(Worker worker)
     {
-        // A handler's flush then reports the handler's records, whichever of its methods enqueued them.
+        // Give the worker one flush scope. A flush in a handler then reports the failures of all records that the
+        // handler enqueued, including those enqueued by methods that it called.
         FlushScope.Current = new FlushScope();
         while (await worker.Queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
@@ -202,7 +209,7 @@ internal sealed class HandlerWorkers<TKey, TValue>
     }
 
     /// <summary>
-    /// The lane's next record to process. Those of paused partitions are set aside, so that the other partitions
+    /// Takes the worker's next record. Records of paused partitions are deferred, so that the other partitions
     /// continue.
     /// </summary>
     private bool TryTake(Worker worker, out Work work)
@@ -215,7 +222,7 @@ internal sealed class HandlerWorkers<TKey, TValue>
                 Release(work);
             if (work.FetchState is not null && !worker.TryDeferPaused(work))
                 break;
-            SignalFinished(); // there is room in the lane
+            SignalFinished(); // The worker's queue has room again.
         }
 
         return true;
@@ -258,7 +265,7 @@ internal sealed class HandlerWorkers<TKey, TValue>
         }
     }
 
-    /// <summary>A record in a lane. The default value only wakes the lane.</summary>
+    /// <summary>A record in a worker's queue. The default value holds no record and only wakes the worker.</summary>
     private readonly record struct Work(
         ConsumedRecord<TKey, TValue> Record,
         PartitionFetchState FetchState,
@@ -276,12 +283,13 @@ internal sealed class HandlerWorkers<TKey, TValue>
         internal PartitionFetchState? Current => Volatile.Read(ref _current);
 
         /// <summary>
-        /// In a long lane, the timestamp at which the current record began. Set before <see cref="Begin"/>.
+        /// The timestamp at which the handler started on the current record. Used only with per-partition ordering. Set
+        /// before <see cref="Begin"/>.
         /// </summary>
         internal long BeganAt { get; set; }
 
         /// <summary>
-        /// Keeps a record if its partition is paused, or if earlier records of that partition are still set aside.
+        /// Defers a record if its partition is paused, or if earlier records of that partition are still deferred.
         /// </summary>
         internal bool TryDeferPaused(in Work work)
         {

@@ -6,14 +6,14 @@ using RaftLog.Client.Telemetry;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Reports the position and lag of one consumer's partitions, to calls and to the gauges. Thread-safe.
+/// Computes the position and lag of one consumer's partitions, for GetLagAsync and for the metric gauges. Thread-safe.
 /// </summary>
 internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
 {
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentDictionary<LagMonitor, bool> Running = new();
 
-    // The OpenTelemetry conventions have no names for these two.
+    // The OpenTelemetry conventions have no names for the lag and position gauges.
     private static ObservableGauge<long> LagGauge { get; } =
         Instruments.Meter.CreateObservableGauge(
             "raftlog.client.consumer.lag",
@@ -46,7 +46,8 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
         var refreshed = Array.FindAll(partitions, static p => !p.IsEnding);
         await RefreshAsync(refreshed, ct).ConfigureAwait(false);
 
-        // A revocation cancels the lookup before the partition loses its position.
+        // Omit partitions that were revoked during the lookup. Their lookup was cancelled, but HasPosition may still be
+        // true for them.
         var cancelled = refreshed.Where(static p => p.IsEnding);
         return partitions.Except(cancelled).Where(flow.HasPosition).ToDictionary(static p => p.Id.Name, LagOf);
     }
@@ -102,7 +103,8 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     }
 
     /// <summary>
-    /// One lookup for each topic and leader, so that an unreachable leader does not hide the results of the others.
+    /// Refreshes the end offsets with one lookup per topic and leader, so that an unreachable leader does not hide the
+    /// results of the others.
     /// </summary>
     private Task RefreshAsync(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
     {
@@ -114,7 +116,10 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
         );
     }
 
-    /// <summary>Stops waiting for partitions that are revoked meanwhile, as those of a deleted topic are.</summary>
+    /// <summary>
+    /// Refreshes the end offsets of one topic. Stops waiting for partitions that are revoked during the lookup, for
+    /// example because the topic was deleted.
+    /// </summary>
     private async Task RefreshTopicAsync(IGrouping<string, OwnedPartition> topic, CancellationToken ct)
     {
         while (topic.Where(static p => !p.IsEnding).ToList() is { Count: > 0 } owned)

@@ -7,7 +7,8 @@ internal sealed class OffsetTracker
 {
     /// <summary>
     /// The maximum number of records dispatched since a partition's first unfinished record. All of them are
-    /// redelivered after a restart. The limit exceeds the total lane capacity, so only a stuck record reaches it.
+    /// redelivered after a restart. The limit exceeds the total capacity of the worker queues, so only a stuck
+    /// record reaches it.
     /// </summary>
     internal const int UnfinishedMax = 100_000;
 
@@ -31,7 +32,7 @@ internal sealed class OffsetTracker
         }
     }
 
-    /// <summary>True from a <see cref="TryBegin"/> that failed until there is room.</summary>
+    /// <summary>True after <see cref="TryBegin"/> has failed, until the tracker has room again.</summary>
     internal bool IsFull
     {
         get

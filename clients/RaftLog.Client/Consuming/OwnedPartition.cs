@@ -6,8 +6,8 @@ namespace RaftLog.Client.Consuming;
 internal sealed class OwnedPartition
 {
     /// <summary>
-    /// The position of a partition without a committed offset, until its leader has returned the start. It is never
-    /// committed.
+    /// The placeholder position of a partition that has no committed offset, used until the leader returns the start
+    /// offset. This value is never committed.
     /// </summary>
     internal const long UnknownOffset = -1;
 
@@ -32,8 +32,8 @@ internal sealed class OwnedPartition
     internal GroupPartition Id { get; }
 
     /// <summary>
-    /// The topic that the offsets belong to, also where the group assigns by name. Zero if the brokers have no topic
-    /// ids.
+    /// The id of the topic that the offsets belong to. It is set even if the group assigns partitions by topic name.
+    /// Empty if the brokers do not support topic ids.
     /// </summary>
     internal Guid TopicId { get; }
 
@@ -41,7 +41,7 @@ internal sealed class OwnedPartition
 
     /// <summary>
     /// True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="FetchState"/>
-    /// too, but replaces it first.
+    /// too, but installs a new fetch state first, so this property stays false.
     /// </summary>
     internal bool IsEnding => _fetchState is { IsEnded: true } ended && ended == _fetchState;
 
@@ -127,7 +127,8 @@ internal sealed class OwnedPartition
     }
 
     /// <summary>
-    /// True if a response means this partition's topic. Depending on its version, a response has the name or the id.
+    /// Returns true if a topic in a response is this partition's topic. Depending on its version, a response identifies
+    /// topics by name or by id.
     /// </summary>
     internal bool IsOf(string topic, Guid topicId) => topicId == Guid.Empty ? Id.Topic == topic : TopicId == topicId;
 

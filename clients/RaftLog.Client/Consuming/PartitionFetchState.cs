@@ -35,19 +35,21 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     /// </summary>
     internal long? UnreadableOffset { get; set; }
 
-    /// <summary>True once the consumer has logged that too many of its records are unacknowledged.</summary>
+    /// <summary>
+    /// True once the consumer has logged that too many of the partition's records are unacknowledged.
+    /// </summary>
     internal bool IsStallReported { get; set; }
 
     /// <summary>
-    /// True while some of its records wait for a batch to fill. The cursor is then ahead of what the application has
-    /// processed.
+    /// True while some of the partition's records wait for a batch to fill. The cursor is then ahead of what the
+    /// application has processed.
     /// </summary>
     internal bool IsCollected { get; set; }
 
     /// <summary>True while fetching waits for a metadata refresh.</summary>
     internal bool IsBlocked { get; set; }
 
-    /// <summary>True when no more of its records may be delivered.</summary>
+    /// <summary>True when no more of the partition's records may be delivered.</summary>
     internal bool IsEnded => _isEnded;
 
     /// <summary>The lowest unacknowledged offset, which is the offset to commit.</summary>
@@ -87,8 +89,8 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     {
         _isEnded = true;
 
-        // The Ending getter creates the token and then reads the flag. Here the order is reversed, so at least one side
-        // cancels.
+        // The EndToken getter creates the token and then reads _isEnded. This method sets _isEnded and then reads the
+        // token, so at least one of the two threads cancels the token.
         Interlocked.MemoryBarrier();
         _ = _ending?.CancelAsync(); // application callbacks must not run on this thread
     }

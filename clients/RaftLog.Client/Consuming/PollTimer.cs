@@ -11,8 +11,8 @@ internal sealed class PollTimer(TimeProvider time)
     private volatile bool _hasProgress;
 
     /// <summary>
-    /// Returns how long a handler has blocked its lane, which progress in other lanes would hide. Null unless handlers
-    /// run.
+    /// Returns how long a handler has blocked its worker's queue. Progress of the other workers would otherwise hide
+    /// that stall. Null unless handlers are running.
     /// </summary>
     internal Func<TimeSpan>? BlockedTime { get; set; }
 

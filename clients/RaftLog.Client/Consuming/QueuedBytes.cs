@@ -1,7 +1,8 @@
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// The memory of records that wait in lanes, for one partition or for all. Counted per batch. Thread-safe.
+/// Counts the bytes of the records in worker queues, either for one partition or for all partitions. Bytes are added
+/// and removed per batch. Thread-safe.
 /// </summary>
 internal sealed class QueuedBytes(long limit)
 {

@@ -28,7 +28,7 @@ internal sealed class TopicCheck(IEnumerable<string> topics, TimeSpan lagMax, Ti
             if (isMissing && !isLate)
                 continue;
             if (_unseen.Remove(topic.Name!) && isMissing)
-                missing.Add(topic.Name!); // asked by name
+                missing.Add(topic.Name!); // Name is not null: the request asked for the topic by name.
         }
 
         return missing;

@@ -5,8 +5,8 @@ namespace RaftLog.Client.Consuming;
 
 /// <summary>
 /// Finds the topic ids that a group's offsets belong to. Offsets are fetched by name, so a coordinator that has not yet
-/// seen a topic's recreation returns those of the deleted topic, and the consumer would skip the first records of the
-/// new one.
+/// seen a topic's recreation returns the deleted topic's offsets. The consumer would then skip the first records of the
+/// new topic.
 /// </summary>
 internal static class TopicIdLookup
 {
@@ -37,7 +37,8 @@ internal static class TopicIdLookup
                     await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
                 ).Id;
 
-            // A coordinator that assigns by id knows that id.
+            // Check only the topics that were assigned by name. If the coordinator assigned a topic by id, it already
+            // knows that id.
             string[] unconfirmed =
             [
                 .. partitions

@@ -19,7 +19,8 @@ internal sealed class TopicPattern
         (Text, RefreshInterval) = (pattern, refreshInterval);
         try
         {
-            // Parsed alone first, because the group around it would balance "a)|(b".
+            // Parse the pattern on its own first. Wrapping it in parentheses would make an invalid pattern such as
+            // "a)|(b" valid.
             _regex = new Regex(
                 $@"\A(?:{new Regex(pattern, Syntax, Regex.InfiniteMatchTimeout)})\z",
                 Syntax,

@@ -10,7 +10,7 @@ internal sealed class TopicPatternMonitor(RaftLogClient client, GroupSettings se
     private string[]? _matches;
     private long _listedAt;
 
-    /// <summary>Lists the topics if that is due.</summary>
+    /// <summary>Lists the cluster's topics if a refresh is due.</summary>
     /// <param name="isUrgent">True to refresh even if the interval has not elapsed.</param>
     /// <param name="retryDeadline">The deadline for joining; null if already a member.</param>
     /// <param name="ct">Cancels the wait.</param>

@@ -54,7 +54,8 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
             }
         }
 
-        throw new CallFailedException(problem!, mayHaveArrived); // at least one bootstrap server was tried
+        // The problem is not null: at least one bootstrap server was tried.
+        throw new CallFailedException(problem!, mayHaveArrived);
     }
 
     /// <summary>Returns the brokers to try, shuffled so that a frozen broker does not always come first.</summary>

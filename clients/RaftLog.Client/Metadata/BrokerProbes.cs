@@ -7,7 +7,7 @@ namespace RaftLog.Client.Metadata;
 /// quickly. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A timeout closes its connection, so probes have connections of their own. When no broker responds in time the
+/// A timeout closes its connection, so these requests use separate connections. When no broker responds in time the
 /// cluster may just be slow: the timeout then doubles, up to <see cref="RaftLogClientOptions.RequestTimeout"/>, until
 /// responses are fast again.
 /// </remarks>

@@ -251,8 +251,8 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
                 if (!problem.IsRetriable)
                     throw retryDeadline.Failure(problem);
 
-                // One response proves nothing: the broker's metadata may lag behind a creation. Each attempt picks a
-                // broker at random.
+                // One response does not prove that the topic is missing: the broker may not have seen the topic's
+                // creation yet. Each attempt picks a broker at random.
                 if (!waitsForCreation && problem.Code == ErrorCode.UnknownTopicOrPartition)
                 {
                     propagationDeadline ??= new RetryDeadline(operation, MissingMax, options);
@@ -278,8 +278,8 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         string[] topics = [.. _view.Topics.Keys];
         try
         {
-            // If no broker responds, a caller that needs a newer view finds the old one still wrong, and asks again
-            // after a pause.
+            // If no broker responds, the cached metadata stays stale. A caller that needs newer metadata requests
+            // another refresh after a backoff.
             await probes
                 .RequestUntilAsync<MetadataRequest, MetadataResponse>(
                     _view,
@@ -287,7 +287,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
                     response =>
                     {
                         Apply(response);
-                        // asked by name
+                        // The topic names are not null: the request asked for the topics by name.
                         topics =
                         [
                             .. response
@@ -331,7 +331,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
             _ = RefreshAsync();
     }
 
-    /// <summary>The search for a topic.</summary>
+    /// <summary>The parameters of a topic metadata lookup.</summary>
     /// <param name="Name">The topic.</param>
     /// <param name="MayCreate">True to let a broker create the topic.</param>
     /// <param name="WaitsForCreation">

@@ -24,7 +24,8 @@ internal sealed record ClusterView(
         var topics = Topics.ToBuilder();
         foreach (var topic in response.Topics)
         {
-            var known = topics.GetValueOrDefault(topic.Name!); // asked by name
+            // Name is not null: the request asked for the topic by name.
+            var known = topics.GetValueOrDefault(topic.Name!);
             if (topic.ErrorCode == ErrorCode.None && TopicView.Of(topic) is { } view)
                 topics[view.Name] = view.NotOlderThan(known);
             else if (topic.ErrorCode == ErrorCode.UnknownTopicOrPartition && known is { MissingSince: null })
@@ -52,8 +53,8 @@ internal sealed record ClusterView(
     }
 
     /// <summary>
-    /// True if the name now belongs to another topic than the one with this id. Always false for brokers without topic
-    /// ids.
+    /// Returns true if the topic name now has a different topic id than the given id. Always false for brokers without
+    /// topic ids.
     /// </summary>
     internal bool IsRecreated(string topic, Guid id) =>
         id != Guid.Empty && Topics.TryGetValue(topic, out var known) && known.Id != Guid.Empty && known.Id != id;

@@ -7,7 +7,10 @@ namespace RaftLog.Client.Metadata;
 /// </summary>
 internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyType = 0)
 {
-    /// <summary>Allows time to create the internal topic for a cluster's first group.</summary>
+    /// <summary>
+    /// The timeout for FindCoordinator. It allows the broker time to create the internal topic for a cluster's first
+    /// group.
+    /// </summary>
     private static readonly TimeSpan FindTimeoutMax = TimeSpan.FromSeconds(10);
 
     private readonly TimeSpan _findTimeout =

@@ -51,7 +51,8 @@ internal sealed class TopicView
 
         if (partitions.Length == 0 || Array.IndexOf(partitions, null) >= 0)
             return null;
-        return new TopicView(topic.Name!, topic.TopicId, partitions) { IsInternal = topic.IsInternal }; // asked by name
+        // Name is not null: the request asked for the topic by name.
+        return new TopicView(topic.Name!, topic.TopicId, partitions) { IsInternal = topic.IsInternal };
     }
 
     /// <summary>

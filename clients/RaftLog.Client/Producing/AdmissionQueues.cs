@@ -4,8 +4,8 @@ using RaftLog.Client.Serialization;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Records that wait for an async serializer, for their topic's metadata or for memory, in the order of the calls. Each
-/// topic has its own queue, so a missing topic holds up no other. Thread-safe.
+/// Queues records, in call order, while they wait for an async serializer, for topic metadata or for buffer memory.
+/// Each topic has its own queue, so a missing topic does not delay other topics. Thread-safe.
 /// </summary>
 internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings settings, RecordAccumulator records)
 {
@@ -25,7 +25,8 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
     }
 
     /// <summary>
-    /// Completes when each record with async serializers that is queued now is in its batch or has failed. Never fails.
+    /// Waits for the currently queued records that use async serializers. Completes when each of them has been appended
+    /// to a batch or has failed. The task never faults.
     /// </summary>
     internal async Task WaitForAsyncRecordsAsync()
     {
@@ -43,7 +44,7 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
         await Task.WhenAll(admissions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Queues a record, and completes when it is in its batch.</summary>
+    /// <summary>Queues a record, and completes when the record has been appended to a batch.</summary>
     internal async ValueTask<Delivery> AddAsync(
         string topic,
         SerializedRecord record,
@@ -71,12 +72,12 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
     }
 
     /// <summary>
-    /// One loop admits all records of a queue. If each caller woke the next, busy callers would keep the queue from
-    /// ever emptying.
+    /// Appends all records of a queue to their batches in a single loop. If each waiting caller instead woke the next
+    /// caller, busy callers would keep the queue from ever emptying.
     /// </summary>
     private async Task DrainAsync(string topic, Queue<Admission> queue, Admission first)
     {
-        // The records that have waited for one lookup share its failure.
+        // If a metadata lookup fails, all records that were waiting for it fail with the same error.
         RaftLogException? lookupFailure = null;
         var sharers = 0;
         for (var next = first; next is not null; )
@@ -87,7 +88,8 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
             {
                 if (sharers > 0)
                 {
-                    (failure, sharers) = (lookupFailure!.Copy(), sharers - 1); // set together
+                    // lookupFailure is not null: it is set together with sharers.
+                    (failure, sharers) = (lookupFailure!.Copy(), sharers - 1);
                 }
                 else
                 {
@@ -164,7 +166,9 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
 
         internal SerializedRecord Record => record;
 
-        /// <summary>Copied, because the record is reused once it is in its batch.</summary>
+        /// <summary>
+        /// A copy of the record's flag, because the record object is reused after it is appended to a batch.
+        /// </summary>
         internal bool IsAsync { get; } = record.IsAsync;
 
         internal RecordOptions Options => options;
@@ -174,7 +178,8 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
         internal CancellationToken Token => token;
 
         /// <summary>
-        /// Decides between sending and cancellation: a caller that is cancelled can rely on its record not being sent.
+        /// Resolves the race between sending and cancellation: only the first call returns true. If the cancellation
+        /// wins, the record is never sent.
         /// </summary>
         internal bool TryClaim() => Interlocked.Exchange(ref _isClaimed, 1) == 0;
 

@@ -67,7 +67,7 @@ internal sealed class BatchCompletion(TopicPartition partition)
     }
 
     /// <summary>
-    /// Resets the receipt for another batch of the partition. Returns false if the results may still be read.
+    /// Resets this object for another batch of the partition. Returns false if the results may still be read.
     /// </summary>
     internal bool TryReset()
     {
@@ -117,7 +117,7 @@ internal sealed class BatchCompletion(TopicPartition partition)
         {
             if (i >= (_others?.Count ?? 0))
                 throw new InvariantBrokenException($"Record {index} of a batch to {partition} has no result.");
-            result = _others![i]; // count checked above
+            result = _others![i]; // _others is not null: its count was checked above.
         }
 
         return result;

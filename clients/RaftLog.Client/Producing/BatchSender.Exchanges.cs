@@ -2,7 +2,7 @@ using RaftLog.Client.Connections;
 
 namespace RaftLog.Client.Producing;
 
-/// <summary>Broker I/O. Async results are posted back to the pump as messages.</summary>
+/// <summary>Broker I/O. Async results are posted back to the send loop (Pump) as messages.</summary>
 internal sealed partial class BatchSender
 {
     private void RequestProducerId()
@@ -49,7 +49,10 @@ internal sealed partial class BatchSender
         });
     }
 
-    /// <summary>Treats a topic that was deleted like a new one: a broker creates it, or its records fail.</summary>
+    /// <summary>
+    /// Looks up a deleted topic as if it were new. Either a broker auto-creates the topic, or the records queued for
+    /// the topic fail.
+    /// </summary>
     private async Task FindMissingTopicAsync(string topic)
     {
         var lookup = _client
@@ -165,7 +168,8 @@ internal sealed partial class BatchSender
         if (isOutdated)
             _ = _client.Metadata.RefreshAsync();
 
-        // Do not reuse a slow request, because its LeaderChanges may still be enumerating its partitions.
+        // Do not reuse a slow request, because its LeaderChangeDetector may still be enumerating the request's
+        // partitions.
         if (exchange.HasResponse && _time.GetTimestamp() - exchange.SentAt < _graceTicks)
             brokerQueue.ReturnExchange(exchange);
     }

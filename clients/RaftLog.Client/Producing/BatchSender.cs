@@ -6,8 +6,8 @@ namespace RaftLog.Client.Producing;
 
 /// <summary>
 /// Sends one producer's batches to the partition leaders and applies the responses to the partition queues. All
-/// decisions are made in <see cref="Pump"/>, which never runs concurrently; other threads post messages and wake it.
-/// Uses no thread while idle.
+/// decisions are made in <see cref="Pump"/>, the send loop, which runs on one thread at a time. Other threads post
+/// messages and wake the loop. Uses no thread while idle.
 /// </summary>
 internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, IDisposable
 {
@@ -91,8 +91,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     }
 
     /// <summary>
-    /// Like <c>Schedule</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is
-    /// cheaper than a thread handoff.
+    /// Like <c>Schedule</c>, for a caller that awaits the response. If the send loop is idle, runs it on the calling
+    /// thread, which is cheaper than a thread handoff.
     /// </summary>
     internal void ScheduleInline(PartitionBatchQueue queue)
     {
@@ -127,8 +127,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     }
 
     /// <summary>
-    /// Runs the pump once and then completes the finished sends. Returns true if no wake-up arrived in the meantime;
-    /// the next wake-up then restarts the sender.
+    /// Runs the send loop once and then completes the finished sends. Returns true if no wake-up arrived in the
+    /// meantime; the next wake-up then restarts the sender.
     /// </summary>
     private bool RunOnce(bool mayRunUserCode)
     {
@@ -190,7 +190,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     }
 
     /// <summary>
-    /// Posts an async result. Not called on an application thread, so it runs the pump inline if the pump is idle.
+    /// Posts the result of an async operation to the send loop. If the loop is idle, it runs inline, which is safe
+    /// because application threads never call this method.
     /// </summary>
     private void Post(Action<long> message)
     {
@@ -239,7 +240,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             FailAll(failure, now);
         if (now >= _sweepAt)
             Sweep(now);
-        // rerouting a partition may add to _lanes
+        // Iterate by index, because rerouting a partition may add to _brokerQueues.
         for (var i = 0; i < _brokerQueues.Count; i++)
             SendReady(_brokerQueues[i], now);
         ArmTimer(now);
@@ -334,7 +335,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private ProduceExchange BuildRequest(BrokerSendQueue brokerQueue, long now)
     {
         var exchange = brokerQueue.RentExchange() ?? new ProduceExchange(brokerQueue, _client, this);
-        // a partition may exhaust the id's epochs
+        // Check _producerId in each iteration: a partition may use up the id's epochs, and a new id is then needed.
         for (var queues = brokerQueue.Partitions.Count; queues > 0 && !exchange.IsFull && _producerId >= 0; queues--)
         {
             var queue = brokerQueue.Partitions.Dequeue();
@@ -403,7 +404,8 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         var next = _due.TryPeek(out _, out var due) ? Math.Min(due, _sweepAt) : _sweepAt;
         if (_hasTimerFired)
             (_hasTimerFired, _timerDueAt) = (false, long.MaxValue);
-        // rearming per request would cost more than an occasional spurious wake-up
+        // Keep a timer that is due earlier. Resetting it for each request would cost more than an occasional spurious
+        // wake-up.
         if (next >= _timerDueAt || _isDisposed)
             return;
         _timerDueAt = next;

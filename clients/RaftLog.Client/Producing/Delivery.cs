@@ -10,8 +10,8 @@ namespace RaftLog.Client;
 public readonly struct Delivery : IEquatable<Delivery>
 {
     /// <summary>
-    /// The receipt of the record's batch, or a task with the result. Null in the default value, which is completed:
-    /// mocks return it.
+    /// The BatchCompletion of the record's batch, or a task with the result. Null in a default Delivery, which counts
+    /// as completed because mocks return it.
     /// </summary>
     private readonly object? _source;
     private readonly int _index;

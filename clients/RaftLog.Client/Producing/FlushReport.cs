@@ -10,10 +10,13 @@ namespace RaftLog.Client.Producing;
 /// before.
 /// </item>
 /// <item>
-/// Unless that flush is already running, the next flush of any caller reports it too: a program may enqueue in one task
-/// and flush in another.
+/// Unless a flush in the record's scope is already running, the next flush of any caller reports the failure too: a
+/// program may enqueue in one task and flush in another.
 /// </item>
-/// <item>If the record or a running flush has no scope, that flush reports it: the record may be its caller's.</item>
+/// <item>
+/// A running flush also reports the failure if either the record or the flush has no scope, because the record may
+/// belong to the caller of that flush.
+/// </item>
 /// </list>
 /// </remarks>
 internal sealed class FlushReport
@@ -82,7 +85,8 @@ internal sealed class FlushReport
     }
 
     /// <summary>
-    /// Removes the failures that no flush has reported, and that no running flush of their scope is about to report.
+    /// Removes and returns the failures that no flush has reported. Skips a failure if a flush in its scope is running,
+    /// because that flush will report it.
     /// </summary>
     internal Failures? TakeUnreported() => Take(own: null);
 

@@ -24,9 +24,9 @@ public interface IRaftLogProducer<TKey, TValue> : IAsyncDisposable
 
     /// <inheritdoc cref="Producer{TKey,TValue}.EnqueueAsync"/>
     /// <remarks>
-    /// A decorator should call the inner producer from a method that is not <c>async</c>. An async method hides the
-    /// caller from the producer, and a concurrent flush can then take the caller's failure: see
-    /// <see cref="Producer{TKey,TValue}.FlushAsync"/>.
+    /// A decorator should call the inner producer from a method that is not <c>async</c>. An async method keeps the
+    /// producer from identifying the caller. A failed record may then be reported only to another caller's concurrent
+    /// flush. See <see cref="Producer{TKey,TValue}.FlushAsync"/>.
     /// </remarks>
     ValueTask<Delivery> EnqueueAsync(
         string topic,

@@ -119,7 +119,8 @@ internal sealed class PartitionBatchQueue(
                 _open.IsUrgent = full is null && send is { IsSequential: true };
             }
 
-            var index = _open!.Append(record, timestampMs, headers, recordBytes, send); // open
+            // _open is not null: the batch is open.
+            var index = _open!.Append(record, timestampMs, headers, recordBytes, send);
             return (new Delivery(_open.Results, index), full, isNew || _open.OpenBytes >= batchBytes);
         }
     }
@@ -159,8 +160,8 @@ internal sealed class PartitionBatchQueue(
     }
 
     /// <summary>
-    /// Returns the next batch with its sequence number, or null if none may be sent. The caller seals (if needed),
-    /// stamps and sends it.
+    /// Returns the next batch with its sequence number, or null if none may be sent. The caller seals the batch if
+    /// needed, writes the sequence number into its header, and sends it.
     /// </summary>
     /// <param name="producerId">The producer id to use if a new epoch is needed.</param>
     /// <param name="now">The current timestamp.</param>
@@ -226,7 +227,8 @@ internal sealed class PartitionBatchQueue(
             if (outcome == BatchAttemptOutcome.Rejected && isFirst)
                 return true;
 
-            // The whole batch has probably taken these sequence numbers, so a new epoch would duplicate its records.
+            // This batch is part of a split batch. The original batch was probably written with these sequence numbers,
+            // so resending in a new epoch would duplicate its records.
             if (outcome == BatchAttemptOutcome.OutOfOrder && isFirst && batch.IsSplitWithUnknownOutcome)
                 return true;
             if (isFirst && !_needsEpoch)
@@ -266,7 +268,8 @@ internal sealed class PartitionBatchQueue(
                     ReportFailed(part, UnknownOutcome, now, failed);
             }
 
-            // Only the old sequence numbers can tell whether a later batch was written.
+            // Keep the epoch if both this batch and a later batch may have been written. Only a retry with the old
+            // sequence numbers can reveal whether the later batch was written.
             _needsEpoch |= !(
                 batch.MayBeWritten && _sequenced.Exists(static b => b is { IsCompleted: false, MayBeWritten: true })
             );
@@ -410,7 +413,7 @@ internal sealed class PartitionBatchQueue(
         return _waiting.TryPeek(out var first) ? first.IsSealed : IsDue(now);
     }
 
-    /// <summary>True when the next batch needs a new epoch, and the producer id has none left.</summary>
+    /// <summary>True when the next batch needs a new epoch, and the producer id has used up its epochs.</summary>
     private bool IsEpochExhausted(long producerId) =>
         _needsEpoch && _next.ProducerId == producerId && _next.Epoch == short.MaxValue;
 
@@ -432,7 +435,7 @@ internal sealed class PartitionBatchQueue(
 
     private ProducerBatch TakeOpen()
     {
-        var closed = _open!; // checked by the callers
+        var closed = _open!; // _open is not null: the callers have checked it.
         _open = null;
         closed.Results.Expect(closed.Count);
         return closed;
@@ -533,7 +536,7 @@ internal sealed class PartitionBatchQueue(
         var elapsed = time.GetElapsedTime(batch.OpenedAt, now);
         ProducerTelemetry.RecordBatchResult(partition, batch.Count, elapsed, problem.Code);
         var failure = new RaftLogException($"Sending to {partition}", problem, elapsed);
-        failed?.Invoke(batch, failure); // before the pending sends complete
+        failed?.Invoke(batch, failure); // Report the failure before the pending sends complete.
         batch.ReportFailed(failure);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     /// <summary>The record's index in its batch.</summary>
     internal int Index { get; set; }
 
-    /// <summary>True if a batch that the record opens is sent without linger.</summary>
+    /// <summary>True to skip the linger if this record starts a new batch.</summary>
     internal bool IsSequential { get; set; }
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     /// <summary>Releases the cancellation registration of a record that was never queued.</summary>
     internal void UnregisterCancellation() => _cancellation.Dispose();
 
-    /// <summary>Stores a successful result. The caller resumes after the sender's pump has finished.</summary>
+    /// <summary>Stores a successful result. The caller resumes after the current pass of the send loop.</summary>
     internal void Written(in RecordMetadata written)
     {
         _written = written;

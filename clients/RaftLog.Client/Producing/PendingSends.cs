@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Pools a producer's pending sends, and collects the finished sends to complete after the sender's pump has run.
+/// Pools a producer's pending sends, and collects the finished sends to complete after each pass of the send loop.
 /// </summary>
 /// <param name="lingers">False if the producer has no linger, so that sends need not be counted.</param>
 internal sealed class PendingSends(bool lingers)
@@ -60,7 +60,7 @@ internal sealed class PendingSends(bool lingers)
             Interlocked.Decrement(ref _pending);
     }
 
-    /// <summary>Adds a finished send. Called only on the sender's pump.</summary>
+    /// <summary>Adds a finished send. Called only from the send loop.</summary>
     internal void Add(PendingSend send)
     {
         End();
@@ -71,7 +71,7 @@ internal sealed class PendingSends(bool lingers)
         _last = send;
     }
 
-    /// <summary>Takes the sends added since the last call. Called only on the sender's pump.</summary>
+    /// <summary>Takes the sends added since the last call. Called only from the send loop.</summary>
     internal PendingSend? Take()
     {
         var first = _first;

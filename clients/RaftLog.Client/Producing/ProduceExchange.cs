@@ -57,7 +57,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
 
     internal bool IsFull => _bytes >= BytesMax;
 
-    /// <summary>A timestamp of the client's clock.</summary>
+    /// <summary>The time at which the request was sent, as a timestamp of the client's clock.</summary>
     internal long SentAt { get; private set; }
 
     /// <summary>True once the broker has responded.</summary>
@@ -83,7 +83,9 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         transaction.BeginRequest();
     }
 
-    /// <summary>Adds a sealed and stamped batch; a request has one for each partition at most.</summary>
+    /// <summary>
+    /// Adds a batch that is sealed and has its sequence number. A request holds at most one batch per partition.
+    /// </summary>
     internal void Add(PartitionBatchQueue queue, ProducerBatch batch)
     {
         Batches.Add((queue, batch));
@@ -167,7 +169,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     }
 
     /// <summary>
-    /// Resets the request for reuse. Call only after a response, and only if its <c>LeaderChanges</c> cannot be
+    /// Resets the request for reuse. Call only after a response, and only if its <c>LeaderChangeDetector</c> cannot be
     /// running.
     /// </summary>
     internal void Clear()

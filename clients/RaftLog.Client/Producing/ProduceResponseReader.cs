@@ -68,7 +68,7 @@ internal static class ProduceResponseReader
                 baseOffsets.Add(reader.ReadInt64());
                 reader.Skip(2 * sizeof(long)); // log append time, log start offset
                 if (reader.ReadUnsignedVarint() > 1)
-                    return false; // records with errors
+                    return false; // The response lists record errors.
                 reader.ReadNullableBytes(flexible: true);
                 reader.SkipTaggedSection();
             }

@@ -10,9 +10,9 @@ namespace RaftLog.Client;
 /// <see cref="RaftLogClient.CreateProducer{TKey,TValue}"/>.
 /// </summary>
 /// <remarks>
-/// The order is that of the calls, whether or not they are awaited. A call that waits for memory holds its serialized
-/// record outside <see cref="RaftLogClientOptions.MemoryBytesMax"/>, so await <see cref="EnqueueAsync"/> to get
-/// backpressure.
+/// Records are written in call order, whether or not the calls are awaited. A call that waits for memory holds its
+/// serialized record outside <see cref="RaftLogClientOptions.MemoryBytesMax"/>, so await <see cref="EnqueueAsync"/> to
+/// get backpressure.
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
@@ -100,9 +100,10 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
     /// <summary>Sends all previously enqueued records without linger and waits for their results.</summary>
     /// <remarks>
     /// On a shared producer, a failure is reported to the method or handler that enqueued the record, even if another
-    /// caller's flush has reported it first. Outside handlers this requires that the flushing method, or one of its
-    /// callers, has called <see cref="EnqueueAsync"/> itself, and that at most 4,096 method calls have begun to enqueue
-    /// since the producer's last flush. Otherwise await each <see cref="Delivery"/>.
+    /// caller's flush has reported it first. Outside handlers, this guarantee has two conditions. First, the flushing
+    /// method or one of its callers has called <see cref="EnqueueAsync"/> directly. Second, at most 4,096 calls of
+    /// application methods have started enqueuing records since the producer's last flush. If either condition does not
+    /// hold, await each <see cref="Delivery"/>.
     /// </remarks>
     /// <param name="ct">Cancels the wait, but not the deliveries.</param>
     /// <exception cref="RaftLogException">

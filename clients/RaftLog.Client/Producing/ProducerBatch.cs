@@ -14,7 +14,8 @@ internal sealed class ProducerBatch
     private readonly int _first;
 
     /// <summary>
-    /// The index at which each run of records with the same scope begins. The halves of a batch share the list.
+    /// The index at which each run of records with the same flush scope begins. The halves of a split batch share the
+    /// list.
     /// </summary>
     private readonly List<(int Index, FlushScope? Scope)> _runs;
     private RecordBatchBuilder? _records;
@@ -35,7 +36,7 @@ internal sealed class ProducerBatch
 
     internal BatchCompletion Results { get; private set; }
 
-    /// <summary>A timestamp of the client's clock.</summary>
+    /// <summary>The time at which the batch was opened, as a timestamp of the client's clock.</summary>
     internal long OpenedAt { get; private set; }
 
     internal int Count { get; private set; }
@@ -53,8 +54,8 @@ internal sealed class ProducerBatch
     internal bool MayBeWritten { get; set; }
 
     /// <summary>
-    /// True for a part of a batch that may have been written as a whole. The broker would not recognise the part as a
-    /// duplicate.
+    /// True if this batch was split from a batch that may already have been written. The broker would not recognize
+    /// this smaller batch as a duplicate.
     /// </summary>
     internal bool IsSplitWithUnknownOutcome { get; set; }
 
@@ -68,9 +69,9 @@ internal sealed class ProducerBatch
 
     internal bool IsSealed => _isSealed;
 
-    internal int SealedBytes => _bytes!.Length; // sealed
+    internal int SealedBytes => _bytes!.Length; // _bytes is not null once the batch is sealed.
 
-    internal ReadOnlyMemory<byte> Memory => _bytes!.Memory; // sealed
+    internal ReadOnlyMemory<byte> Memory => _bytes!.Memory; // _bytes is not null once the batch is sealed.
 
     /// <summary>The uncompressed size. Valid only while the batch is open.</summary>
     internal int OpenBytes => _records!.UncompressedBytes;
@@ -93,7 +94,7 @@ internal sealed class ProducerBatch
         PendingSend? send
     )
     {
-        _records!.Append(timestampMs, record.Key, record.Value, headers); // open
+        _records!.Append(timestampMs, record.Key, record.Value, headers); // _records is not null: the batch is open.
         ChargedBytes += chargedBytes;
         if (Count == 0 || _runs[^1].Scope != record.Scope)
             _runs.Add((Count, record.Scope));
@@ -110,7 +111,10 @@ internal sealed class ProducerBatch
         return Count++;
     }
 
-    /// <summary>Counts the enqueued records, whose callers rely on a flush. A scope may occur several times.</summary>
+    /// <summary>
+    /// Counts, per flush scope, the records whose failures a flush must report. A scope may occur several times in the
+    /// result.
+    /// </summary>
     internal IEnumerable<(FlushScope Scope, int Records)> CountByScope()
     {
         for (var i = 0; i < _runs.Count; i++)
@@ -128,7 +132,7 @@ internal sealed class ProducerBatch
     /// <returns>The builder, for reuse.</returns>
     internal RecordBatchBuilder Seal(PayloadPool pool)
     {
-        var records = _records!; // open until now
+        var records = _records!; // _records is not null: the batch is still open.
         _records = null;
         _bytes = records.ToPayload(pool);
         _isSealed = true;
@@ -138,7 +142,7 @@ internal sealed class ProducerBatch
     /// <summary>Writes the producer id, epoch and base sequence into the batch header.</summary>
     internal void WriteSequence()
     {
-        var sequence = Sequence!.Value; // assigned by TryTake
+        var sequence = Sequence!.Value; // Sequence is not null: TryTake has assigned it.
         RecordBatch.StampProducer(_bytes!.Span, sequence.ProducerId, sequence.Epoch, sequence.Sequence);
     }
 
@@ -148,7 +152,8 @@ internal sealed class ProducerBatch
     internal (ProducerBatch First, ProducerBatch Second) Split(RecordBatchOptions options, PayloadPool pool)
     {
         var half = Count / 2;
-        using var reader = new RecordBatchReader(_bytes!.Span, int.MaxValue); // sealed
+        // _bytes is not null once the batch is sealed.
+        using var reader = new RecordBatchReader(_bytes!.Span, int.MaxValue);
         var baseTimestamp = reader.Header.BaseTimestamp;
         var records = new RecordEnumerator(reader.Block, Count);
         var first = Take(ref records, half, 0, baseTimestamp, options, pool);
@@ -173,7 +178,7 @@ internal sealed class ProducerBatch
         return true;
     }
 
-    /// <summary>Fails its records.</summary>
+    /// <summary>Fails the batch's records.</summary>
     internal void ReportFailed(RaftLogException failure)
     {
         if (IsCompleted)

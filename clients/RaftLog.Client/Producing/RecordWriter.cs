@@ -183,8 +183,8 @@ internal sealed class RecordWriter<TKey, TValue>(
     }
 
     /// <summary>
-    /// A record whose serialization is pending or has failed takes its place in the topic's queue, which awaits the
-    /// result.
+    /// Attaches a pending or failed serialization task to its record. The record then keeps its position in the topic's
+    /// queue, and the queue awaits the task.
     /// </summary>
     private void Track(string topic, SerializedRecord record, ValueTask serialization, CancellationToken ct)
     {

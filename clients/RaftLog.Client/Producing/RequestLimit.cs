@@ -4,8 +4,8 @@ using RaftLog.Client.Connections;
 namespace RaftLog.Client.Producing;
 
 /// <summary>
-/// Looks up the largest request that a broker accepts, once for each connection: a restart may change it. Not
-/// thread-safe.
+/// Looks up the largest request that a broker accepts, once for each connection, because a broker restart may change
+/// the limit. Not thread-safe.
 /// </summary>
 internal sealed class RequestLimit(BrokerAddress broker)
 {

@@ -27,7 +27,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     /// <summary>Called before each record that an async deserializer gets; null for none.</summary>
     internal Action? OnProgress { get; init; }
 
-    /// <summary>The stamp for the records of the next batch.</summary>
+    /// <summary>The topic id hash to set on the records of the next batch.</summary>
     internal TopicIdHash TopicHash { get; set; }
 
     /// <summary>The uncompressed size of the last batch.</summary>

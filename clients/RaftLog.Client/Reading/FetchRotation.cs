@@ -8,7 +8,7 @@ internal sealed class FetchRotation
 {
     private static long _lastOrder;
 
-    /// <summary>The sort key: lower places are fetched first.</summary>
+    /// <summary>The sort key. Partitions with lower values come first in the fetch request.</summary>
     internal long Order { get; private set; }
 
     internal void MoveToEnd() => Order = Interlocked.Increment(ref _lastOrder);

@@ -57,7 +57,8 @@ internal sealed class FetchSession
         if (epoch > OpeningEpoch && (versionMax != VersionMax || HasRecreatedTopic(positions)))
             epoch = OpeningEpoch;
 
-        // Unless the response arrives, the broker's state is unknown, and the next request replaces the session.
+        // Assume that the response will be lost. The broker's session state would then be unknown, so the next request
+        // would have to replace the session.
         (_nextEpoch, VersionMax) = (Math.Min(epoch, OpeningEpoch), versionMax);
         var request = new FetchRequest
         {
@@ -82,7 +83,7 @@ internal sealed class FetchSession
             if (isUnchanged && epoch > OpeningEpoch)
                 continue;
 
-            // A topic may have several rows. Grouping by topic would let one topic starve the next.
+            // A topic may appear several times in the request. Grouping by topic would let one topic starve the next.
             if (topic is null || topic.Topic != name.Topic)
                 request.Topics.Add(topic = new FetchRequest.FetchTopic { Topic = name.Topic, TopicId = topicId });
             topic.Partitions.Add(
@@ -116,7 +117,7 @@ internal sealed class FetchSession
         var hasRecords = false;
         foreach (var topic in response.Responses)
         {
-            // Depending on its version, a response has the name or the id.
+            // Depending on its version, a response identifies a topic by name or by id.
             if (
                 (topic.TopicId == Guid.Empty ? topic.Topic : _topicNames.GetValueOrDefault(topic.TopicId))
                 is not { } name
@@ -221,7 +222,7 @@ internal sealed class FetchSession
     {
         internal Guid TopicId { get; set; }
 
-        /// <summary>The fetch offset that the broker has.</summary>
+        /// <summary>The fetch offset stored in the broker's session.</summary>
         internal long Offset { get; set; }
 
         /// <summary>The last reported high watermark; -1 if unknown.</summary>
@@ -236,7 +237,7 @@ internal sealed class FetchSession
         /// <summary>See <see cref="FetchRow.Index"/>.</summary>
         internal int Index { get; set; }
 
-        /// <summary>The number of the last request that wanted the partition.</summary>
+        /// <summary>The sequence number of the last request in which the partition was to be fetched.</summary>
         internal long Round { get; set; }
 
         /// <summary>True if the last response had a row for the partition.</summary>

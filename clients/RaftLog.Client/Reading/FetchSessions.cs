@@ -25,7 +25,7 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
     /// All partitions that are wanted from this leader now, in the order of their <see cref="FetchRotation"/>.
     /// </param>
     /// <param name="positionOf">Returns a partition and its offset.</param>
-    /// <param name="limits">Only the wait may differ between fetches.</param>
+    /// <param name="limits">The fetch limits. Only the maximum wait may differ between fetches.</param>
     /// <param name="ct">Cancels the wait for the response.</param>
     internal Fetch<TCursor> Start<TCursor>(
         BrokerAddress leader,
@@ -70,7 +70,7 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
     /// </summary>
     internal FetchSessions CloseOn(CancellationToken closing)
     {
-        // the state argument
+        // The callback's argument is not null: it is this object, which is passed to UnsafeRegister.
         closing.UnsafeRegister(static sessions => _ = ((FetchSessions)sessions!).CloseAsync(), this);
         return this;
     }
@@ -114,7 +114,8 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
         var closes = new List<Task>();
         foreach (var (leader, (session, _)) in _sessions)
         {
-            // On the fetch connection the request would queue behind a fetch that waits for records.
+            // Use another connection. On the fetch connection, the close request would queue behind a fetch that is
+            // waiting for records.
             if (session.Close() is { } request)
                 closes.Add(client.Probes.NotifyAsync<FetchRequest, FetchResponse>(leader, request, session.VersionMax));
         }

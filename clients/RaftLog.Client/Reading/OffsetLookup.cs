@@ -31,7 +31,7 @@ internal static class OffsetLookup
             List<int> rest = position.Others is null ? [] : [.. wanted.Where(p => !all.ContainsKey(p))];
             if (rest.Count == 0)
                 return all;
-            // rest is not empty
+            // Others is not null: otherwise the list of remaining partitions would be empty.
             foreach (
                 var (partition, offset) in await FindAsync(client, topic, position.Others!, ct, rest, isolation)
                     .ConfigureAwait(false)

@@ -235,7 +235,8 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
             return null;
         }
 
-        var fetch = _fetches.Find(static f => f.Response.IsCompleted)!; // one fetch has completed
+        // Find does not return null: at least one fetch has completed.
+        var fetch = _fetches.Find(static f => f.Response.IsCompleted)!;
         _fetches.Remove(fetch);
         foreach (var cursor in fetch.Cursors)
             cursor.IsFetching = false;

@@ -12,7 +12,7 @@ internal readonly record struct TopicIdHash(int Hash)
     internal bool Matches(Guid topicId) => Hash == 0 || Hash == topicId.GetHashCode();
 
     /// <summary>
-    /// Always true, so that the stamp has no effect on the equality of <see cref="ConsumedRecord{TKey,TValue}"/>.
+    /// Always true, so that the hash has no effect on the equality of <see cref="ConsumedRecord{TKey,TValue}"/>.
     /// </summary>
     public bool Equals(TopicIdHash other) => true;
 

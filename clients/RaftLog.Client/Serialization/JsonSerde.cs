@@ -21,8 +21,8 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions write
         _idle = json;
     }
 
+    // The result may be null: a JSON null is returned as null.
     /// <exception cref="JsonException">The bytes are not JSON of this type.</exception>
-    // JSON null is kept
     public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
         JsonSerializer.Deserialize(data, type)!;
 }

@@ -31,8 +31,8 @@ internal sealed class SerializedRecord
     internal bool IsAsync { get; private set; }
 
     /// <summary>
-    /// The async serialization, unless it succeeded at once. A record with a task is not reused before that task has
-    /// succeeded.
+    /// The serialization task, or null if serialization succeeded synchronously. This buffer is not reused until the
+    /// task has succeeded.
     /// </summary>
     internal Task? Serialization { get; set; }
 

@@ -8,7 +8,7 @@ internal static class Instruments
 {
     internal static readonly Meter Meter = new(RaftLogTelemetry.MeterName);
 
-    /// <summary>The buckets that the conventions advise, in seconds.</summary>
+    /// <summary>The histogram buckets that the OpenTelemetry conventions recommend, in seconds.</summary>
     private static readonly InstrumentAdvice<double> Seconds = new()
     {
         HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],

@@ -17,7 +17,7 @@ internal static class TraceContext
             return existing;
         List<RecordHeader> headers = [.. existing ?? []];
         DistributedContextPropagator.Current.Inject(
-            // from above
+            // The carrier is not null: it is the header list that is passed to Inject.
             span,
             headers,
             static (carrier, name, value) =>
@@ -38,7 +38,8 @@ internal static class TraceContext
             static (object? carrier, string name, out string? value, out IEnumerable<string>? values) =>
             {
                 (value, values) = (null, null);
-                foreach (var header in (IReadOnlyList<RecordHeader>)carrier!) // from above
+                // The carrier is not null: it is the header list that was passed to the propagator.
+                foreach (var header in (IReadOnlyList<RecordHeader>)carrier!)
                 {
                     if (header.Key == name && header.Value is not null)
                         value = Encoding.UTF8.GetString(header.Value);

@@ -8,7 +8,7 @@ internal sealed class ClientCutOffs
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Client> _clients = new(StringComparer.Ordinal);
 
-    /// <summary>Cuts a client off from some APIs. For those APIs it replaces an earlier call.</summary>
+    /// <summary>Cuts a client off from the given APIs, replacing any earlier cut-off for those APIs.</summary>
     internal void Add(string clientId, IEnumerable<ApiKey> apis, bool isSilent)
     {
         lock (_gate)
@@ -21,8 +21,8 @@ internal sealed class ClientCutOffs
     }
 
     /// <summary>
-    /// A task that completes when the connection of such a request is to be reset; null if the client is not cut off
-    /// from the API.
+    /// Returns a task that completes when the broker should reset the connection of the client's request. Returns null
+    /// if the client is not cut off from the API.
     /// </summary>
     internal Task? Find(ApiKey api, string clientId)
     {

@@ -69,7 +69,7 @@ internal sealed class RequestFaults : IRequestFaults
         }
     }
 
-    /// <summary>The same fault several times.</summary>
+    /// <summary>A fault that applies to several consecutive requests.</summary>
     private sealed class Series(RequestFault fault, int times)
     {
         internal RequestFault Fault => fault;

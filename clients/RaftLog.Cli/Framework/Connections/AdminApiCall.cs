@@ -48,7 +48,10 @@ internal static class AdminApiCall
         return await GetFromAnyAsync(run, expectedClusterId, path, typeInfo, TimeSpan.Zero);
     }
 
-    /// <summary>Sends a change once, to one broker: after a failure it may have been applied.</summary>
+    /// <summary>
+    /// Sends a change to one broker. The request is not retried, because the broker may have applied the change even if
+    /// the request failed.
+    /// </summary>
     /// <exception cref="CliException">The broker does not respond, or rejects the change.</exception>
     internal static async Task PostAsync<TBody>(
         Invocation run,

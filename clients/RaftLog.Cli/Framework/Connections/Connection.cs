@@ -9,7 +9,9 @@ namespace RaftLog.Cli;
 internal sealed class Connection(Invocation run, ConnectionSettings settings, ConnectionSettings? first = null)
     : IAsyncDisposable
 {
-    /// <summary>Long enough for a leader election, but short enough for interactive use.</summary>
+    /// <summary>
+    /// The timeout of a client call. It is long enough for a leader election, but short enough for interactive use.
+    /// </summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private RaftLogClientOptions? _clientOptions;
@@ -129,8 +131,9 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         : run.CliEnvironment.Variable(SecretVariable(file));
 
     /// <summary>
-    /// True if the secret's environment variable belongs to the first cluster and must not be sent to this one. The
-    /// same user may reuse it with SCRAM, which does not send the password.
+    /// True if the secret's environment variable belongs to the first cluster and must not be sent to the second
+    /// cluster. The password may be reused if the second cluster has the same user name and uses SCRAM, which does not
+    /// send the password.
     /// </summary>
     private bool BelongsToFirstCluster(Setting file) =>
         first?.Mechanism is { } mechanism

@@ -12,7 +12,7 @@ internal sealed class BearerConversation(
 
     public string Mechanism => "OAUTHBEARER";
 
-    /// <summary>The token that was sent; null before that.</summary>
+    /// <summary>The token that was sent, or null if none has been sent yet.</summary>
     internal string? Token { get; private set; }
 
     /// <summary>True if a text can be sent as a token.</summary>

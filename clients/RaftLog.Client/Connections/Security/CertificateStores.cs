@@ -10,8 +10,8 @@ internal static class CertificateStores
     internal const string ClientStoreName = "My";
 
     /// <summary>
-    /// The newest valid match that has a private key, so that a renewed certificate can be installed beside the old
-    /// one.
+    /// Returns the newest valid matching certificate that has a private key, so that a renewed certificate can be
+    /// installed beside the old one.
     /// </summary>
     /// <exception cref="CryptographicException">No usable certificate matches.</exception>
     internal static X509Certificate2 FindClientCertificate(CertificateStoreOptions options)
@@ -20,13 +20,13 @@ internal static class CertificateStores
         if (withKeys.Count == 0)
             throw new CryptographicException("the matching certificate has no private key");
 
-        // The system's clock, as in the TLS handshake.
+        // Use the system clock, because the TLS handshake also validates certificates against it.
         var now = DateTime.Now;
         return withKeys.Where(c => c.NotBefore <= now && now <= c.NotAfter).MaxBy(static c => c.NotBefore)
             ?? throw new CryptographicException("the matching certificate has expired, or is not valid yet");
     }
 
-    /// <summary>All matches.</summary>
+    /// <summary>Returns all matching certificates.</summary>
     /// <exception cref="CryptographicException">No certificate matches, or the store cannot be opened.</exception>
     internal static X509Certificate2Collection Find(CertificateStoreOptions options, string defaultName)
     {
@@ -54,7 +54,7 @@ internal static class CertificateStores
         );
     }
 
-    /// <summary>The store, for messages.</summary>
+    /// <summary>Describes the store for error messages.</summary>
     internal static string Describe(CertificateStoreOptions options, string defaultName) =>
         $"the store {options.Location}/{options.Name ?? defaultName}";
 }

@@ -17,16 +17,21 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
     private const int QuoteLengthMax = 400;
     private const string CheckEndpoint = "Check Sasl.Oidc.TokenEndpoint.";
 
-    /// <summary>Short, because a response without <c>expires_in</c> may hold a token that expires soon.</summary>
+    /// <summary>
+    /// The token lifetime to assume if the response has no <c>expires_in</c>. It is short, because the token may expire
+    /// soon.
+    /// </summary>
     private static readonly TimeSpan DefaultLifetime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(1);
 
     /// <summary>The endpoint's description, used to begin error messages.</summary>
     internal string Name { get; } = $"The OIDC token endpoint {options.EndpointName}";
 
-    /// <summary>Both parts are form-encoded first (RFC 6749, section 2.3.1).</summary>
+    /// <summary>
+    /// The HTTP Basic credentials. The client id and the secret are form-encoded first (RFC 6749, section 2.3.1).
+    /// </summary>
     private string BasicCredentials =>
-        // checked
+        // ClientId and ClientSecret are not null: OidcOptions.Check has validated them.
         Convert.ToBase64String(
             Encoding.UTF8.GetBytes(
                 $"{Uri.EscapeDataString(options.ClientId!)}:{Uri.EscapeDataString(options.ClientSecret!)}"
@@ -85,8 +90,8 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
             ? null
             : TlsFiles.ReadTrust(new TlsOptions { CaFile = options.CaFile }, "Sasl.Oidc");
 
-        // A redirect, or a proxy for plain http, would get the secret.
-        // checked
+        // Following a redirect, or sending plain HTTP through a proxy, would leak the client secret. TokenEndpoint is
+        // not null: OidcOptions.Check has validated it.
         var handler = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
@@ -109,7 +114,7 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
         if (options.Audience is { } audience)
             form["audience"] = audience;
         var request = new HttpRequestMessage(HttpMethod.Post, options.TokenEndpoint);
-        // checked
+        // ClientId and ClientSecret are not null: OidcOptions.Check has validated them.
         if (options.SendCredentialsInBody)
             (form["client_id"], form["client_secret"]) = (options.ClientId!, options.ClientSecret!);
         else
@@ -155,7 +160,9 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
         };
     }
 
-    /// <summary>The issuer's error (RFC 6749, section 5.2) after a colon; empty if there is none.</summary>
+    /// <summary>
+    /// Returns a colon followed by the issuer's error (RFC 6749, section 5.2), or an empty string if there is no error.
+    /// </summary>
     private string ErrorOf(JsonDocument? json)
     {
         if (Field(json, "error") is not { } error)
@@ -169,7 +176,7 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
     /// </summary>
     private string Quote(string text)
     {
-        var secret = options.ClientSecret!; // checked
+        var secret = options.ClientSecret!; // ClientSecret is not null: OidcOptions.Check has validated it.
         var escaped = Uri.EscapeDataString(secret);
         string[] forms = [BasicCredentials, escaped, escaped.Replace("%20", "+", StringComparison.Ordinal), secret];
         foreach (var form in forms)

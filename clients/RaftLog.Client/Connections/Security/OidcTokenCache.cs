@@ -3,20 +3,20 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Client.Connections.Security;
 
 /// <summary>
-/// Shares one OIDC token, and one request for the next, among all connections of a client. Refreshes on demand.
-/// Thread-safe.
+/// Caches one OIDC token for all connections of a client, and refreshes it on demand. Concurrent callers share one
+/// token request. Thread-safe.
 /// </summary>
 internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions options)
 {
     /// <summary>
-    /// The share of its lifetime after which a token is refreshed. Connections reauthenticate later than this, so they
-    /// get a new token.
+    /// The fraction of a token's lifetime after which the token is refreshed. Connections reauthenticate later than
+    /// this, so they get a new token.
     /// </summary>
     private const double RefreshAt = 0.75;
 
     /// <summary>
-    /// The share of its lifetime after which a token counts as expired: the token must still be valid when the broker
-    /// validates it.
+    /// The fraction of a token's lifetime after which the token counts as expired. It is below 1, because the token
+    /// must still be valid when the broker validates it.
     /// </summary>
     private const double ExpireAt = 0.98;
 
@@ -51,11 +51,11 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
         }
 
         var result = await request.WaitAsync(ct).ConfigureAwait(false);
-        // set if there is no token
+        // Problem is not null when the result has no token.
         return result.Token ?? throw new CallFailedException(result.Problem!, mayHaveArrived: false);
     }
 
-    /// <summary>Drops a token that a broker has rejected, as after the issuer has rotated its keys.</summary>
+    /// <summary>Drops a token that a broker has rejected, for example after the issuer has rotated its keys.</summary>
     internal void Reject(string token)
     {
         lock (_gate)
@@ -71,8 +71,8 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
             : null;
 
     /// <summary>
-    /// The request in flight, or a new one. A result is reused for the longest backoff, so that retries do not flood
-    /// the issuer.
+    /// Returns the token request in flight, or starts a new request. A completed request's result is reused for up to
+    /// RetryBackoffMax, so that retries do not flood the issuer.
     /// </summary>
     private Task<OidcResult> Request()
     {

@@ -20,7 +20,8 @@ internal static class SaslClientAuthenticator
     )
     {
         var timeout = services.Options.RequestTimeout;
-        var conversation = CreateConversation(services.Options.Sasl!, services.Tokens); // checked by the callers
+        // Sasl is not null: the callers have checked it.
+        var conversation = CreateConversation(services.Options.Sasl!, services.Tokens);
         await HandshakeAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
         var lifetimeMs = 0L;
         try

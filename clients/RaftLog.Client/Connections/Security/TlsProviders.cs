@@ -3,7 +3,9 @@ namespace RaftLog.Client.Connections.Security;
 /// <summary>Calls the application's certificate callbacks.</summary>
 internal static class TlsProviders
 {
-    /// <summary>A copy of the options in which the callbacks' results are the certificate objects.</summary>
+    /// <summary>
+    /// Calls the certificate callbacks, and returns a copy of the options that holds the returned certificates.
+    /// </summary>
     /// <param name="tls">The options.</param>
     /// <param name="address">The broker, for messages.</param>
     /// <param name="ct">Cancelled at the connect timeout.</param>
@@ -42,14 +44,14 @@ internal static class TlsProviders
         }
         catch (Exception e)
         {
-            // The exception's message may hold a secret.
+            // Do not quote the exception's message, because it may contain a secret.
             throw Failure(
                 ct.IsCancellationRequested ? "did not return within ConnectTimeout" : $"failed with {e.GetType().Name}",
                 e
             );
         }
 
-        // Null would mean the machine's CAs, or no client certificate.
+        // Reject null, which would silently select the system trust store or omit the client certificate.
         return result ?? throw Failure("returned null", null);
 
         CallFailedException Failure(string operation, Exception? cause) =>

@@ -10,7 +10,7 @@ namespace RaftLog.Client.Connections.Security;
 /// </remarks>
 /// <param name="authorities">The trusted CAs; null for the system trust store.</param>
 /// <param name="source">The source of the CAs, for error messages.</param>
-/// <param name="option">The option that sets them, for messages.</param>
+/// <param name="option">The option that sets the CAs, for error messages.</param>
 internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? source, string option)
 {
     private const X509ChainStatusFlags UntrustedChain =

@@ -50,11 +50,11 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
 
     public bool HasLeft { get; private set; }
 
-    /// <summary>True while it rejoins without any partitions.</summary>
+    /// <summary>True while the member rejoins the group without owning any partitions.</summary>
     internal bool IsJoiningWithoutPartitions =>
         _phase is Phase.Joining or Phase.Syncing && _ownership.With(Target).Count == 0;
 
-    /// <summary>True if its next request is a join.</summary>
+    /// <summary>True if the member's next request is JoinGroup.</summary>
     internal bool IsAboutToJoin => _phase == Phase.Joining && !_isLeaving && !Target.IsLost;
 
     public void Subscribe(IReadOnlyList<string> topics) => (_topics, _hasNewTopics) = (topics, true);
@@ -243,8 +243,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
             Target = new TargetAssignment(partitions);
         RejoinIfReleased();
 
-        // A restarted static member gets its old assignment, even if its pattern now matches other topics. A sole
-        // member must detect that itself.
+        // A restarted static member gets its old assignment, even if its pattern now matches other topics. If it is the
+        // group's only member, it must detect the changed topics itself.
         if (settings is { Pattern: not null, InstanceId: not null } && !_assigns && _members.Count == 1)
             _hasNewTopics |= !partitions
                 .Select(static p => p.Topic)
@@ -293,8 +293,8 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     }
 
     /// <summary>
-    /// Rejoins after releasing a partition claimed in JoinGroup, because the cooperative assignor withheld it from the
-    /// other members.
+    /// Rejoins the group after the member releases a partition that it reported as owned in JoinGroup. The cooperative
+    /// assignor withheld that partition from the other members, so another rebalance must assign it.
     /// </summary>
     private void RejoinIfReleased()
     {

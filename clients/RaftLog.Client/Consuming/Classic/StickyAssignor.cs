@@ -59,7 +59,7 @@ internal static class StickyAssignor
             loads[member]++;
         }
 
-        // every topic here has subscribers
+        // MinBy does not return null: every topic here has at least one subscriber.
         string LeastLoaded(TopicPartition partition) => subscribers[partition.Topic].MinBy(m => loads[m])!;
 
         bool Balance()

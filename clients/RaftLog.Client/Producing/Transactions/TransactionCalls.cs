@@ -19,7 +19,9 @@ internal sealed class TransactionCalls(
     CancellationToken end
 )
 {
-    /// <summary>An unresponsive coordinator must be detected before the transaction times out.</summary>
+    /// <summary>
+    /// The maximum wait for a response. An unresponsive coordinator must be detected before the transaction times out.
+    /// </summary>
     private static readonly TimeSpan ResponseTimeoutMax = TimeSpan.FromSeconds(10);
 
     private readonly BrokerCalls _calls = new(client.Options, connections);

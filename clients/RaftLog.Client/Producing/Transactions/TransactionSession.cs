@@ -18,8 +18,8 @@ internal sealed class TransactionSession : IAsyncDisposable
     private readonly TransactionCalls _calls;
 
     /// <summary>
-    /// Not shared: a request may wait at a broker for the previous transaction's markers, which would block other
-    /// producers.
+    /// This producer's own connections. They are not shared, because a request may wait at a broker for the previous
+    /// transaction's markers, which would block other producers.
     /// </summary>
     private readonly ConnectionSet _connections;
     private readonly CancellationTokenSource _shutdown = new();

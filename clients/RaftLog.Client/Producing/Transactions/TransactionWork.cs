@@ -13,7 +13,9 @@ namespace RaftLog.Client.Producing.Transactions;
 /// Each application call is either rejected or awaited before the transaction ends, so nothing leaks into the next
 /// transaction.
 /// </item>
-/// <item>A failure is recorded before any caller sees it, so a commit that finds no failure has all the records.</item>
+/// <item>
+/// A failure is recorded before any caller sees it, so a commit that finds no failure includes all the records.
+/// </item>
 /// <item>After a failure nothing more is sent.</item>
 /// </list>
 /// </remarks>
