@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RaftLog.Raft.Tests;
 
 /// <summary>
-/// Checks that the tests named in tables such as testing-traps.md exist, so that the tables do not go stale.
+/// Checks that the tests named in tables such as raft-traps.md exist, so that the tables do not go stale.
 /// </summary>
 public sealed partial class TrapTableTests
 {

@@ -96,7 +96,8 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
         if (newcomers.Count > 0)
             return Propose(addLearners: newcomers);
 
-        // A leader that will rejoin with a different UUID must leave first.
+        // Only learners with the target UUID are promoted. If the target has this leader under a new UUID, that member
+        // is added later, once the leader has left the group.
         var entering = target.Where(t => !current.Voters.Contains(t) && current.Find(t.Node) == t).ToList();
         if (!entering.TrueForAll(m => isCaughtUp(m)))
             return new(ReassignmentStepKind.CatchUp);
