@@ -462,7 +462,9 @@ public sealed partial class Cluster
         node.Disk.CapacityBytes = null;
         node.Disk.HealFaults();
         node.Disk.BeforeChange = null;
-        if (node.IsUp && (node.HasJournalFailed || node.Replicas.Any(replica => replica.Health == ReplicaHealth.Failed)))
+        if (
+            node.IsUp && (node.HasJournalFailed || node.Replicas.Any(replica => replica.Health == ReplicaHealth.Failed))
+        )
             node.Crash(losesPower: true);
         Start(node);
     }

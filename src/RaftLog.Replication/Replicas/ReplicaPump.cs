@@ -7,8 +7,9 @@ namespace RaftLog.Replication.Replicas;
 /// other threads only enqueue.
 /// </summary>
 /// <remarks>
-/// Responses to clients are deferred until the end of a round; if the mailbox is empty, the pump releases the group first. After a bounded number of rounds, draining
-/// moves to the thread pool, so that a busy group never monopolizes a socket thread.
+/// Responses to clients are deferred until the end of a round; if the mailbox is empty, the pump releases the group
+/// first. After a bounded number of rounds, draining moves to the thread pool, so that a busy group never monopolizes a
+/// socket thread.
 /// </remarks>
 internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, int roundsMax)
 {
