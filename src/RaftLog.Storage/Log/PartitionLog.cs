@@ -97,9 +97,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The log's folder.</summary>
     public string Directory => _files.Directory;
 
-    /// <summary>
-    /// The first index that the log retains (pump). The index just before the first index is called the boundary.
-    /// </summary>
+    /// <summary>The first retained index (pump). The index before it is called the boundary.</summary>
     public LogIndex FirstIndex => _state.FirstIndex;
 
     /// <summary>The term at the boundary, 0 for a log that starts at 1 (pump).</summary>
@@ -124,10 +122,7 @@ public sealed partial class PartitionLog : IFlushable
     /// </summary>
     public long Generation => _state.Generation;
 
-    /// <summary>
-    /// The last index that may be acknowledged: the last synced index or, in memory mode, the last written index.
-    /// Thread-safe.
-    /// </summary>
+    /// <summary>The last index that may be acknowledged: synced, or in memory mode written. Thread-safe.</summary>
     public LogIndex AckableIndex => _state.AckableIndex;
 
     /// <summary>The immutable mapping from indexes and offsets to terms. Thread-safe.</summary>
@@ -169,9 +164,7 @@ public sealed partial class PartitionLog : IFlushable
         }
     }
 
-    /// <summary>
-    /// The number of bytes that are not durable yet: pending bytes, plus bytes written since the last fsync.
-    /// </summary>
+    /// <summary>The number of bytes that are not durable yet: pending, or written since the last fsync.</summary>
     public long UnflushedBytes => PendingBytes + _writer.UnsyncedBytes;
 
     /// <summary>The size of all segments in bytes, including pending writes.</summary>
@@ -184,9 +177,7 @@ public sealed partial class PartitionLog : IFlushable
         }
     }
 
-    /// <summary>
-    /// The largest record timestamp in the log in ms since the Unix epoch; -1 when there are no records.
-    /// </summary>
+    /// <summary>The largest record timestamp, in ms since the Unix epoch; -1 when there are no records.</summary>
     public long MaxTimestampMs => SegmentBoundaries.Max(static segment => segment.MaxTimestampMs);
 
     /// <summary>
@@ -532,9 +523,7 @@ public sealed partial class PartitionLog : IFlushable
         return more;
     }
 
-    /// <summary>
-    /// Retries the pending writes, after space was freed or to test whether the disk is still full. Thread-safe.
-    /// </summary>
+    /// <summary>Retries the pending writes, in case the disk has free space again. Thread-safe.</summary>
     public void RetryAfterDiskFull() => _services.Scheduler.Schedule(this);
 
     /// <summary>
