@@ -37,8 +37,7 @@ internal sealed class FollowerRules(ReplicaState state)
         var appended = Take(entries, out var validated);
         state.Validated(LogIndex.Max(validated, message.PrevIndex));
 
-        // Never advance the commit index beyond the entries that are known to match this leader's log in this term
-        // (trap 6).
+        // Trap 6: commit only entries that are known to match this leader's log in this term.
         state.AdvanceCommit(LogIndex.Min(message.CommitIndex, state.ValidatedIndex));
 
         // New entries are acknowledged once durable. Probes and requests without new entries are acknowledged
