@@ -53,7 +53,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         return true;
     }
 
-    /// <summary>Schedules a read if ranges are queued and the bulk lane has room.</summary>
+    /// <summary>Schedules a disk read if appends are queued and the peer's bulk connection can send more.</summary>
     internal void Schedule()
     {
         lock (_gate)

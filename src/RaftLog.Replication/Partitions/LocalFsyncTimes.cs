@@ -12,7 +12,7 @@ internal sealed class LocalFsyncTimes(TimeProvider time)
     private LogIndex _ackable;
 
     /// <param name="ackable">The highest locally acknowledgeable index.</param>
-    /// <param name="awaited">The last index that a batch is waiting for; null if none.</param>
+    /// <param name="awaited">The log index of the newest batch awaiting commit; null if no batch is waiting.</param>
     internal void RoundEnded(LogIndex ackable, LogIndex? awaited)
     {
         if (awaited is not { } last)

@@ -9,8 +9,9 @@ namespace RaftLog.Storage.Disks;
 /// </remarks>
 /// <param name="budget">The budget that the blocks count against.</param>
 /// <param name="keepsSynced">
-/// True to keep the last synced state restorable, by copying a block when its synced part first changes. Appends into
-/// preallocated space also cause a copy. The copies do not count against the budget.
+/// True to let a simulated power cut restore the contents as of the last fsync. A block is then copied before the first
+/// change to its fsynced bytes. Appends into preallocated space also cause a copy. The copies do not count against the
+/// budget.
 /// </param>
 internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 {

@@ -33,8 +33,9 @@ public sealed class DirectoryGeneration
     public string? RollbackEvidence { get; private set; }
 
     /// <summary>
-    /// True from a rollback until <see cref="ClearRollback"/>. Whole replicas may have been lost, so a replica that is
-    /// missing from the state journal is not necessarily new.
+    /// True if the data directory may have been rolled back, for example by a restore from backup. Cleared by
+    /// <see cref="ClearRollback"/>. Whole replicas may have been lost, so a replica that is missing from the state
+    /// journal is not necessarily new.
     /// </summary>
     public bool MayHaveLostReplicas { get; private set; }
 
