@@ -109,15 +109,20 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         var retryDeadline = new RetryDeadline($"Looking up topic {name}", lookup.Limit, options);
         while (TryGetTopic(name, out _))
         {
+            Problem problem;
             try
             {
-                await RequestAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
-                break;
+                var (_, code) = await RequestTopicAsync(name, mayCreate, ct, retryDeadline).ConfigureAwait(false);
+                problem = new Problem(code);
+                if (code is ErrorCode.None or ErrorCode.UnknownTopicOrPartition || !problem.IsRetriable)
+                    break;
             }
             catch (CallFailedException e)
             {
-                await retryDeadline.BackOffAsync(e.Problem, ct).ConfigureAwait(false);
+                problem = e.Problem;
             }
+
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
 
         return TryGetTopic(name, out var topic) && topic.MissingSince is null
@@ -136,23 +141,37 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         CancellationToken ct
     )
     {
-        var topic = await GetCurrentTopicAsync(name, mayCreate: true, ct, limit).ConfigureAwait(false);
-        if (partition < topic.Partitions.Length)
-            return topic;
-        await probes
-            .RequestUntilAsync<MetadataRequest, MetadataResponse>(
-                _view,
-                () => RequestFor([name], mayCreate: false),
-                response =>
-                {
-                    Apply(response);
-                    topic = _view.Topics.GetValueOrDefault(name) ?? topic;
-                    return partition < topic.Partitions.Length;
-                }
-            )
-            .WaitAsync(ct)
-            .ConfigureAwait(false);
-        return topic;
+        var retryDeadline = new RetryDeadline($"Looking up topic {name}", options.WithinCall(limit), options);
+        while (true)
+        {
+            var topic = await GetCurrentTopicAsync(name, mayCreate: true, ct, retryDeadline.Limit(limit))
+                .ConfigureAwait(false);
+            if (partition < topic.Partitions.Length)
+                return topic;
+            Problem? problem = null;
+            await probes
+                .RequestUntilAsync<MetadataRequest, MetadataResponse>(
+                    _view,
+                    () => RequestFor([name], mayCreate: false),
+                    response =>
+                    {
+                        Apply(response);
+                        if (response.Topics is [{ ErrorCode: not ErrorCode.None and var code }])
+                            problem = new Problem(code);
+                        topic = _view.Topics.GetValueOrDefault(name) ?? topic;
+                        return partition < topic.Partitions.Length;
+                    }
+                )
+                .WaitAsync(ct)
+                .ConfigureAwait(false);
+            if (partition < topic.Partitions.Length || problem is null)
+                return topic;
+
+            // An error response lists no partitions, so it does not show that the partition is missing.
+            if (!problem.IsRetriable)
+                throw retryDeadline.Failure(problem);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
+        }
     }
 
     /// <summary>
