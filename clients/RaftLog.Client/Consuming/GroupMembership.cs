@@ -158,6 +158,7 @@ internal sealed class GroupMembership : IMembership
         lock (_gate)
             _isClosing = true;
         await _shutdown.CancelAsync().ConfigureAwait(false);
+        _wake.Set();
         if (_running is { } running)
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _sessionTimer.DisposeAsync().ConfigureAwait(false);
@@ -197,6 +198,7 @@ internal sealed class GroupMembership : IMembership
         while (true)
         {
             var woken = _wake.Next;
+            _shutdown.Token.ThrowIfCancellationRequested();
 
             // Only joining has a deadline, because an application call is waiting for it.
             var joining = _identity is null ? retryDeadline ??= NewRetryDeadline() : null;

@@ -235,6 +235,26 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task The_heartbeat_loop_stops_while_it_waits_for_lost_partitions_to_be_released()
+    {
+        await using var client = broker.Connect();
+        var topic = await FillAsync(client, 1, "one", "three");
+        await using var idle = client.CreateConsumer(
+            Options(topic) with
+            {
+                ProcessingTimeMax = TimeSpan.FromSeconds(1),
+            }
+        );
+        await idle.ReadAsync(Ct).FirstAsync(Ct);
+        await Waiting.UntilAsync(async () => (await client.Admin.DescribeGroupAsync(topic, Ct)).Members.Count == 0);
+
+        var stopping = idle.AbandonAsync();
+
+        await Waiting.UntilAsync(() => stopping.IsCompleted);
+        Assert.True(stopping.IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public async Task A_partition_is_handed_over_even_if_the_revocation_callback_throws()
     {
         await using var client = broker.Connect();
