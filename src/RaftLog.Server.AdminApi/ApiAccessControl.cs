@@ -58,7 +58,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                 );
             case Credential.Certificate when !AcceptsCertificates:
                 throw Unauthenticated(
-                    "This certificate grants access to metrics and health only: no Kafka listener authenticates clients with the same ca, withdrawn, principalRules and principalFrom settings as admin.tls. Authenticate as a user."
+                    "This certificate grants access to metrics and health only: no Kafka listener authenticates clients with the same ca, revoked, principalRules and principalFrom settings as admin.tls. Authenticate as a user."
                 );
             case Credential.None
                 when AllowsAnonymous
