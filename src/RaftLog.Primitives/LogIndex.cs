@@ -21,16 +21,16 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
     /// <summary>The distance from <paramref name="b"/> to <paramref name="a"/>.</summary>
     public static long operator -(LogIndex a, LogIndex b) => a.Value - b.Value;
 
-    /// <summary>Order by position.</summary>
+    /// <summary>Compares two log indexes.</summary>
     public static bool operator <(LogIndex a, LogIndex b) => a.Value < b.Value;
 
-    /// <summary>Order by position.</summary>
+    /// <summary>Compares two log indexes.</summary>
     public static bool operator >(LogIndex a, LogIndex b) => a.Value > b.Value;
 
-    /// <summary>Order by position.</summary>
+    /// <summary>Compares two log indexes.</summary>
     public static bool operator <=(LogIndex a, LogIndex b) => a.Value <= b.Value;
 
-    /// <summary>Order by position.</summary>
+    /// <summary>Compares two log indexes.</summary>
     public static bool operator >=(LogIndex a, LogIndex b) => a.Value >= b.Value;
 
     /// <summary>The smaller of two.</summary>

@@ -293,7 +293,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         return _partitionServices.Reports.Take(reports);
     }
 
-    /// <summary>Makes every locally led partition report again, for a new controller. Thread-safe.</summary>
+    /// <summary>Resends the leader and ISR of every locally led partition, for a new controller. Thread-safe.</summary>
     public void ReportAll()
     {
         foreach (var (_, partition) in _partitions)

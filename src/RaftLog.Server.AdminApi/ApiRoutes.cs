@@ -103,7 +103,7 @@ internal static class ApiRoutes
             ApiRoute.Post(
                 "topics/{topic}/partitions/{partition}/corrupt-ranges/discard",
                 "discardCorruptRanges",
-                "Permanently discards corrupt ranges that no replica has",
+                "Permanently discards corrupt ranges of which no replica has an intact copy",
                 json.CorruptRangeDiscard,
                 json.DiscardReceipt,
                 CorruptionResource.DiscardAsync

@@ -114,7 +114,7 @@ internal static class BrokerKeys
                     new TrueOrFalse(),
                     o => o.PerPartition,
                     (o, v) => o.PerPartition = v,
-                    "Series for each partition. Switch it off when a broker carries tens of thousands."
+                    "Series for each partition. Switch it off if a broker hosts tens of thousands of partitions."
                 ),
                 new ValueKey<MetricsOptions, bool>(
                     "kafkaNames",

@@ -19,7 +19,7 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
     /// <summary>The result of the append. Valid after completion.</summary>
     internal ProduceOutcome Outcome { get; private set; }
 
-    /// <summary>The shard incarnation that appended the batch; see <see cref="InFlightBatches"/>.</summary>
+    /// <summary>The shard's reload count when the batch was appended; see <see cref="InFlightBatches"/>.</summary>
     internal int Generation { get; set; }
 
     /// <summary>True once the partition has completed the append.</summary>

@@ -1,6 +1,8 @@
 namespace RaftLog.Client;
 
-/// <summary>Chooses the partition of a record. Must be thread-safe; an exception fails the record's call.</summary>
+/// <summary>
+/// Chooses the partition of a record. Must be thread-safe; an exception fails the send of that record.
+/// </summary>
 /// <param name="topic">The topic.</param>
 /// <param name="key">The serialized key; empty if the record has none.</param>
 /// <param name="hasKey">False if the record has no key.</param>
