@@ -197,14 +197,6 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
         Assert.Contains($"Partition {topic}-0: ", failure.Message, StringComparison.Ordinal);
     }
-
-    /// <summary>
-    /// Timers fire but timestamps never advance, so a call always has time to retry, even on a slow machine.
-    /// </summary>
-    private sealed class StoppedClock : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
-    }
 }
 
 public class TopicAdminTestsOnRaftLog(RaftLogBroker broker) : TopicAdminTests(broker), IClassFixture<RaftLogBroker>;

@@ -15,7 +15,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
     {
         await using var second = new FaultProxy { Broker = broker.Proxy.Broker };
         await using var client = broker.Connect(o =>
-            (o.BootstrapServers, o.TimeProvider) = (second.Address, new ClockAhead())
+            (o.BootstrapServers, o.TimeProvider) = (second.Address, new StoppedClock())
         );
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
@@ -31,7 +31,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
     [Fact]
     public async Task A_topic_that_no_broker_knows_any_more_is_forgotten_after_a_while_and_found_when_it_is_back()
     {
-        var clock = new ClockAhead();
+        var clock = new StoppedClock();
         await using var client = broker.Connect(o => o.TimeProvider = clock);
         await using var other = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
@@ -40,7 +40,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
 
         await client.Metadata.RefreshAsync();
         Assert.True(client.Metadata.TryGetTopic(topic, out _));
-        clock.Ahead = TimeSpan.FromMinutes(1);
+        clock.Elapsed = TimeSpan.FromMinutes(1);
         Assert.False(client.Metadata.TryGetTopic(topic, out _));
 
         await other.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);
@@ -82,13 +82,5 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
             clock.Advance(TimeSpan.FromSeconds(3));
             return asking;
         }
-    }
-
-    /// <summary>A clock that a test can advance.</summary>
-    private sealed class ClockAhead : TimeProvider
-    {
-        internal TimeSpan Ahead { get; set; }
-
-        public override long GetTimestamp() => (long)(Ahead.TotalSeconds * TimestampFrequency);
     }
 }
