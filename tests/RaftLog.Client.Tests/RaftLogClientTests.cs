@@ -47,7 +47,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         await client.ConnectAsync(Ct);
-        broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldResponse);
         var before = broker.Proxy.Requests[ApiKey.Metadata];
 
         var calls = Enumerable
@@ -76,7 +76,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         await using var client = broker.Connect(static o =>
             (o.ConnectTimeout, o.RequestTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromHours(1))
         );
-        broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldResponse);
 
         await client.Admin.CreateTopicAsync(new NewTopic(BrokerUnderTest.NewTopic()) { Partitions = 1 }, ct: Ct);
 
@@ -142,7 +142,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
             (o.BootstrapServers, o.TimeProvider) = ($"{silent.LocalEndpoint},{broker.Proxy.Address}", clock)
         );
         var before = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ApiVersions);
-        broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldResponse);
 
         var connecting = client.ConnectAsync(Ct);
         clock.Advance(TimeSpan.FromSeconds(2));

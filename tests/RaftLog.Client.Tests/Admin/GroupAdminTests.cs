@@ -99,7 +99,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         var (topic, group) = (await CreateTopicAsync(others), BrokerUnderTest.NewTopic());
         await client.Admin.ListGroupOffsetsAsync(group, Ct); // waits for the coordinator
         var before = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe);
-        broker.Proxy.Plan(ApiKey.ConsumerGroupDescribe, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ConsumerGroupDescribe, Fault.HoldResponse);
 
         var describing = client.Admin.DescribeGroupAsync(group, Ct);
         while (broker.Proxy.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe) == before)

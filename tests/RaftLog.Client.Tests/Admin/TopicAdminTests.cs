@@ -36,8 +36,8 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = new NewTopic(BrokerUnderTest.NewTopic()) { Partitions = 1 };
-        broker.Proxy.Plan(ApiKey.CreateTopics, Fault.CutBeforeAnswer);
-        broker.Proxy.Plan(ApiKey.DeleteTopics, Fault.CutBeforeAnswer);
+        broker.Proxy.Plan(ApiKey.CreateTopics, Fault.CutBeforeResponse);
+        broker.Proxy.Plan(ApiKey.DeleteTopics, Fault.CutBeforeResponse);
 
         await client.Admin.CreateTopicAsync(topic, ct: Ct);
         await client.Admin.DeleteTopicAsync(topic.Name, Ct);
@@ -84,7 +84,7 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         async Task<RaftLogException> FailureOfAsync(ApiKey unanswered, Func<Task> begin)
         {
             var before = broker.Proxy.Requests.GetValueOrDefault(unanswered);
-            broker.Proxy.Plan(unanswered, Fault.HoldAnswer);
+            broker.Proxy.Plan(unanswered, Fault.HoldResponse);
             var call = begin();
             await clock.AdvanceUntilAsync(ClockSteps.Small, () =>
                 broker.Proxy.Requests.GetValueOrDefault(unanswered) > before
@@ -100,7 +100,7 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         await using var client = broker.Connect(static o => o.TimeProvider = new StoppedClock());
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);
-        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.RespondUnknownTopic);
 
         var description = await client.Admin.DescribeTopicAsync(topic, Ct);
 

@@ -10,23 +10,23 @@ internal enum Fault
     CutBeforeRequest,
 
     /// <summary>The broker serves the request; then the connection is cut.</summary>
-    CutBeforeAnswer,
+    CutBeforeResponse,
 
     /// <summary>
     /// The broker serves the request; the response is held until <see cref="FaultProxy.ReleaseHeldResponses"/>.
     /// </summary>
-    HoldAnswer,
+    HoldResponse,
 
     /// <summary>
     /// The broker serves the produce request; the client gets REQUEST_TIMED_OUT, so the outcome is unknown to it.
     /// </summary>
-    AnswerTimedOut,
+    RespondTimedOut,
 
     /// <summary>The broker never sees the request; the client gets NOT_LEADER_OR_FOLLOWER.</summary>
-    AnswerNotLeader,
+    RespondNotLeader,
 
     /// <summary>The broker never sees the metadata request; the client gets UNKNOWN_TOPIC_OR_PARTITION.</summary>
-    AnswerUnknownTopic,
+    RespondUnknownTopic,
 
     /// <summary>
     /// The broker serves the metadata request; the response shows no leader for each topic's last partition.

@@ -154,7 +154,7 @@ internal sealed class FaultProxy : IAsyncDisposable
                     : (Fault.None, Task.CompletedTask);
             if (fault == Fault.CutBeforeRequest)
                 throw new IOException("Cut, as planned.");
-            var own = fault is Fault.AnswerNotLeader or Fault.AnswerUnknownTopic ? Refusal(frame) : null;
+            var own = fault is Fault.RespondNotLeader or Fault.RespondUnknownTopic ? Refusal(frame) : null;
             if (own is null)
                 await broker.GetStream().WriteAsync(frame);
             await responses.WriteAsync(
@@ -176,11 +176,11 @@ internal sealed class FaultProxy : IAsyncDisposable
             var frame = own ?? await ReadAsync(broker.GetStream());
             if (fault == Fault.HideLastLeader)
                 frame = WithoutLastLeader(frame, api, version);
-            if (fault == Fault.AnswerTimedOut)
+            if (fault == Fault.RespondTimedOut)
                 frame = WithTimeOver(frame, api, version);
-            if (fault == Fault.CutBeforeAnswer)
+            if (fault == Fault.CutBeforeResponse)
                 throw new IOException("Cut, as planned.");
-            if (fault == Fault.HoldAnswer)
+            if (fault == Fault.HoldResponse)
                 await release;
             if (IsFrozen)
                 await _thaw.Task;

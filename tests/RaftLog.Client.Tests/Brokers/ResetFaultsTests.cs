@@ -16,7 +16,7 @@ public class ResetFaultsTests(RaftLogBroker broker) : IClassFixture<RaftLogBroke
         );
 
         var sent = await producer.SendAsync(topic, "k", "v", ct: ct);
-        broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.RespondNotLeader, 10_000)]);
 
         Assert.Equal(0, sent.Offset);
     }

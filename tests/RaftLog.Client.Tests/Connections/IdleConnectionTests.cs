@@ -45,7 +45,7 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     {
         await using var client = Connect(Limit);
         var connection = await client.ProduceConnections.GetAsync(Address, Ct);
-        broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldResponse);
         var call = connection
             .CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), TimeSpan.FromHours(1), Ct)
             .AsTask();

@@ -151,7 +151,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
             (o.RequestTimeout, o.CallTimeout) = (TimeSpan.FromHours(1), TimeSpan.FromSeconds(1))
         );
         await using var consumer = hasty.CreateConsumer(Options(topic));
-        broker.Proxy.Plan(silent, Fault.HoldAnswer);
+        broker.Proxy.Plan(silent, Fault.HoldResponse);
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(async () =>
             await consumer.ReadAsync(Ct).FirstAsync(Ct)
@@ -476,7 +476,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
             {
                 await change.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 1000 }), ct);
                 var asked = broker.Proxy.Requests[ApiKey.ListOffsets];
-                broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
+                broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldResponse);
                 _ = Task.Run(
                     async () =>
                     {

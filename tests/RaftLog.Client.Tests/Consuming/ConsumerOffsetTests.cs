@@ -152,7 +152,7 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
                 OnPartitionsAssigned = async (_, ct) => await producer.SendAsync(topic, "k", 1, ct: ct),
             }
         );
-        broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldResponse);
         var lookups = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets);
         var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () =>

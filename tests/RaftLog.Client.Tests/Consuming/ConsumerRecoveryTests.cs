@@ -209,7 +209,7 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         );
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
-        broker.Proxy.Plan(ApiKey.Fetch, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Fetch, [.. Enumerable.Repeat(Fault.RespondNotLeader, 10_000)]);
         var reading = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
 
         await clock.AdvanceUntilAsync(limit / 10, () => reading.IsCompleted);

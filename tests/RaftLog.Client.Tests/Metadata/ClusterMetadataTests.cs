@@ -20,7 +20,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         var before = second.Requests[ApiKey.Metadata];
-        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.RespondUnknownTopic);
 
         await client.Metadata.RefreshAsync();
 
@@ -55,8 +55,8 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         var clock = new FakeTimeProvider();
         await using var client = broker.Connect(o => o.TimeProvider = clock);
         await client.ConnectAsync(Ct);
-        broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
-        broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldAnswer, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldResponse);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldResponse, Fault.HoldResponse);
         var slow = client.Calls.RequestAnyAsync<ListGroupsRequest, ListGroupsResponse>(
             client.Metadata.View,
             new(),

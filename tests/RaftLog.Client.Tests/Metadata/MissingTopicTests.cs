@@ -47,7 +47,7 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         await using var admin = broker.Connect();
         await using var client = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [7]);
-        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic, Fault.AnswerUnknownTopic);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.RespondUnknownTopic, Fault.RespondUnknownTopic);
 
         Assert.Equal(
             7,

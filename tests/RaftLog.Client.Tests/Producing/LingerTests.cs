@@ -60,7 +60,7 @@ public abstract class LingerTests(BrokerUnderTest broker)
         var topic = await client.CreateFilledAsync(partitions: 1, []);
         await using var producer = client.CreateProducer(LongLinger);
         await SendAsync(producer, topic);
-        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
         await RoundAsync();
         var before = ProduceRequests;
 

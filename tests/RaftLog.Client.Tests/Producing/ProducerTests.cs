@@ -61,10 +61,10 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         broker.Proxy.Plan(
             ApiKey.Produce,
             Fault.None,
-            Fault.CutBeforeAnswer,
+            Fault.CutBeforeResponse,
             Fault.CutBeforeRequest,
             Fault.None,
-            Fault.CutBeforeAnswer
+            Fault.CutBeforeResponse
         );
 
         await SendNumbersAsync(client, topic, 2000);
@@ -77,12 +77,12 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var topic = await CreateTopicAsync(client);
         broker.Proxy.Plan(
             ApiKey.Produce,
-            Fault.AnswerNotLeader,
+            Fault.RespondNotLeader,
             Fault.None,
-            Fault.AnswerNotLeader,
+            Fault.RespondNotLeader,
             Fault.None,
-            Fault.AnswerNotLeader,
-            Fault.AnswerNotLeader
+            Fault.RespondNotLeader,
+            Fault.RespondNotLeader
         );
 
         await SendNumbersAsync(client, topic, 2000);
@@ -93,7 +93,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect(static o => o.RequestTimeout = TimeSpan.FromMilliseconds(300));
         var topic = await CreateTopicAsync(client);
-        broker.Proxy.Plan(ApiKey.Produce, Fault.None, Fault.HoldAnswer, Fault.None);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.None, Fault.HoldResponse, Fault.None);
 
         await SendNumbersAsync(client, topic, 1000);
 
@@ -105,7 +105,13 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
-        broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerTimedOut, Fault.None, Fault.AnswerTimedOut, Fault.AnswerTimedOut);
+        broker.Proxy.Plan(
+            ApiKey.Produce,
+            Fault.RespondTimedOut,
+            Fault.None,
+            Fault.RespondTimedOut,
+            Fault.RespondTimedOut
+        );
 
         // A retry with new sequence numbers would write duplicates.
         await SendNumbersAsync(client, topic, 1000);
@@ -159,7 +165,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var client = broker.Connect(static o => o.MemoryBytesMax = 10_000);
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>(new() { BatchBytes = 1000 });
-        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
 
         for (var i = 0; i < 9; i++)
             await producer.EnqueueAsync(topic, "k", new byte[1000], ct: Ct);
@@ -189,7 +195,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
             new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit }
         );
         var before = ProduceRequests;
-        broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 200)]);
+        broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.RespondNotLeader, 200)]);
 
         var rejected = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests >= before + 2);
@@ -217,7 +223,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromHours(1));
         await using var producer = client.CreateProducer<string, string>();
-        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.RespondUnknownTopic, 10_000)]);
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
             producer
@@ -281,7 +287,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
                 DisposeTimeout = TimeSpan.FromMilliseconds(100),
             }
         );
-        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
         var deliveries = new List<Delivery>();
 
         // One batch in flight, several queued, and one open.
@@ -306,7 +312,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         );
         var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit });
         var before = ProduceRequests;
-        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
 
         await producer.EnqueueAsync(topic, "k", "v", ct: Ct);
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests > before);
@@ -416,7 +422,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
         await producer.SendAsync(topic, "k", 0, ct: Ct);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
         var abandoned = producer.SendAsync(topic, "k", 1, ct: end.Token).AsTask();
 
         await end.CancelAsync();

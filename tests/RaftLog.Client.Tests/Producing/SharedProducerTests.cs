@@ -46,7 +46,7 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>();
-        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
 
         Task[] callers = [SendAsync(Small), SendAsync(TooLarge), SendAsync(TooLarge), SendAsync(Small)];
         broker.Proxy.ReleaseHeldResponses();
@@ -102,7 +102,7 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var paused = broker.Connect(o => o.TimeProvider = clock);
         await using var sender = paused.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
         var before = broker.Proxy.Requests[ApiKey.Metadata];
-        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.RespondUnknownTopic);
         var first = sender.SendAsync(topic, "k", 0, ct: Ct).AsTask();
         await Waiting.UntilAsync(() => broker.Proxy.Requests[ApiKey.Metadata] > before);
         await paused.Admin.DescribeTopicAsync(topic, Ct);
@@ -121,7 +121,7 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = broker.Connect(o => o.TimeProvider = clock);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
         await client.Admin.DescribeTopicAsync(topic, Ct);
-        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.RespondUnknownTopic, 10_000)]);
 
         Task[] sends = [.. Enumerable.Range(0, 3).Select(i => producer.SendAsync("missing", "k", i, ct: Ct).AsTask())];
         await producer.EnqueueAsync(topic, "k", 0, ct: Ct);
@@ -185,7 +185,7 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await client.Admin.DescribeTopicAsync(topic, Ct);
         await admin.Admin.DeleteTopicAsync(topic, Ct);
         if (!brokerCreates)
-            broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+            broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.RespondUnknownTopic, 10_000)]);
 
         var send = producer.SendAsync(topic, "k", 0, ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(400), () => send.IsCompleted);
@@ -214,7 +214,7 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         // The batches pile up while the producer reconnects, and then leave together. Only the first one is refused.
         broker.Proxy.DisconnectAll();
         await admin.Admin.DescribeTopicAsync(topic, Ct);
-        broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerNotLeader);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.RespondNotLeader);
         var written = await Task.WhenAll(
             Enumerable.Range(0, 3).Select(_ => producer.SendAsync(topic, "k", Small, ct: Ct).AsTask())
         );

@@ -108,7 +108,7 @@ public abstract class IncrementalFetchTests : IDisposable
         Assert.Equal(7, await NextValueAsync());
 
         next = NextValueAsync();
-        _broker.Proxy.Plan(ApiKey.Fetch, Fault.CutBeforeAnswer);
+        _broker.Proxy.Plan(ApiKey.Fetch, Fault.CutBeforeResponse);
         await FetchAsync(static f => f is { SessionEpoch: 0, SessionId: not 0 });
         await producer.SendAsync(topic, "k", 8, new() { Partition = 0 }, Ct);
         Assert.Equal(8, await next);

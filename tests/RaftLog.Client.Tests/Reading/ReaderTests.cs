@@ -90,9 +90,9 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         await using var reader = client.CreateReader<string, int>(topic, new() { PartitionBytesMax = 1 });
         broker.Proxy.Plan(
             ApiKey.Fetch,
-            Fault.CutBeforeAnswer,
+            Fault.CutBeforeResponse,
             Fault.None,
-            Fault.AnswerNotLeader,
+            Fault.RespondNotLeader,
             Fault.CutBeforeRequest
         );
 

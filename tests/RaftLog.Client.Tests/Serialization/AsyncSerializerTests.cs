@@ -111,7 +111,7 @@ public abstract class AsyncSerializerTests : TransactionTestBase
     {
         await using var client = _broker.Connect(static o => o.MemoryBytesMax = 1000);
         await using var producer = client.CreateProducer(Options);
-        Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
         await EnqueueAsync(producer, new string('x', 470));
         var held = client.Memory.HeldBytes;
 

@@ -150,7 +150,7 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     {
         var consumer = NewConsumer();
         var transaction = await CopyAsync(NewProducer(), await FirstAsync(consumer));
-        Proxy.Plan(ApiKey.EndTxn, Fault.HoldAnswer);
+        Proxy.Plan(ApiKey.EndTxn, Fault.HoldResponse);
         var commit = transaction.CommitAsync(Ct);
         Assert.Equal("a", await ReadSettledAsync());
 

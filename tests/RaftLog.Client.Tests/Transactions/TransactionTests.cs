@@ -86,7 +86,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     public async Task Lost_requests_and_responses_change_nothing(ApiKey api)
     {
         var producer = NewProducer();
-        Proxy.Plan(api, Fault.CutBeforeRequest, Fault.CutBeforeAnswer);
+        Proxy.Plan(api, Fault.CutBeforeRequest, Fault.CutBeforeResponse);
 
         await CommitAsync(producer, "a", "b");
         await CommitAsync(producer, "c", "d");
@@ -113,7 +113,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         var producer = NewProducer();
         var transaction = await WriteAsync(producer, "a", "b");
         using var impatience = new CancellationTokenSource();
-        Proxy.Plan(ApiKey.EndTxn, Fault.HoldAnswer);
+        Proxy.Plan(ApiKey.EndTxn, Fault.HoldResponse);
 
         var commit = transaction.CommitAsync(impatience.Token);
         await impatience.CancelAsync();

@@ -19,15 +19,15 @@ public sealed class RevokedCertificateTests : IDisposable
     private readonly RecordedLog _log = new();
     private readonly ListenerTlsOptions _files;
     private readonly string _ca;
-    private readonly string _withdrawn;
+    private readonly string _revokedFile;
 
     public RevokedCertificateTests()
     {
-        (_ca, _withdrawn) = (Path.Combine(_folder.Path, "clients.ca"), Path.Combine(_folder.Path, "withdrawn.pem"));
+        (_ca, _revokedFile) = (Path.Combine(_folder.Path, "clients.ca"), Path.Combine(_folder.Path, "revoked.pem"));
         File.WriteAllText(_ca, $"{_ours.Pem}\n{_partner.Pem}");
-        File.WriteAllText(_withdrawn, "");
+        File.WriteAllText(_revokedFile, "");
         _files = _folder.WriteForClients("broker", _ours);
-        (_files.ClientAuth, _files.Ca, _files.Revoked) = (TlsClientAuth.Require, _ca, _withdrawn);
+        (_files.ClientAuth, _files.Ca, _files.Revoked) = (TlsClientAuth.Require, _ca, _revokedFile);
     }
 
     public void Dispose()
@@ -47,7 +47,7 @@ public sealed class RevokedCertificateTests : IDisposable
     [InlineData("its authority")]
     [InlineData("its authority leaves ca")]
     public async Task A_revoked_client_is_disconnected_within_seconds_and_stays_blocked_without_affecting_others(
-        string withdrawn
+        string revocation
     )
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
@@ -71,11 +71,11 @@ public sealed class RevokedCertificateTests : IDisposable
         await AskAsync(thief);
         await AskAsync(other);
 
-        var (file, text) = withdrawn switch
+        var (file, text) = revocation switch
         {
-            "itself" => (_withdrawn, stolen.Certificate),
-            "a list" => (_withdrawn, _partner.Revoke(stolen.Certificate)),
-            "its authority" => (_withdrawn, _partner.Pem),
+            "itself" => (_revokedFile, stolen.Certificate),
+            "a list" => (_revokedFile, _partner.Revoke(stolen.Certificate)),
+            "its authority" => (_revokedFile, _partner.Pem),
             _ => (_ca, _ours.Pem),
         };
         File.WriteAllText(file, text);
@@ -127,14 +127,14 @@ public sealed class RevokedCertificateTests : IDisposable
         while (await response.ReadLineAsync(TestContext.Current.CancellationToken) is { Length: > 0 })
             continue;
 
-        File.WriteAllText(_withdrawn, stolen.Certificate);
+        File.WriteAllText(_revokedFile, stolen.Certificate);
 
         await client.AssertClosedAsync();
         // Kestrel closes an idle connection after two minutes, so wait less than that.
         await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
         Assert.True(
             _log.HasMessage(
-                $"its certificate is revoked or no longer trusted. CN=billing is not trusted: the certificate of CN=billing is revoked in {_withdrawn}"
+                $"its certificate is revoked or no longer trusted. CN=billing is not trusted: the certificate of CN=billing is revoked in {_revokedFile}"
             ),
             string.Join('\n', _log.Lines)
         );
@@ -155,11 +155,11 @@ public sealed class RevokedCertificateTests : IDisposable
     public void The_file_may_have_comments_and_lists_without_entries_as_any_editor_saves_it(string encoding)
     {
         var (stolen, sound) = (_ours.Issue("billing").Certificate, _ours.Issue("audit").Certificate);
-        File.WriteAllText(_withdrawn, "# nobody yet\r\n\r\n", Encoding.GetEncoding(encoding));
+        File.WriteAllText(_revokedFile, "# nobody yet\r\n\r\n", Encoding.GetEncoding(encoding));
         Assert.False(IsWithdrawn(stolen));
 
         File.WriteAllText(
-            _withdrawn,
+            _revokedFile,
             $"{_partner.Revoke()}\nLost with a laptop:\n{stolen}\n".ReplaceLineEndings("\r\n"),
             Encoding.GetEncoding(encoding)
         );
@@ -179,9 +179,9 @@ public sealed class RevokedCertificateTests : IDisposable
 
         void AssertRefused(string text, string why)
         {
-            File.WriteAllText(_withdrawn, text);
+            File.WriteAllText(_revokedFile, text);
             Assert.StartsWith(
-                $"admin.tls.revoked: {_withdrawn} cannot be used: {why}",
+                $"admin.tls.revoked: {_revokedFile} cannot be used: {why}",
                 ListenerTls.ProblemWith(_files, "admin.tls")?.Message,
                 StringComparison.Ordinal
             );
@@ -194,6 +194,6 @@ public sealed class RevokedCertificateTests : IDisposable
     private bool IsWithdrawn(string pem)
     {
         using var certificate = X509Certificate2.CreateFromPem(pem);
-        return RevocationList.Read(_withdrawn).Contains(certificate);
+        return RevocationList.Read(_revokedFile).Contains(certificate);
     }
 }
