@@ -25,17 +25,20 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
     internal async Task<Dictionary<string, int>> CoordinatorsAsync(TimeSpan atMost)
     {
         Dictionary<string, int> found = [];
-        return await Polling.UntilAsync(async () => !(found = await CoordinatorsAsync()).ContainsValue(-1), atMost)
+        return await Polling.UntilAsync(
+            async () => (found = await FindAsync(_names)).Count > 0 && !found.ContainsValue(-1),
+            atMost
+        )
             ? found
             : throw new TimeoutException($"Some groups have no coordinator after {atMost}.");
     }
 
     /// <summary>Returns each group's coordinator node id according to one broker; -1 if there is none.</summary>
-    internal async Task<Dictionary<string, int>> CoordinatorsAsync(IReadOnlyCollection<string>? of = null)
+    private async Task<Dictionary<string, int>> RequestCoordinatorsAsync(IReadOnlyCollection<string> groupIds)
     {
         var response = await KafkaCall.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
             cluster.BootstrapOf(cluster.Running[0]),
-            new FindCoordinatorRequest { CoordinatorKeys = [.. of ?? _names] },
+            new FindCoordinatorRequest { CoordinatorKeys = [.. groupIds] },
             FindVersion
         );
         return response.Coordinators.ToDictionary(
@@ -78,7 +81,7 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
     {
         try
         {
-            return await CoordinatorsAsync(waiting);
+            return await RequestCoordinatorsAsync(waiting);
         }
         catch (IOException)
         {
