@@ -43,7 +43,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
             throw Forbidden(
                 AllowsAnonymous
                     ? "Password authentication is disabled because this endpoint is unencrypted. Send the request without credentials, or set admin.tls."
-                    : "admin.insecure exposes only metrics and health, and a password would be sent unencrypted. Set admin.tls so that users can authenticate, "
+                    : "admin.insecure exposes only metrics and health. Password authentication is disabled without TLS. Set admin.tls so that users can authenticate, "
                         + "or admin.anonymous: true to let any client that reaches this endpoint read and write records."
             );
         }
