@@ -134,6 +134,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     /// Queries the brokers in turn for a partition that the cached topic lacks, because some brokers' metadata may lag.
     /// </summary>
     /// <returns>The topic, which still lacks the partition if no broker knows it.</returns>
+    /// <exception cref="RaftLogException">A broker returned a fatal error, or errors until the time limit.</exception>
     internal async ValueTask<TopicView> FindPartitionAsync(
         string name,
         int partition,

@@ -15,7 +15,7 @@ public enum RewriteStatus : byte
     LogChanged,
 
     /// <summary>
-    /// Another segment would not fit without using the disk reserve, or file descriptors are exhausted.
+    /// Another segment would leave too little free space to accept produce requests, or file descriptors are exhausted.
     /// </summary>
     NoSpace,
 }

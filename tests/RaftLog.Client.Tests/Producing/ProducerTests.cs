@@ -441,7 +441,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         Block(sending);
     }
 
-#pragma warning disable CA2012 // Applications use ValueTask this way too.
+#pragma warning disable CA2012 // The test checks that an application can block on an incomplete send.
     private static RecordMetadata Block(ValueTask<RecordMetadata> sending) => sending.GetAwaiter().GetResult();
 #pragma warning restore CA2012
 

@@ -161,7 +161,7 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
     }
 
     /// <summary>
-    /// Returns a colon followed by the issuer's error (RFC 6749, section 5.2), or an empty string if there is no error.
+    /// Returns a colon followed by the issuer's error (RFC 6749, section 5.2), or an empty string if none was sent.
     /// </summary>
     private string ErrorOf(JsonDocument? json)
     {
