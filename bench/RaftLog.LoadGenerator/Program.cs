@@ -56,6 +56,7 @@ for (var i = 0; i + 1 < args.Length; i += 2)
 string[] known =
 [
     "raftlog",
+    "previous",
     "kafka",
     "nats",
     "jraft",
@@ -73,7 +74,7 @@ if (args.Length == 0 || args.Length % 2 != 0 || options.Keys.FirstOrDefault(k =>
 {
     Console.Error.WriteLine(
         $$"""
-        usage: bench/compare [--raftlog BROKER] [--kafka FOLDER] [--nats SCRIPT] [--jraft SCRIPT] [options]
+        usage: bench/compare [--raftlog BROKER] [--previous BROKER] [--kafka FOLDER] [--nats SCRIPT] [--jraft SCRIPT] [options]
           --only CASES     of {{string.Join(
             ", ",
             AcceptanceTable.Cases(TimeSpan.Zero, TimeSpan.Zero).Select(static c => c.Key)
@@ -99,7 +100,10 @@ var paths = new SystemPaths(
     options.GetValueOrDefault("nats"),
     options.GetValueOrDefault("jraft"),
     work
-);
+)
+{
+    Previous = options.GetValueOrDefault("previous"),
+};
 var duration = TimeSpan.FromSeconds(Number("seconds", 5));
 var warmUp = TimeSpan.FromSeconds(Number("warm", 2));
 var cases = AcceptanceTable.Cases(duration, warmUp);

@@ -10,6 +10,7 @@ namespace RaftLog.LoadGenerator.Cases;
 internal static class AcceptanceTable
 {
     private static readonly SystemSpec RaftLog3 = new(SystemKind.RaftLog, 3);
+    private static readonly SystemSpec Previous3 = new(SystemKind.Previous, 3);
     private static readonly SystemSpec Kafka3 = new(SystemKind.Kafka, 3);
     private static readonly SystemSpec SecureRaftLog3 = new(SystemKind.RaftLog, 3, IsTls: true);
     private static readonly SystemSpec SecureKafka3 = new(SystemKind.Kafka, 3, IsTls: true);
@@ -55,6 +56,7 @@ internal static class AcceptanceTable
             Duration = duration,
             WarmUp = warmUp,
         };
+        var services = open with { Partitions = 100, Producers = 16, RatePerSecond = 8000 };
         var failover = open with { Driver = Driver.Failover, RatePerSecond = 200 };
         return
         [
@@ -91,6 +93,14 @@ internal static class AcceptanceTable
                 Criterion.P50(0.2, 0.05),
                 Criterion.P99(0.25, 0.03),
                 Criterion.CpuPerRecord(0.65, 0.3)
+            ),
+            new(
+                "services",
+                "1 KiB unbatched at 8,000/s, 100 partitions, end to end, fsynced / Kafka as shipped",
+                new(RaftLog3, Fsynced(services)),
+                new(Kafka3, services),
+                Criterion.P99(0.5, 0.1),
+                Criterion.CpuPerRecord(0.9, 0.5)
             ),
             new(
                 "one",
@@ -157,6 +167,20 @@ internal static class AcceptanceTable
             ),
             Raft("raft-128", 128, duration),
             Raft("raft-1k", 1024, duration),
+            BesidePrevious("previous-8000", services, Criterion.P99(0.3, 0.1)),
+            BesidePrevious("previous-1000", services with { RatePerSecond = 1000 }, Criterion.CpuPerRecord(0.55, 0.25)),
+            BesidePrevious("previous-rate", services with { Driver = Driver.RateSearch }, Criterion.Rate(3, 8)),
+            BesidePrevious(
+                "previous-16k",
+                bulk with
+                {
+                    Partitions = 100,
+                    BatchBytes = 16 << 10,
+                },
+                Criterion.Throughput(1.2, 2)
+            ),
+            BesidePrevious("previous-bulk", bulk, Criterion.CpuPerGigabyte(0.8, 0.5), Criterion.Throughput(0.9, 1.1)),
+            BesidePrevious("previous-one", one, Criterion.Rate(0.9, 1.2)),
         ];
     }
 
@@ -185,6 +209,15 @@ internal static class AcceptanceTable
             Level = "flush.messages=1",
             Configs = Config("flush.messages", "1"),
         };
+
+    private static AcceptanceCase BesidePrevious(string key, Workload workload, params Criterion[] criteria) =>
+        new(
+            key,
+            $"{workload.Family}, fsynced / the previous release",
+            new(RaftLog3, Fsynced(workload)),
+            new(Previous3, Fsynced(workload)),
+            criteria
+        );
 
     private static AcceptanceCase Transactions(string key, Workload workload) =>
         new(

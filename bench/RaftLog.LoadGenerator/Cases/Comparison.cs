@@ -111,6 +111,9 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         {
             SystemKind.Nats or SystemKind.NatsAlways => await NatsBench.RunAsync(spec, paths, workload, round),
             SystemKind.RaftLayer or SystemKind.SofaJRaft => await LayerBench.RunAsync(spec, paths, workload, round),
+            _ when workload.Driver == Driver.RateSearch => await RateSearch.RunAsync(workload, step =>
+                MeasureAsync(contender with { Workload = step }, round)
+            ),
             _ when workload.Driver == Driver.Failover => await FailoverRun.RunAsync(
                 await GetOrStartAsync(spec),
                 spec,

@@ -79,6 +79,7 @@ internal static class LoadRun
                 PeakBytesMax = probe.PeakBytesMax,
                 Latency = LatencySummary.Of(work.Latencies.Histogram),
                 DiskFlushes = probe.DiskFlushes,
+                ContextSwitches = probe.ContextSwitches,
                 Counters = probe.Counters,
                 RecordsVerified = verified,
                 TopicReadySeconds = topic?.ReadyAfter.TotalSeconds ?? 0,

@@ -8,7 +8,7 @@ namespace RaftLog.LoadGenerator.Load;
 /// <summary>
 /// Produces single records on a fixed schedule without waiting for acknowledgements, and consumes them. Latency runs
 /// from the scheduled send time until the record is consumed. Uses Confluent.Kafka; without linger, each record is one
-/// request.
+/// request. Each partition has one producer, so that the order of its records can be verified.
 /// </summary>
 internal sealed class OpenLoop : ILoad
 {
@@ -19,7 +19,7 @@ internal sealed class OpenLoop : ILoad
     private readonly RecordValues _values;
     private readonly long[] _sent;
     private readonly long[] _received;
-    private readonly IProducer<Null, byte[]> _producer;
+    private readonly IProducer<Null, byte[]>[] _producers;
     private readonly IConsumer<Ignore, byte[]> _consumer;
     private readonly Thread _reader;
     private readonly CancellationTokenSource _stop = new();
@@ -32,7 +32,7 @@ internal sealed class OpenLoop : ILoad
     {
         (_workload, _topic, _values) = (workload, topic, new RecordValues(workload.RecordBytes));
         (_sent, _received) = (new long[topic.Partitions], new long[topic.Partitions]);
-        _producer = new ProducerBuilder<Null, byte[]>(
+        var builder = new ProducerBuilder<Null, byte[]>(
             new ProducerConfig(Brokers.Of(system))
             {
                 Acks = (Acks)workload.Acks,
@@ -40,7 +40,8 @@ internal sealed class OpenLoop : ILoad
                 LingerMs = lingerMs,
                 BatchNumMessages = lingerMs == 0 ? 1 : null,
             }
-        ).SetLogHandler(static (_, _) => { }).Build();
+        ).SetLogHandler(static (_, _) => { });
+        _producers = [.. Enumerable.Range(0, workload.Producers).Select(_ => builder.Build())];
         _consumer = new ConsumerBuilder<Ignore, byte[]>(
             new ConsumerConfig(Brokers.Of(system)) { GroupId = "unused", EnableAutoCommit = false }
         )
@@ -76,7 +77,8 @@ internal sealed class OpenLoop : ILoad
         _reader.Join();
         _consumer.Close();
         _consumer.Dispose();
-        _producer.Dispose();
+        foreach (var producer in _producers)
+            producer.Dispose();
         _stop.Dispose();
         _caughtUp.Dispose();
     }
@@ -96,11 +98,12 @@ internal sealed class OpenLoop : ILoad
             var message = new Message<Null, byte[]> { Value = _values.NewBuffer() };
             RecordValues.Number(message.Value, _sent[partition]++, intended);
             Interlocked.Increment(ref _outstanding);
-            _producer.Produce(new TopicPartition(_topic.Name, partition), message, Reported);
+            _producers[partition % _producers.Length]
+                .Produce(new TopicPartition(_topic.Name, partition), message, Reported);
             Records++;
         }
 
-        if (_producer.Flush(ReceiveMax) > 0)
+        if (_producers.Any(static producer => producer.Flush(ReceiveMax) > 0))
             _failure ??= "Not everything was acknowledged within 30 s.";
     }
 

@@ -14,6 +14,9 @@ internal enum Driver
     /// </summary>
     OpenLoop,
 
+    /// <summary>Searches for the highest <see cref="OpenLoop"/> rate that meets a latency bound.</summary>
+    RateSearch,
+
     /// <summary>Like <see cref="OpenLoop"/>, with batching, while one broker is killed.</summary>
     Failover,
 
@@ -76,7 +79,7 @@ internal sealed record Workload
     /// <summary>The consumer count for <see cref="Driver.FanOut"/>.</summary>
     internal int Consumers { get; init; } = 1;
 
-    /// <summary>The producer count for <see cref="Driver.Transactions"/>.</summary>
+    /// <summary>The producer count for <see cref="Driver.Transactions"/> and <see cref="Driver.OpenLoop"/>.</summary>
     internal int Producers { get; init; } = 1;
 
     /// <summary>The transaction protocol version: 2 like Kafka's Java client (KIP-890), 1 like librdkafka.</summary>
@@ -98,15 +101,18 @@ internal sealed record Workload
             var size = RecordBytes % 1024 == 0 ? $"{RecordBytes / 1024} KiB" : $"{RecordBytes} B";
             var batch = BatchBytes >= 1 << 20 ? $"{BatchBytes >> 20} MiB" : $"{BatchBytes >> 10} KiB";
             var partitions = Partitions == 1 ? "1 partition" : $"{Partitions} partitions";
+            var producers = Producers == 1 ? "1 producer" : $"{Producers} producers";
             return Driver switch
             {
                 Driver.Client => $"{size}, {partitions}, linger {LingerMs}, batches up to {batch}",
-                Driver.OpenLoop => $"{size} unbatched at {RatePerSecond}/s, {partitions}, end to end",
+                Driver.OpenLoop => $"{size} unbatched at {RatePerSecond}/s, {partitions}, {producers}, end to end",
+                Driver.RateSearch =>
+                    $"{size} unbatched, {partitions}, {producers}, highest rate with p99 under {RateSearch.P99MsMax} ms",
                 Driver.Failover => $"{size} at {RatePerSecond}/s, {partitions}, end to end, kill -9 of one broker",
                 Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}",
                 Driver.OneInFlight => $"{size}, one in flight, raw",
                 Driver.Transactions =>
-                    $"transactions of {TransactionLoad.RecordsOfTransaction} x {size}, {partitions}, {Producers} producer{(Producers == 1 ? "" : "s")}, protocol {TransactionProtocol}, raw",
+                    $"transactions of {TransactionLoad.RecordsOfTransaction} x {size}, {partitions}, {producers}, protocol {TransactionProtocol}, raw",
                 Driver.CatchUp => $"{size}, {partitions}, catching up, raw",
                 Driver.FanOut =>
                     $"{size} at {RatePerSecond}/s in batches of {batch}, {partitions}, {Consumers} consumer{(Consumers == 1 ? "" : "s")}, raw",

@@ -33,9 +33,17 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, 
     internal static double ReadJitSeconds(IReadOnlyList<int> processIds) =>
         processIds
             .SelectMany(static id => Directory.EnumerateDirectories($"/proc/{id}/task"))
-            .Select(ReadThreadStat)
+            .Select(static thread => ReadThreadFile(thread, "stat"))
             .Where(static stat => stat.Contains(" CompilerThre", StringComparison.Ordinal))
             .Sum(CpuSecondsOf);
+
+    /// <summary>The voluntary and involuntary context switches so far of the threads that are still running.</summary>
+    internal static long ReadContextSwitches(IReadOnlyList<int> processIds) =>
+        processIds
+            .SelectMany(static id => Directory.EnumerateDirectories($"/proc/{id}/task"))
+            .SelectMany(static thread => ReadThreadFile(thread, "status").Split('\n'))
+            .Where(static line => line.Contains("ctxt_switches:", StringComparison.Ordinal))
+            .Sum(static line => Number(line.Split('\t')[1]));
 
     /// <summary>Resets the peak resident memory counters.</summary>
     internal static void ForgetPeaks(IReadOnlyList<int> processIds)
@@ -44,11 +52,11 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long PeakBytes, 
             File.WriteAllText($"/proc/{id}/clear_refs", ResetPeak);
     }
 
-    private static string ReadThreadStat(string folder)
+    private static string ReadThreadFile(string folder, string name)
     {
         try
         {
-            return File.ReadAllText(Path.Combine(folder, "stat"));
+            return File.ReadAllText(Path.Combine(folder, name));
         }
         catch (IOException)
         {

@@ -10,6 +10,7 @@ internal sealed class RunProbe(ISystemUnderTest system)
     private ProcessUsage _usage;
     private double _jitSeconds;
     private long _flushes;
+    private long _switches;
     private BrokerCounters? _counters;
     private long _start;
 
@@ -22,6 +23,8 @@ internal sealed class RunProbe(ISystemUnderTest system)
     internal long PeakBytes { get; private set; }
 
     internal long PeakBytesMax { get; private set; }
+
+    internal long ContextSwitches { get; private set; }
 
     internal long DiskFlushes { get; private set; }
 
@@ -38,6 +41,7 @@ internal sealed class RunProbe(ISystemUnderTest system)
         ProcessUsage.ForgetPeaks(system.ProcessIds);
         _counters = await system.ReadCountersAsync();
         _flushes = Measuring.DiskFlushes.Count();
+        _switches = ProcessUsage.ReadContextSwitches(system.ProcessIds);
         _jitSeconds = ProcessUsage.ReadJitSeconds(system.ProcessIds);
         _usage = ProcessUsage.Read(system.ProcessIds);
         _start = Stopwatch.GetTimestamp();
@@ -49,6 +53,7 @@ internal sealed class RunProbe(ISystemUnderTest system)
         var usage = ProcessUsage.Read(system.ProcessIds);
         CpuSeconds = usage.CpuSeconds - _usage.CpuSeconds;
         JitSeconds = ProcessUsage.ReadJitSeconds(system.ProcessIds) - _jitSeconds;
+        ContextSwitches = ProcessUsage.ReadContextSwitches(system.ProcessIds) - _switches;
         (PeakBytes, PeakBytesMax) = (usage.PeakBytes, usage.PeakBytesMax);
         DiskFlushes = Measuring.DiskFlushes.Count() - _flushes;
         Counters = _counters is { } before ? (await system.ReadCountersAsync())?.Since(before) : null;

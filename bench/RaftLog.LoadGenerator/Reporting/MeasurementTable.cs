@@ -16,6 +16,9 @@ internal static class MeasurementTable
         ("max ms", static m => m.Latency is { MaxMs: > 0 } latency ? latency.MaxMs : double.NaN),
         ("CPU s/GB", static m => m.CpuSecondsPerGigabyte),
         ("CPU us/record", static m => m.CpuMicrosecondsPerRecord),
+        ("context switches/record", static m =>
+            m.ContextSwitches > 0 ? m.ContextSwitches / (double)m.Records : double.NaN
+        ),
         ("peak MB, all", static m => m.PeakBytes > 0 ? m.PeakBytes / 1e6 : double.NaN),
         ("peak MB, largest", static m => m.PeakBytesMax > 0 ? m.PeakBytesMax / 1e6 : double.NaN),
         ("device flushes/s", static m => m.DiskFlushesPerSecond),

@@ -69,6 +69,10 @@ internal sealed class RaftLogCluster : ServerCluster
     {
         var brokers = kafka.Count;
         var seeds = string.Join(',', peers.Select(static (p, i) => $"{i + 1}@127.0.0.1:{p}"));
+
+        // Otherwise the brokers read the working directory's broker.yaml, whose keys an earlier release may reject.
+        var config = Path.Combine(Folder, "broker.yaml");
+        File.WriteAllText(config, "");
         for (var i = 0; i < brokers; i++)
         {
             List<string> settings =
@@ -94,7 +98,7 @@ internal sealed class RaftLogCluster : ServerCluster
             Processes.Add(
                 ServerProcess.Start(
                     executable,
-                    settings.SelectMany(static s => (string[])["--set", s]),
+                    ["--config", config, .. settings.SelectMany(static s => (string[])["--set", s])],
                     "RaftLog is ready"
                 )
             );

@@ -8,6 +8,9 @@ namespace RaftLog.LoadGenerator.Systems;
 /// <param name="Work">The folder for a running system's data.</param>
 internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats, string? JRaft, string Work)
 {
+    /// <summary>The broker executable of the previous release.</summary>
+    internal string? Previous { get; init; }
+
     /// <summary>Checks that the system's path is set. If not, <paramref name="help"/> has instructions.</summary>
     internal bool Has(SystemKind kind, out string help)
     {
@@ -18,6 +21,7 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
                 RaftLog,
                 "--raftlog BROKER: `dotnet publish broker -c Release -o DIR` makes DIR/raftlog-broker."
             ),
+            SystemKind.Previous => (Previous, "--previous BROKER: the raftlog-broker of an earlier release."),
             SystemKind.Kafka => (
                 Kafka is null ? null : Path.Combine(Kafka, "libs"),
                 "--kafka FOLDER: an unpacked Apache Kafka 4.x (the folder that has libs/), from https://kafka.apache.org/downloads. It needs Java 17 or newer."
@@ -43,6 +47,7 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
         spec.Kind switch
         {
             SystemKind.RaftLog => await RaftLogCluster.StartAsync(RaftLog!, spec.Brokers, Work, spec.IsTls),
+            SystemKind.Previous => await RaftLogCluster.StartAsync(Previous!, spec.Brokers, Work, spec.IsTls),
             SystemKind.Kafka => await KafkaCluster.StartAsync(Kafka!, spec, Work),
             SystemKind.Prototype or SystemKind.PrototypeSynced => await PrototypeCluster.StartAsync(spec, Work),
             _ => throw new ArgumentException($"{spec} brings its own load.", nameof(spec)),

@@ -23,6 +23,9 @@ internal enum SystemKind
 
     /// <summary>A minimal replicated log, with fsync.</summary>
     PrototypeSynced,
+
+    /// <summary>Another build of RaftLog, usually the previous release.</summary>
+    Previous,
 }
 
 /// <summary>A system to be started.</summary>
@@ -35,6 +38,7 @@ internal readonly record struct SystemSpec(SystemKind Kind, int Brokers, bool Is
         Kind switch
         {
             SystemKind.RaftLog => "RaftLog",
+            SystemKind.Previous => "previous RaftLog",
             SystemKind.Kafka => "Kafka",
             SystemKind.Nats => "NATS JetStream",
             SystemKind.NatsAlways => "NATS JetStream, sync always",
