@@ -14,4 +14,10 @@ public sealed class StorageOptions
     /// backlogged partitions' throughput.
     /// </summary>
     public bool FairSyncs { get; set; } = true;
+
+    /// <summary>
+    /// The size in bytes of the write-ahead log that small appends of all partitions share; 0 disables it. If null, the
+    /// broker sizes it by the volume and creates it on demand.
+    /// </summary>
+    public long? WalSize { get; set; }
 }

@@ -102,6 +102,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
             CheckDiskSpace();
             CheckClock();
             _host.TickLogs(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
+            _environment.Wal?.Maintain();
             _host.CountProducers();
             WriteCheckpointWhenDue();
             _host.ScheduleDueReopens();

@@ -3,6 +3,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
@@ -17,6 +18,9 @@ public sealed class ReplicationEnvironment
 
     /// <summary>The node's state journal, opened.</summary>
     public required StateJournal Journal { get; init; }
+
+    /// <summary>The node's write-ahead log, opened. If null, no WAL from an earlier run may exist.</summary>
+    public WriteAheadLog? Wal { get; init; }
 
     /// <summary>Runs flushes.</summary>
     public required IFlushScheduler Flusher { get; init; }

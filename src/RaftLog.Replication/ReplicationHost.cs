@@ -402,6 +402,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         else
             foreach (var replica in AllReplicas().OrderBy(replica => replica.Id.Partition))
                 CloseOne(replica);
+        _hasLeftUnsynced |= _environment.Wal?.Close() == false;
         return checkpoints;
 
         void CloseOne(RaftReplica replica)

@@ -95,6 +95,13 @@ internal static class BrokerKeys
                     (o, v) => o.MinFreeDisk = v,
                     "With less free space than this, the broker rejects produce requests with a retriable error until there is room again. The limit is never more than 5 % of the filesystem. The same amount, up to 64 MiB, is preallocated for freeing a full disk."
                 ),
+                new ValueKey<StorageOptions, long?>(
+                    "walSize",
+                    new Optional<long>(new Size(0, 1L << 30)),
+                    o => o.WalSize,
+                    (o, v) => o.WalSize = v,
+                    "The size of the write-ahead log, which makes small appends of all partitions durable with one fsync. 0 disables it. Null means 64 MiB, at most 1/64 of the volume, created after the first 1,000 small appends."
+                ),
                 new ValueKey<StorageOptions, bool>(
                     "fairSyncs",
                     new TrueOrFalse(),

@@ -75,5 +75,14 @@ internal sealed class ResourceMetrics(MetricFactory factory, CollectorRegistry r
             bytes
         );
 
+    internal void WatchWal(Func<long> bytes) =>
+        Watch(
+            factory.CreateGauge(
+                "raftlog_wal_used_bytes",
+                "Bytes in the write-ahead log that await a checkpoint. While it is full, each partition fsyncs its own file."
+            ),
+            bytes
+        );
+
     private void Watch(IGauge gauge, Func<long> read) => registry.AddBeforeCollectCallback(() => gauge.Set(read()));
 }

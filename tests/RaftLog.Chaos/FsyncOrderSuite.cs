@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Confluent.Kafka;
+using RaftLog.Storage.Log.Wal;
 
 namespace RaftLog.Chaos;
 
@@ -21,6 +22,12 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
             return;
         }
 
+        await TraceAsync(strace, usesWal: false);
+        await TraceAsync(strace, usesWal: true);
+    }
+
+    private async Task TraceAsync(string strace, bool usesWal)
+    {
         var work = Directory.CreateTempSubdirectory("raftlog-fsync-").FullName;
         try
         {
@@ -32,7 +39,7 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
                 "-D",
                 "-f",
                 "--seccomp-bpf",
-                "-y",
+                "-yy",
                 "-qq",
                 "-s",
                 "0",
@@ -47,10 +54,15 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
                     command,
                     Path.Combine(work, "data"),
                     0,
-                    "logging.level=warn"
+                    "logging.level=warn",
+                    $"storage.walSize={(usesWal ? "1MiB" : "0")}"
                 )
             )
             {
+                SpinWait.SpinUntil(
+                    () => !usesWal || File.Exists(Path.Combine(work, "data", WriteAheadLog.Path)),
+                    TimeSpan.FromSeconds(30)
+                );
                 await ProduceAsync(process.Bootstrap);
                 process.Kill();
                 await process.WaitForExitAsync(TimeSpan.FromSeconds(30));
@@ -61,7 +73,7 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
                 () => File.ReadLines(trace).LastOrDefault()?.Contains("+++", StringComparison.Ordinal) == true,
                 TimeSpan.FromSeconds(30)
             );
-            Judge(File.ReadLines(trace));
+            Judge(File.ReadLines(trace), usesWal);
         }
         finally
         {
@@ -91,60 +103,51 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
         }
     }
 
-    private void Judge(IEnumerable<string> trace)
+    private void Judge(IEnumerable<string> trace, bool usesWal)
     {
+        // The files whose fsync would make the last write durable: the segment, and the WAL once it has a copy.
         var unsynced = new HashSet<string>();
         var pendingSyncs = new Dictionary<string, string>();
-        var writes = 0;
-        var syncs = 0;
-        var answersBeforeSync = 0;
+        var (syncs, walSyncs, responses, earlyResponses) = (0, 0, 0, 0);
         foreach (var line in trace)
         {
             var call = Call().Match(line);
-            if (!call.Success)
-                continue;
-            var thread = call.Groups["thread"].Value;
-            var name = call.Groups["name"].Value;
-            if (call.Groups["resumed"].Success)
+            var (thread, name, target) = (
+                call.Groups["thread"].Value,
+                call.Groups["name"].Value,
+                call.Groups["target"].Value
+            );
+            if (IsSync(name))
             {
-                if (
-                    IsSync(name)
-                    && IsDone(line)
-                    && pendingSyncs.Remove(thread, out var synced)
-                    && unsynced.Remove(synced)
-                )
-                    syncs++;
-                continue;
-            }
-
-            var target = call.Groups["target"].Value;
-            if (IsSync(name) && IsLog(target))
-            {
-                if (line.EndsWith("<unfinished ...>", StringComparison.Ordinal))
+                if (unsynced.Contains(target))
                     pendingSyncs[thread] = target;
-                else if (IsDone(line) && unsynced.Remove(target))
-                    syncs++;
+                if (!IsDone(line) || !pendingSyncs.Remove(thread, out var synced))
+                    continue;
+                unsynced.Clear();
+                syncs++;
+                walSyncs += IsWal(synced) ? 1 : 0;
             }
-            else if (name.StartsWith("pwrite", StringComparison.Ordinal) && IsLog(target))
+            else if (name.StartsWith("pwrite", StringComparison.Ordinal))
             {
-                unsynced.Add(target);
-                writes++;
+                if (IsLog(target) || (IsWal(target) && unsynced.Count > 0))
+                    unsynced.Add(target);
             }
-            else if (target.StartsWith("TCP", StringComparison.Ordinal) && unsynced.Count > 0)
+            else if (target.StartsWith("TCP", StringComparison.Ordinal) && syncs > 0)
             {
-                answersBeforeSync++;
+                // The first write is the leader's no-op, during which the client still asks for metadata.
+                responses++;
+                earlyResponses += unsynced.Count > 0 ? 1 : 0;
             }
         }
 
         verdict.Check(
-            "fsync precedes each acknowledgement",
-            answersBeforeSync == 0 && writes >= Records && syncs >= Records,
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"{Records} acks, {writes} writes, {syncs} syncs, {answersBeforeSync} answers over unsynced bytes"
-            )
+            $"fsync precedes each acknowledgement, {(usesWal ? "with" : "without")} the WAL",
+            earlyResponses == 0 && responses >= Records && syncs >= Records && usesWal == walSyncs > 0,
+            $"{responses} responses, {syncs} fsyncs ({walSyncs} of the WAL), {earlyResponses} responses before the fsync"
         );
     }
+
+    private static bool IsWal(string target) => target.EndsWith(WriteAheadLog.Path, StringComparison.Ordinal);
 
     private static bool IsSync(string name) => name is "fdatasync" or "fsync";
 
@@ -153,8 +156,6 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
     private static bool IsLog(string target) =>
         target.Contains($"/{Topic}-0", StringComparison.Ordinal) && target.EndsWith(".log", StringComparison.Ordinal);
 
-    [GeneratedRegex(
-        @"^(?<thread>\d+)\s+(?:(?<resumed><\.\.\. )(?<name>\w+) resumed>|(?<name>\w+)\(\d+<(?<target>[^>]*)>)"
-    )]
+    [GeneratedRegex(@"^(?<thread>\d+)\s+(?:<\.\.\. (?<name>\w+) resumed>|(?<name>\w+)\(\d+<(?<target>[^>]*)>)")]
     private static partial Regex Call();
 }

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using RaftLog.Server;
 using RaftLog.Server.Launcher;
 using RaftLog.Simulation;
+using RaftLog.Storage.Log.Wal;
 
 namespace RaftLog.Chaos;
 
@@ -13,6 +14,9 @@ namespace RaftLog.Chaos;
 /// </summary>
 internal static class PowerCutHost
 {
+    /// <summary>Small enough that power cuts also hit checkpoints and reused frames.</summary>
+    private const string SmallWal = "storage.walSize=256KiB";
+
     internal const string Mode = "host";
     internal const string CutVariable = "RAFTLOG_CHAOS_CUT";
     internal const string Lie = "lie";
@@ -69,12 +73,12 @@ internal static class PowerCutHost
                     cancel
                 ),
             TimeProvider.System
-        ).RunAsync(brokerArguments, stop.Token);
+        ).RunAsync([.. brokerArguments, "--set", SmallWal], stop.Token);
     }
 
     private static bool LiesAbout(string path, int syncs)
     {
-        if (!path.EndsWith(".log", StringComparison.Ordinal) || syncs < HonestSyncs)
+        if (!(path.EndsWith(".log", StringComparison.Ordinal) || path == WriteAheadLog.Path) || syncs < HonestSyncs)
             return false;
         if (syncs == HonestSyncs)
             Console.Error.WriteLine(FirstLie);

@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulation;
@@ -28,15 +29,21 @@ internal sealed class LogHarness : ILogObserver
         RaftGroupId? group = null,
         CorruptionTolerance tolerance = CorruptionTolerance.None,
         IFlushScheduler? scheduler = null,
-        long freeDiskBytesMin = 0
+        long freeDiskBytesMin = 0,
+        WriteAheadLog? wal = null,
+        string directory = Directory
     )
     {
         Pool = new PayloadPool(poisonOnReturn: true);
         Budget = new TailCacheBudget(tailBytes);
-        var services = new LogServices(scheduler ?? _flusher, Pool, Budget) { FreeDiskBytesMin = freeDiskBytesMin };
+        var services = new LogServices(scheduler ?? _flusher, Pool, Budget)
+        {
+            FreeDiskBytesMin = freeDiskBytesMin,
+            Wal = wal,
+        };
         Recovered = PartitionLog.Open(
             disk,
-            Directory,
+            directory,
             group ?? Group,
             options ?? SmallSegments,
             checkpoint,

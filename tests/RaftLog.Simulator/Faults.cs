@@ -2,6 +2,7 @@ using RaftLog.Simulation;
 using RaftLog.Simulator.Outages;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Wal;
 
 namespace RaftLog.Simulator;
 
@@ -89,6 +90,8 @@ internal sealed class Faults(
             case FaultKind.SlowDisk:
                 node.SlowUntil = world.Now + World.Ms(100 + world.Random.Next(5000));
                 return true;
+            case FaultKind.BitRot when swarm.WalBytes > 0 && world.Random.Chance(0.3):
+                return CorruptWal(node);
             case FaultKind.BitRot:
                 var isUnreadable = world.Random.Chance(0.4);
                 return StrikeSomeLog(node, (each, group) => Rot(each, group, isUnreadable))
@@ -210,7 +213,9 @@ internal sealed class Faults(
         node.Disk.Inject(
             new SimulatedFault(
                 DiskOperation.SyncData,
-                world.Random.Chance(0.8) ? ".log" : "",
+                swarm.WalBytes > 0 && world.Random.Chance(0.4) ? WriteAheadLog.Path
+                    : world.Random.Chance(0.8) ? ".log"
+                    : "",
                 Skip: world.Random.Next(10)
             )
         );
@@ -225,6 +230,23 @@ internal sealed class Faults(
         node.FillDisk(world.Now + duration);
         var disk = node.Disk;
         world.At(duration, () => disk.CapacityBytes = null, counts: false);
+        return true;
+    }
+
+    private bool CorruptWal(Node node)
+    {
+        if (
+            !node.IsUp
+            || node.IsWitness
+            || node.IsDying
+            || node.IsCorruptionExpected.Contains(true)
+            || !lost.MayLose(node)
+            || !SimulatedWal.TryCorrupt(node.Disk, world.Random)
+        )
+            return false;
+        goDown(node, true);
+        lost.Lose(node);
+        node.ExpectRefills();
         return true;
     }
 

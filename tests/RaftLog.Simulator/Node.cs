@@ -473,7 +473,7 @@ internal sealed class Node
         message.Chunk?.Release();
     }
 
-    private void ExpectRefills()
+    internal void ExpectRefills()
     {
         for (var group = 0; group < _swarm.Groups; group++)
             ExpectRefill(group);
@@ -531,6 +531,7 @@ internal sealed class Node
         );
         _checkpoint = _swarm.Checkpoints ? RecoveryCheckpoint.Load(Disk) : null;
         var checkpoints = Checkpoints(journal);
+        var wal = SimulatedWal.Open(_world, _swarm, directory, journal, workers);
         DistrustAfterPowerCut(directory, journal);
         _checkpoint?.Invalidate();
         (_workers, _journal) = (workers, journal);
@@ -539,6 +540,7 @@ internal sealed class Node
             {
                 Directory = directory,
                 Journal = journal,
+                Wal = wal,
                 Flusher = workers,
                 Io = workers,
                 Payloads = new PayloadPool(poisonOnReturn: true),

@@ -37,6 +37,8 @@ internal static class Points
         "lost member replaced",
         "lost log refilled",
         "disk rolled back",
+        "WAL I/O failed",
+        "WAL corrupt",
         "log that went back filled up",
         "replica created late",
         "group created one by one",

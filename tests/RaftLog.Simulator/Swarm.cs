@@ -15,6 +15,9 @@ internal sealed class Swarm
     /// </summary>
     internal const ulong FirstWideSeed = 1_000_000;
 
+    /// <summary>Two thirds of the seeds starting here use a write-ahead log.</summary>
+    internal const ulong FirstWalSeed = 10_000_000;
+
     /// <summary>Disabled in an outage run, which injects disk faults separately.</summary>
     private static readonly FaultKind[] DiskFaults =
     [
@@ -34,6 +37,7 @@ internal sealed class Swarm
         Nodes = sizes[random.Next(sizes.Length)];
         IsWide = seed >= FirstWideSeed;
         LosesLogsOfPairs = IsWide && seed % 8 < 4;
+        WalBytes = seed >= FirstWalSeed && seed % 3 != 2 ? 1024 << random.Next(7) : 0;
         Groups = 1 + random.Next(3);
         InitialVoters = random.Chance(0.7) ? Nodes : 1 + random.Next(Nodes);
         MemoryGroups = [.. Enumerable.Range(0, Groups).Select(_ => random.Chance(0.25))];
@@ -113,6 +117,9 @@ internal sealed class Swarm
     /// </summary>
     internal bool LosesLogsOfPairs { get; }
 
+    /// <summary>The capacity of each node's write-ahead log; 0 for none.</summary>
+    internal int WalBytes { get; }
+
     internal int Nodes { get; }
 
     internal int Groups { get; }
@@ -184,7 +191,7 @@ internal sealed class Swarm
     internal bool Forms { get; }
 
     public override string ToString() =>
-        $"{(IsOutage ? "outage, " : "")}{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, "
+        $"{(IsOutage ? "outage, " : "")}{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, WAL {WalBytes}, "
         + $"{(HasTransactions ? "transactions, " : "")}{(Compaction is null ? "" : "compaction, ")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
 
     /// <summary>

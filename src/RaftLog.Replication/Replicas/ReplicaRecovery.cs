@@ -242,6 +242,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         {
             FreeDiskBytesMin = environment.Options.FreeDiskBytesMin,
             Reserve = environment.Directory.Reserve,
+            Wal = environment.Wal,
         };
 
     /// <summary>

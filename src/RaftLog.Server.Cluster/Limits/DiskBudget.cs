@@ -11,6 +11,10 @@ namespace RaftLog.Server.Cluster.Limits;
 internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBytes)
 {
     private const long ReserveBytesMax = 64 << 20;
+    private const long WalBytesMax = 64 << 20;
+
+    /// <summary>The default size of the write-ahead log.</summary>
+    internal long WalBytes { get; private init; }
 
     internal static DiskBudget None => new(0, long.MaxValue);
 
@@ -23,6 +27,9 @@ internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBy
             var total = disk.GetSpace().Total;
             return total > 0
                 ? new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64)
+                {
+                    WalBytes = Math.Min(WalBytesMax, total / 64),
+                }
                 : None;
         }
         catch (DiskException)

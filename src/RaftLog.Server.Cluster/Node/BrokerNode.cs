@@ -13,6 +13,7 @@ using RaftLog.Server.Configuration.DropIn;
 using RaftLog.Server.Observability;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Cluster.Node;
@@ -71,6 +72,7 @@ internal sealed class BrokerNode
             {
                 Directory = directory,
                 Journal = storage.Journal,
+                Wal = storage.Wal,
                 Flusher = storage.Flusher,
                 Io = storage.Io,
                 Payloads = Payloads,
@@ -136,6 +138,8 @@ internal sealed class BrokerNode
     internal bool IsStandalone => _network is null;
 
     internal ReplicationHost Host { get; }
+
+    internal WriteAheadLog Wal => _storage.Wal;
 
     /// <summary>Completes when the state journal fails, after which no replica can persist its term and vote.</summary>
     internal Task<StateJournalFailedException> JournalFailed => _storage.Journal.Failed;

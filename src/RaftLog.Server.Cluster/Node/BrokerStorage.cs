@@ -5,6 +5,7 @@ using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Cluster.Node;
@@ -12,6 +13,8 @@ namespace RaftLog.Server.Cluster.Node;
 /// <summary>A broker's on-disk state and its I/O threads. Opened first and closed last.</summary>
 internal sealed class BrokerStorage : IDisposable
 {
+    private const int AppendsBeforeDefaultWal = 1000;
+
     private readonly RecoveryCheckpoint _checkpoint;
     private readonly Flusher _flusher;
     private readonly IoWorkers _io;
@@ -32,6 +35,8 @@ internal sealed class BrokerStorage : IDisposable
     internal DataDirectory Directory { get; }
 
     internal StateJournal Journal { get; }
+
+    internal required WriteAheadLog Wal { get; init; }
 
     internal DiskBudget Budget { get; private init; }
 
@@ -93,17 +98,29 @@ internal sealed class BrokerStorage : IDisposable
             };
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);
+
+            // A host-supplied disk may be in memory, where a reserve and a WAL would only waste memory.
+            var isOwnDisk = !options.Node.IsInMemory && dependencies.OpenDisk is null;
+            var budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None;
+            var wal = WriteAheadLog.Open(
+                directory,
+                journal,
+                flusher,
+                new WalOptions
+                {
+                    Bytes = options.Storage.WalSize ?? budget.WalBytes,
+                    AppendsBeforeCreation = options.Storage.WalSize is null ? AppendsBeforeDefaultWal : 0,
+                    OnFailure = failure => NodeLog.WalFailed(logger, failure.Message),
+                }
+            );
+            if (wal.WasCorrupt)
+                NodeLog.WalCorrupt(logger, Path.Combine(location, WriteAheadLog.Path));
             var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) =>
                 BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e)
             );
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
-
-            // A host-supplied disk may be in memory, where a reserve would only waste memory.
-            var isOwnDisk = !options.Node.IsInMemory && dependencies.OpenDisk is null;
-            return new BrokerStorage(directory, journal, checkpoint, flusher, io)
-            {
-                Budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None,
-            };
+            metrics.Resources.WatchWal(() => wal.UsedBytes);
+            return new BrokerStorage(directory, journal, checkpoint, flusher, io) { Budget = budget, Wal = wal };
         }
         catch
         {
@@ -199,6 +216,7 @@ internal sealed class BrokerStorage : IDisposable
         Directory.EndPurge();
         _io.Dispose();
         _flusher.Dispose();
+        Wal.Dispose();
         Journal.Dispose();
         Directory.Dispose();
     }

@@ -42,4 +42,18 @@ internal static partial class NodeLog
         "meta.properties cannot be written to the data directory, so kafka-metadata-quorum add-controller does not work for this broker: {Reason}"
     )]
     internal static partial void NoMetaProperties(ILogger logger, string reason);
+
+    [LoggerMessage(
+        6000,
+        LogLevel.Warning,
+        "Write-ahead log I/O failed: {Reason}. No record is lost, but small appends may be slower until a retry succeeds. Check the disk"
+    )]
+    internal static partial void WalFailed(ILogger logger, string reason);
+
+    [LoggerMessage(
+        6001,
+        LogLevel.Error,
+        "Write-ahead log {Path} is corrupt or missing after an unclean shutdown. The local replicas are suspect until they have caught up with their leaders. After a power loss, partitions without another replica may lack their latest records. Check the disk"
+    )]
+    internal static partial void WalCorrupt(ILogger logger, string path);
 }

@@ -13,6 +13,7 @@ public sealed class DirectoryInspection(IDisk disk)
     private readonly RecoveryCheckpoint _checkpoint = RecoveryCheckpoint.Load(disk);
     private readonly PayloadPool _pool = new();
     private readonly HashSet<RaftGroupId> _seen = [];
+    private readonly WalInspection _wal = new(disk);
 
     /// <summary>The log folders, sorted, excluding the trash and the quarantine.</summary>
     public IReadOnlyList<string> Logs { get; } =
@@ -34,14 +35,16 @@ public sealed class DirectoryInspection(IDisk disk)
         var summary = log.Run();
         if (log.Group is { } group)
             _seen.Add(group);
-        return summary;
+        return _wal.Explain(summary);
     }
 
     /// <summary>
-    /// Checks the node's identity file and state journal, and that every log in the journal was found. Call after
+    /// Checks the node's identity file, state journal and WAL, and that every log in the journal was found. Call after
     /// inspecting all logs.
     /// </summary>
-    public IReadOnlyList<Finding> CheckNodeFiles()
+    public IReadOnlyList<Finding> CheckNodeFiles() => [.. CheckIdentityAndJournal(), .. _wal.Findings];
+
+    private IReadOnlyList<Finding> CheckIdentityAndJournal()
     {
         var path = DataDirectory.MetaPath;
         try

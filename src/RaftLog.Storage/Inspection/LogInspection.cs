@@ -87,7 +87,7 @@ internal sealed class LogInspection(
         using var file = disk.Open(path, DiskOpenMode.Read);
         var length = file.Length;
         _bytes += length;
-        Group ??= SegmentHeader.TryReadGroup(file);
+        Group ??= SegmentHeader.TryRead(file)?.Group;
         if (SegmentHeader.TryRead(file, Group ?? default, out _, out var problem) is not { } header)
         {
             var isUnfinished =

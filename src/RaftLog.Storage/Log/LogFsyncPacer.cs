@@ -39,6 +39,9 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
     /// </summary>
     public bool IsHighVolume => Scheduler?.Now < _lowVolumeFrom;
 
+    /// <summary>True if the log's fsyncs currently have priority over backlogs.</summary>
+    public bool IsLowVolume => options.Current.HasFsyncPriority && !IsHighVolume;
+
     private FsyncScheduler? Scheduler => options.Current.SyncMode == SyncMode.Durable ? scheduler : null;
 
     private long SliceBytes => Scheduler?.SliceBytes ?? long.MaxValue;
@@ -62,6 +65,9 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
             file.Write(pieces, position);
         _unsyncedBytes += entryBytes;
     }
+
+    /// <summary>Records that no request waits for an fsync of the data written so far.</summary>
+    public void RecordDurableInWal() => _unsyncedBytes = 0;
 
     /// <summary>Syncs the written data when the scheduler allows it.</summary>
     public void Sync()

@@ -81,6 +81,7 @@ internal sealed class LogRecovery(
     {
         try
         {
+            files.RevokeWalRecords();
             if (
                 FinishReset()
                 && ListSegments()

@@ -166,6 +166,7 @@ public sealed class LogRepairer
         _isStopped = true;
         _files.Dispose();
         replacement.Draft.DetachFile().Dispose();
+        _files.RevokeWalRecords();
         SegmentSwap.Execute(_files, replacement.Draft.Segment.FirstIndex, replacement.Draft.Content.LastIndex + 1);
         return RewriteStatus.Done;
     }

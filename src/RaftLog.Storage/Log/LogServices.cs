@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
@@ -29,4 +30,7 @@ public sealed record LogServices(
     /// The reserved disk space that lets commands and elections be written on a full disk; null if there is no reserve.
     /// </summary>
     public DiskReserve? Reserve { get; init; }
+
+    /// <summary>Makes small appends durable; null if every log fsyncs its own files.</summary>
+    public WriteAheadLog? Wal { get; init; }
 }

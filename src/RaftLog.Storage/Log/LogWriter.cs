@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
@@ -14,10 +15,12 @@ internal sealed partial class LogWriter(
     SegmentFiles files,
     SegmentStore store,
     LiveOptions options,
-    DiskReserve? reserve
+    DiskReserve? reserve,
+    WriteAheadLog? wal
 )
 {
     private const long FlushBytesMax = 8 << 20;
+    private const long InlineWriteBytesMax = 64 << 10;
 
     private ILogObserver? _observer;
     private long _bytesSinceCheckpoint;
@@ -31,6 +34,10 @@ internal sealed partial class LogWriter(
 
     /// <summary>Bytes written and not yet synced.</summary>
     public long UnsyncedBytes => Volatile.Read(ref _unsyncedBytes);
+
+    /// <summary>True if the pending data is small and needs no fsync, so that the pump may write it.</summary>
+    public bool MayWriteInline =>
+        options.Current.SyncMode == SyncMode.Memory && state.Queue.PendingBytes <= InlineWriteBytesMax;
 
     /// <summary>As <see cref="IFlushable.BacklogBytes"/>.</summary>
     public long BacklogBytes => store.Pacer.IsHighVolume ? state.Queue.PendingBytes : 0;
@@ -134,7 +141,7 @@ internal sealed partial class LogWriter(
             WaitForSync();
             if (state.Failure is not null || !state.Queue.IsEmpty)
                 return false;
-            SyncWritten();
+            SyncWritten(force: store.DependsOnWal);
             ReportAckable();
             store.WriteRebuiltIndexes();
             if (!store.HasActive)
@@ -229,7 +236,11 @@ internal sealed partial class LogWriter(
     private long Execute(LogOperation operation)
     {
         if (operation is not AppendOperation)
+        {
             WaitForSync();
+            LeaveWal();
+        }
+
         var bytes = 0L;
         switch (operation)
         {
@@ -319,6 +330,11 @@ internal sealed partial class LogWriter(
             return;
         WaitForSync();
         store.Sync();
+        RecordDurable();
+    }
+
+    private void RecordDurable()
+    {
         _bytesSinceCheckpoint += _unsyncedBytes;
         MarkAllSynced();
         _mustSyncBeforeAck = false;
@@ -334,7 +350,7 @@ internal sealed partial class LogWriter(
     private void SetUnsynced(long bytes) => Volatile.Write(ref _unsyncedBytes, bytes);
 
     /// <summary>Reports the ackable index to the observer, if it has advanced.</summary>
-    private void ReportAckable()
+    public void ReportAckable()
     {
         LogIndex ackable;
         Term term;

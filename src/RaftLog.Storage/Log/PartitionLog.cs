@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
@@ -20,8 +20,6 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The size of an entry header, in bytes.</summary>
     public const int EntryHeaderBytes = EntryHeader.Length;
 
-    private const long InlineWriteBytesMax = 64 << 10;
-
     private readonly LogState _state;
     private readonly SegmentFiles _files;
     private readonly LogWriter _writer;
@@ -31,7 +29,7 @@ public sealed partial class PartitionLog : IFlushable
 
     // Held while a flush or a close modifies the files. Append, TrimTo and reads do not take it.
     private readonly Lock _flushGate = new();
-    private readonly BackgroundSync _backgroundSync;
+    private readonly LogWriteScheduler _writes;
     private readonly TailCacheBudget.Owner _tailOwner;
 
     private bool _hasAppended;
@@ -50,9 +48,9 @@ public sealed partial class PartitionLog : IFlushable
             found.Corruption is null && found.Segments.Count > 0 ? [.. found.Segments] : [FirstSegment()];
         _state = new LogState { Segments = segments, Corruption = found.Corruption };
         var store = new SegmentStore(_state, files, group, _options, services, segments[0]);
-        _writer = new LogWriter(_state, files, store, _options, services.Reserve);
+        _writer = new LogWriter(_state, files, store, _options, services.Reserve, services.Wal);
         _reader = new LogReader(_state, files, _options, services.Pool);
-        _backgroundSync = new BackgroundSync(_writer, _flushGate);
+        _writes = new LogWriteScheduler(this, _writer, _flushGate, services);
         _tailOwner = new TailCacheBudget.Owner(this);
         _stateFiles = new StateFiles(files, group);
         Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
@@ -206,7 +204,9 @@ public sealed partial class PartitionLog : IFlushable
         CorruptionTolerance tolerance = CorruptionTolerance.None
     )
     {
-        var files = new SegmentFiles(disk, directory, services.Folders);
+        if (!WriteAheadLog.Covers(group))
+            services = services with { Wal = null };
+        var files = new SegmentFiles(disk, directory, services.Folders) { Wal = services.Wal };
         var found = new LogRecovery(files, group, options, checkpoint, services.Pool)
         {
             HasFailed = hasFailed,
@@ -249,7 +249,7 @@ public sealed partial class PartitionLog : IFlushable
             lock (_state.Gate)
                 _state.HoldsWrites = value;
             if (!value)
-                _services.Scheduler.Schedule(this);
+                _writes.Schedule();
         }
     }
 
@@ -344,31 +344,7 @@ public sealed partial class PartitionLog : IFlushable
         if (!_hasAppended)
             return;
         _hasAppended = false;
-        var more = true;
-        if (
-            _options.Current.SyncMode == SyncMode.Memory
-            && PendingBytes <= InlineWriteBytesMax
-            && mayWriteInline
-            && _services.Scheduler.AllowsInlineWrites
-            && _flushGate.TryEnter()
-        )
-        {
-            var began = Stopwatch.GetTimestamp();
-            try
-            {
-                more = _writer.WriteAppends();
-            }
-            finally
-            {
-                _flushGate.Exit();
-            }
-
-            _services.Scheduler.RecordInlineWrite(Stopwatch.GetElapsedTime(began));
-        }
-
-        if (more)
-            _services.Scheduler.Schedule(this);
-        ScheduleBackgroundSync();
+        _writes.StartWrite(mayWriteInline);
     }
 
     /// <summary>
@@ -513,15 +489,7 @@ public sealed partial class PartitionLog : IFlushable
     long IFlushable.BacklogBytes => _writer.BacklogBytes;
 
     /// <summary>Runs the pending disk operations on a flusher thread. Does nothing once the log is closed.</summary>
-    public bool Flush()
-    {
-        bool more;
-        lock (_flushGate)
-            more = _writer.Flush();
-        ScheduleBackgroundSync();
-        _services.TailBudget.EvictOldest();
-        return more;
-    }
+    public bool Flush() => _writes.Flush();
 
     /// <summary>Retries the pending writes, in case the disk has free space again. Thread-safe.</summary>
     public void RetryAfterDiskFull() => _services.Scheduler.Schedule(this);
@@ -542,7 +510,7 @@ public sealed partial class PartitionLog : IFlushable
     public void Tick(long nowMs)
     {
         if (_options.Current.SyncMode == SyncMode.Memory && _writer.RequestSyncWhenDue(nowMs))
-            ScheduleBackgroundSync();
+            _writes.ScheduleBackgroundSync();
     }
 
     /// <summary>
@@ -607,12 +575,6 @@ public sealed partial class PartitionLog : IFlushable
 
         _services.TailBudget.Release(bytes);
         return all;
-    }
-
-    private void ScheduleBackgroundSync()
-    {
-        if (_writer.BackgroundSyncIsDue)
-            _services.Scheduler.Schedule(_backgroundSync);
     }
 
     private bool FinishAndClose()

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
@@ -20,6 +21,8 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
 
     public string Directory => directory;
 
+    public WriteAheadLog? Wal { private get; init; }
+
     /// <summary>True while a rewritten segment is in use but has not been renamed to its final name.</summary>
     public bool IsSwapping
     {
@@ -33,6 +36,9 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
     public string PathOf(LogIndex firstIndex, string suffix) => $"{directory}/{SegmentNames.Of(firstIndex, suffix)}";
 
     public string LogPath(Segment segment) => PathOf(segment.FirstIndex, SegmentNames.LogSuffix);
+
+    /// <inheritdoc cref="WriteAheadLog.Revoke"/>
+    public void RevokeWalRecords() => Wal?.Revoke(directory);
 
     /// <summary>Makes the log's folder, durably.</summary>
     public void CreateDirectory() => _folders.Create(directory);

@@ -122,12 +122,12 @@ internal sealed record SegmentHeader
         BinaryPrimitives.WriteUInt32LittleEndian(to[8..], Crc32C.Compute(to[12..Length]));
     }
 
-    /// <summary>Reads the group from a file's header. Returns null if the header is invalid.</summary>
-    public static RaftGroupId? TryReadGroup(IDiskFile file)
+    /// <summary>Reads a file's header, whatever its group. Returns null if the header is invalid.</summary>
+    public static SegmentHeader? TryRead(IDiskFile file)
     {
         Span<byte> bytes = stackalloc byte[Length];
         return BlockwiseRead.Read(file, bytes, 0, out _) == Length
-            ? TryRead(bytes, GroupOf(bytes), out _, out _)?.Group
+            ? TryRead(bytes, GroupOf(bytes), out _, out _)
             : null;
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
@@ -52,6 +53,15 @@ internal sealed class SegmentStore(
     /// <summary>True when the next write has to reopen the active segment, which a pump must not wait for.</summary>
     public bool IsActiveEvicted => _file?.File is CachedSegmentFile { IsEvicted: true };
 
+    /// <summary>True if an append needs no more than a write to an open file.</summary>
+    public bool IsReadyToAppend => HasActive && !IsActiveEvicted && _swapped is null;
+
+    /// <summary>The active segment as the WAL knows it; null if it has no records there.</summary>
+    public WalSegment? WalSegment { get; set; }
+
+    /// <summary>True if some entries are durable only in the WAL.</summary>
+    public bool DependsOnWal => WalSegment is { IsSynced: false };
+
     /// <summary>Schedules this log's writes and fsyncs fairly with other logs.</summary>
     public LogFsyncPacer Pacer =>
         field ??= new(services.Scheduler.FsyncScheduler, options, () => SyncFile(File.File, files.LogPath(Active)));
@@ -97,13 +107,15 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>Writes the next entries of <paramref name="append"/> and publishes them to readers.</summary>
-    public void Write(AppendOperation append, EntryEncoder encoder)
+    public void Write(AppendOperation append, EntryEncoder encoder, WalFrame? frame = null)
     {
         var content = Content;
         var count = encoder.Encode(append.Entries, 0, SyncedIndex, content.Chain, Active.ChainSeed);
         Invariant.Check(count > 0 && append.Entries[0].Index == content.LastIndex + 1);
         if (!TryWriteWithPadding(encoder, content.Bytes))
             WriteEntries(encoder, content.Bytes);
+        if (WalSegment is { } logged)
+            frame?.AddWrite(logged, content.Bytes, encoder);
 
         lock (state.Gate)
         {
@@ -152,8 +164,26 @@ internal sealed class SegmentStore(
     public void Sync()
     {
         Pacer.Sync();
+        WalSegment?.IsSynced = true;
         SyncedIndex = WrittenIndex;
         RecordSynced();
+    }
+
+    public WalSegment DescribeActive(Func<bool> sync) => new(files.LogPath(Active), Active.ChainSeed, sync);
+
+    /// <summary>Records that the WAL has made everything written durable.</summary>
+    public void RecordDurableInWal()
+    {
+        Pacer.RecordDurableInWal();
+        RecordSynced();
+    }
+
+    /// <summary>See <see cref="WriteAheadLog.Revoke"/>. The caller has fsynced the segment.</summary>
+    public void RevokeWalRecords()
+    {
+        if (WalSegment is not null)
+            files.RevokeWalRecords();
+        WalSegment = null;
     }
 
     /// <summary>Captures the state that a background fsync starting now will cover.</summary>

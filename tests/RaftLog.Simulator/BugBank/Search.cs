@@ -56,7 +56,9 @@ internal static class Search
         var (events, eventsToFirst, found) = (0L, 0L, 0);
         (ulong Seed, string Violation)? first = null;
         var firstSeed =
-            bug.Seed >= Swarm.FirstWideSeed ? Math.Max(arguments.First, Swarm.FirstWideSeed) : arguments.First;
+            bug.Seed >= Swarm.FirstWalSeed ? Math.Max(arguments.First, Swarm.FirstWalSeed)
+            : bug.Seed >= Swarm.FirstWideSeed ? Math.Max(arguments.First, Swarm.FirstWideSeed)
+            : arguments.First;
         for (var seed = firstSeed; found < arguments.Times && events < budget; seed += (ulong)arguments.Threads)
         {
             var (totals, failures) = SeedRun.Run(

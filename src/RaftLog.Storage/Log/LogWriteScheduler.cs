@@ -1,0 +1,131 @@
+using System.Diagnostics;
+using RaftLog.Storage.Log.Wal;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Storage.Log;
+
+/// <summary>
+/// Chooses the thread that writes a log's pending operations. Small appends are written by the pump in memory mode, and
+/// otherwise by the WAL's <see cref="GroupCommitter"/>. Everything else gets a flush of its own.
+/// </summary>
+/// <param name="log">The log, as the flusher knows it.</param>
+/// <param name="writer">The log's writer.</param>
+/// <param name="flushGate">Held by the thread that uses the writer.</param>
+/// <param name="services">The flusher and the WAL.</param>
+internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock flushGate, LogServices services)
+{
+    private readonly BackgroundSync _backgroundSync = new(writer, flushGate);
+    private bool _isInCommitQueue;
+
+    // The number of threads that hold or await the flush lock, and that check _hasMissedRound afterwards.
+    private int _flushes;
+    private bool _hasMissedRound;
+
+    internal LogWriter Writer => writer;
+
+    private Func<bool> SyncForCheckpoint => field ??= TrySyncSegment;
+
+    /// <summary>See <see cref="PartitionLog.WriteAppended"/>.</summary>
+    internal void StartWrite(bool mayWriteInline)
+    {
+        if (!mayWriteInline || !TryWriteInline())
+            Schedule();
+        ScheduleBackgroundSync();
+    }
+
+    /// <summary>Hands the pending operations to another thread. Thread-safe; never blocks.</summary>
+    internal void Schedule()
+    {
+        if (!TryQueueForCommit())
+            services.Scheduler.Schedule(log);
+    }
+
+    internal void ScheduleBackgroundSync()
+    {
+        if (writer.BackgroundSyncIsDue)
+            services.Scheduler.Schedule(_backgroundSync);
+    }
+
+    /// <summary>See <see cref="IFlushable.Flush"/>.</summary>
+    internal bool Flush()
+    {
+        bool more;
+        Interlocked.Increment(ref _flushes);
+        lock (flushGate)
+            more = writer.Flush();
+        more |= EndFlush();
+        ScheduleBackgroundSync();
+        services.TailBudget.EvictOldest();
+        return more && !TryQueueForCommit();
+    }
+
+    /// <summary>Writes the next append to the segment file and to the frame, without waiting for another thread.</summary>
+    /// <returns>The segment, in which case <see cref="LeaveRound"/> must follow; null if nothing was written.</returns>
+    internal WalSegment? TryJoinRound(WalFrame frame)
+    {
+        var hasLock = flushGate.TryEnter();
+        if (hasLock && writer.TryWriteForWal(frame, SyncForCheckpoint) is { } segment)
+            return segment;
+        if (hasLock)
+            flushGate.Exit();
+        Interlocked.Exchange(ref _isInCommitQueue, false);
+
+        // Let a running flush requeue the log. Scheduling another flush would keep a busy log out of the WAL for ever.
+        Interlocked.Exchange(ref _hasMissedRound, true);
+        if (Volatile.Read(ref _flushes) == 0 && Interlocked.Exchange(ref _hasMissedRound, false) && writer.HasWork)
+            services.Scheduler.Schedule(log);
+        return null;
+    }
+
+    /// <summary>Releases the flush lock, and schedules what the round has left undone.</summary>
+    internal void LeaveRound()
+    {
+        flushGate.Exit();
+        Interlocked.Exchange(ref _isInCommitQueue, false);
+        if (writer.HasWork)
+            Schedule();
+    }
+
+    private bool TryQueueForCommit()
+    {
+        if (services.Wal is not { } wal || writer.WalCandidateBytes is not { } bytes || !wal.Accepts(bytes))
+            return false;
+        if (!Interlocked.Exchange(ref _isInCommitQueue, true))
+            wal.Committer.Add(this);
+        return true;
+    }
+
+    private bool TryWriteInline()
+    {
+        if (!writer.MayWriteInline || !services.Scheduler.AllowsInlineWrites || !flushGate.TryEnter())
+            return false;
+        var began = Stopwatch.GetTimestamp();
+        try
+        {
+            return !writer.WriteAppends();
+        }
+        finally
+        {
+            flushGate.Exit();
+            services.Scheduler.RecordInlineWrite(Stopwatch.GetElapsedTime(began));
+        }
+    }
+
+    private bool TrySyncSegment()
+    {
+        bool isSynced;
+        Interlocked.Increment(ref _flushes);
+        lock (flushGate)
+            isSynced = writer.TrySyncWalWrites();
+        if (EndFlush())
+            Schedule();
+        return isSynced;
+    }
+
+    /// <summary>Returns true if the log missed a round of the committer, and must be scheduled again.</summary>
+    private bool EndFlush()
+    {
+        Interlocked.Decrement(ref _flushes);
+        return Interlocked.Exchange(ref _hasMissedRound, false);
+    }
+}

@@ -1,0 +1,138 @@
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Storage.Log.Wal;
+
+/// <summary>
+/// The WAL's file: two copies of the header, and a ring of frames. A log sequence number (LSN) counts all bytes ever
+/// appended, and maps to the ring modulo its capacity. Not thread-safe, except for reading the positions.
+/// </summary>
+/// <remarks>
+/// The whole file is written when it is created. Appends only overwrite, so they need no free space, and their fsyncs
+/// do not wait for file system metadata.
+/// </remarks>
+internal sealed class WalFile : IDisposable
+{
+    /// <summary>An empty file that exists only while the WAL does, so that a lost WAL is detected.</summary>
+    internal const string MarkerPath = "write-ahead.expected";
+
+    /// <summary>Each header copy has its own disk block.</summary>
+    internal const int RingPosition = 2 * BlockwiseRead.BlockBytes;
+
+    private const string TemporaryPath = WriteAheadLog.Path + AtomicFile.TemporarySuffix;
+
+    private readonly IDiskFile _file;
+
+    // The copy to overwrite next. The other copy is known to be intact.
+    private int _nextCopy;
+
+    private WalFile(IDiskFile file, WalHeader header, int nextCopy) =>
+        (_file, Header, End, _nextCopy) = (file, header, header.SyncedEnd, nextCopy);
+
+    internal WalHeader Header { get; private set; }
+
+    /// <summary>The LSN of the next frame. Recovery sets it after scanning the ring.</summary>
+    internal long End { get; set; }
+
+    internal long UsedBytes => End - Header.Start;
+
+    /// <summary>Creates an empty WAL; durable on return.</summary>
+    internal static WalFile Create(IDisk disk, long capacity, uint salt)
+    {
+        var header = new WalHeader(capacity, salt, Start: 0, SyncedEnd: 0);
+        try
+        {
+            using var draft = disk.Open(TemporaryPath, DiskOpenMode.OpenOrCreate);
+
+            // Small writes make the page cache use small folios, which are cheaper to write back.
+            var zeros = new byte[16 << 10];
+            for (var position = 0L; position < RingPosition + capacity; position += zeros.Length)
+                draft.Write(zeros.AsSpan(0, (int)Math.Min(zeros.Length, RingPosition + capacity - position)), position);
+            draft.Write(header.Encode(), 0);
+            draft.Write(header.Encode(), BlockwiseRead.BlockBytes);
+            draft.SyncData();
+        }
+        catch (DiskException)
+        {
+            disk.DeleteFile(TemporaryPath);
+            throw;
+        }
+
+        disk.Rename(TemporaryPath, WriteAheadLog.Path);
+        disk.SyncDirectory("");
+        disk.Open(MarkerPath, DiskOpenMode.OpenOrCreate).Dispose();
+        disk.SyncDirectory("");
+        return new WalFile(disk.Open(WriteAheadLog.Path, DiskOpenMode.ReadWrite), header, nextCopy: 0);
+    }
+
+    /// <summary>True if the directory has a WAL, or should have one.</summary>
+    internal static bool IsExpected(IDisk disk) => disk.FileExists(WriteAheadLog.Path) || disk.FileExists(MarkerPath);
+
+    /// <summary>Returns null if the file is missing, or both copies of its header are corrupt.</summary>
+    internal static WalFile? TryOpen(IDisk disk, DiskOpenMode mode)
+    {
+        if (!disk.FileExists(WriteAheadLog.Path))
+            return null;
+        var (first, second) = (ReadHeader(disk, 0), ReadHeader(disk, 1));
+        var isSecondNewer = first is null || second?.SyncedEnd > first?.SyncedEnd || second?.Start > first?.Start;
+        return (isSecondNewer ? second : first) is { } header
+            ? new WalFile(disk.Open(WriteAheadLog.Path, mode), header, nextCopy: isSecondNewer ? 0 : 1)
+            : null;
+    }
+
+    /// <summary>Deletes the WAL's files; durable on return.</summary>
+    internal static void Delete(IDisk disk)
+    {
+        AtomicFile.Delete(disk, MarkerPath);
+        AtomicFile.Delete(disk, WriteAheadLog.Path);
+    }
+
+    /// <summary>Appends a frame; durable on return. After a failure, the next frame overwrites this one.</summary>
+    internal void Append(WalFrame frame)
+    {
+        var bytes = frame.Seal(End, Header.Salt);
+        var (position, count) = Locate(End, bytes.Length);
+        _file.Write(bytes[..count], position);
+        if (count < bytes.Length)
+            _file.Write(bytes[count..], RingPosition);
+        _file.SyncData();
+        End += bytes.Length;
+    }
+
+    /// <summary>Durably records the current end, and frees the frames before <paramref name="start"/>.</summary>
+    internal void WriteHeader(long start)
+    {
+        var header = Header with { Start = start, SyncedEnd = End };
+        for (var copies = 0; copies < 2; copies++, _nextCopy ^= 1)
+        {
+            _file.Write(header.Encode(), _nextCopy * BlockwiseRead.BlockBytes);
+            _file.SyncData();
+        }
+
+        Header = header;
+    }
+
+    /// <summary>Reads at most one capacity of bytes. Returns false if some are unreadable or missing.</summary>
+    internal bool TryRead(Span<byte> buffer, long lsn)
+    {
+        var (position, count) = Locate(lsn, buffer.Length);
+        var isRead = BlockwiseRead.Read(_file, buffer[..count], position, out var isComplete) == count && isComplete;
+        return (count == buffer.Length || TryRead(buffer[count..], lsn + count)) && isRead;
+    }
+
+    public void Dispose() => _file.Dispose();
+
+    private static WalHeader? ReadHeader(IDisk disk, int copy)
+    {
+        using var file = disk.Open(WriteAheadLog.Path, DiskOpenMode.Read);
+        Span<byte> bytes = stackalloc byte[WalHeader.Length];
+        return WalHeader.TryRead(bytes[..BlockwiseRead.Read(file, bytes, copy * BlockwiseRead.BlockBytes, out _)]);
+    }
+
+    /// <summary>Returns the file position of an LSN, and how many bytes fit before the ring wraps.</summary>
+    private (long Position, int Count) Locate(long lsn, int length)
+    {
+        var offset = lsn % Header.Capacity;
+        return (RingPosition + offset, (int)Math.Min(length, Header.Capacity - offset));
+    }
+}

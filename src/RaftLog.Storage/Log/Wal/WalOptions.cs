@@ -1,0 +1,24 @@
+using System.Security.Cryptography;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Storage.Log.Wal;
+
+/// <summary>The settings of a <see cref="WriteAheadLog"/>.</summary>
+public sealed record WalOptions
+{
+    /// <summary>The capacity. With 0, an existing WAL is replayed and deleted.</summary>
+    public required long Bytes { get; init; }
+
+    /// <summary>A log with more pending bytes than this fsyncs its own file instead of writing them twice.</summary>
+    public int AppendBytesMax { get; init; } = 64 << 10;
+
+    /// <summary>The number of small appends before the file is created. A broker with few writes never pays for it.</summary>
+    public int AppendsBeforeCreation { get; init; }
+
+    /// <summary>Receives I/O errors, after which logs may fall back to their own fsyncs. Must not block.</summary>
+    public Action<DiskException>? OnFailure { get; init; }
+
+    /// <summary>Generates the salt of a new file.</summary>
+    public Func<uint> NewSalt { get; init; } =
+        static () => (uint)RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue);
+}

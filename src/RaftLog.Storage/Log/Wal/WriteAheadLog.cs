@@ -1,0 +1,388 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Storage.Log.Wal;
+
+/// <summary>
+/// A node's write-ahead log (WAL), which makes small appends to many logs durable with one fsync (ADR 0031). The
+/// segment files get the same bytes without an fsync. A checkpoint fsyncs them before their part of the WAL is reused.
+/// </summary>
+/// <remarks>
+/// While the WAL is absent, full or failed, logs fsync their own files, so no append ever waits for a checkpoint.
+/// Thread-safe. Lock order: the checkpoint lock, a log's flush lock, the WAL's lock.
+/// </remarks>
+public sealed class WriteAheadLog : IFlushable, IDisposable
+{
+    /// <summary>The file's name in the data directory.</summary>
+    public const string Path = "write-ahead.journal";
+
+    /// <summary>The number of maintenance rounds without an append after which the WAL is emptied.</summary>
+    private const int IdleRounds = 5;
+
+    /// <summary>The number of maintenance rounds between a failure and the creation of a new file.</summary>
+    private const int BackoffRounds = 10;
+
+    private readonly Lock _checkpointGate = new();
+    private readonly Lock _gate = new();
+    private readonly DataDirectory _directory;
+    private readonly IFlushScheduler _scheduler;
+    private readonly WalOptions _options;
+
+    // The segments that may have records. There is one for each folder, except after a revocation was lost to corruption.
+    private readonly Dictionary<string, List<WalSegment>> _segments = new(StringComparer.Ordinal);
+    private volatile WalFile? _file;
+
+    // The space that is kept free so that every segment can be revoked.
+    private long _revocationBytes;
+    private volatile bool _mustReplaceFile;
+    private volatile bool _isCheckpointStalled;
+    private volatile bool _isClosed;
+    private int _missedAppends;
+    private int _idleRounds;
+    private int _backoffRounds;
+
+    private WriteAheadLog(DataDirectory directory, IFlushScheduler scheduler, WalOptions options)
+    {
+        (_directory, _scheduler, _options) = (directory, scheduler, options);
+        Committer = new GroupCommitter(this, scheduler);
+    }
+
+    /// <summary>Allows new appends. Set it only once no release without a WAL can open the directory.</summary>
+    public bool IsEnabled { get; set; }
+
+    /// <summary>True if the WAL was corrupt or missing at startup, so acknowledged entries may be lost.</summary>
+    public bool WasCorrupt { get; private set; }
+
+    /// <summary>The size of the frames that recovery would replay.</summary>
+    public long UsedBytes => _file?.UsedBytes ?? 0;
+
+    FlushPriority IFlushable.Priority => FlushPriority.Background;
+
+    internal GroupCommitter Committer { get; }
+
+    /// <summary>The bytes that frames may still use. Without the WAL's lock, this is an estimate.</summary>
+    internal long FreeBytes =>
+        IsEnabled && !_mustReplaceFile && !_isClosed && _file is { } file
+            ? file.Header.Capacity - file.UsedBytes - _revocationBytes
+            : 0;
+
+    private IDisk Disk => _directory.Disk;
+
+    private bool NeedsFile =>
+        _file is null
+        && IsEnabled
+        && _options.Bytes > 0
+        && _missedAppends >= _options.AppendsBeforeCreation
+        && _backoffRounds <= 0;
+
+    /// <summary>
+    /// Opens the WAL and replays it. Call before opening any log. If a segment cannot be written, its records are kept,
+    /// and only its log fails to open.
+    /// </summary>
+    /// <exception cref="DiskException">The WAL's file cannot be opened.</exception>
+    public static WriteAheadLog Open(
+        DataDirectory directory,
+        StateJournal journal,
+        IFlushScheduler scheduler,
+        WalOptions options
+    )
+    {
+        ArgumentNullException.ThrowIfNull(directory);
+        ArgumentNullException.ThrowIfNull(journal);
+        var wal = new WriteAheadLog(directory, scheduler, options);
+        try
+        {
+            if (WalFile.IsExpected(directory.Disk))
+                wal.Recover(journal);
+            return wal;
+        }
+        catch
+        {
+            wal.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Schedules any checkpoint or file creation that is due. Called about once a second by one thread.</summary>
+    public void Maintain()
+    {
+        _backoffRounds = Math.Max(0, _backoffRounds - 1);
+        var isIdle = UsedBytes > 0 && ++_idleRounds >= IdleRounds;
+        if (NeedsFile || (_backoffRounds == 0 && (isIdle || _mustReplaceFile || _isCheckpointStalled)))
+            _scheduler.Schedule(this);
+    }
+
+    /// <summary>Stops accepting appends and empties the WAL. Returns false if it still has records. Blocks.</summary>
+    public bool Close()
+    {
+        lock (_checkpointGate)
+        {
+            _isClosed = true;
+            return TryCheckpoint();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _file?.Dispose();
+
+    bool IFlushable.Flush()
+    {
+        lock (_checkpointGate)
+        {
+            if (!_isClosed && TryCheckpoint() && NeedsFile)
+                CreateFile();
+        }
+
+        return false;
+    }
+
+    /// <summary>True if an append of this size should use the WAL. Never blocks.</summary>
+    internal bool Accepts(long bytes)
+    {
+        if (bytes > _options.AppendBytesMax)
+            return false;
+        if (_file is null && _missedAppends < _options.AppendsBeforeCreation)
+            Interlocked.Increment(ref _missedAppends);
+        return bytes < FreeBytes;
+    }
+
+    /// <summary>Makes a frame durable. On false, the logs must fsync their own files.</summary>
+    /// <param name="frame">The frame.</param>
+    /// <param name="segments">The segments in the frame. The caller holds their logs' flush locks.</param>
+    internal bool TryCommit(WalFrame frame, List<WalSegment> segments)
+    {
+        lock (_gate)
+        {
+            if (
+                _file is not { } file
+                || frame.Length + segments.Sum(static segment => segment.RevocationBytes) > FreeBytes
+            )
+                return false;
+
+            // Track the segments first, because even a frame whose fsync fails may reach the disk.
+            foreach (var segment in segments)
+                Track(segment, file.End + frame.Length);
+            var wasHalfFull = file.UsedBytes >= file.Header.Capacity / 2;
+            try
+            {
+                file.Append(frame);
+            }
+            catch (DiskException exception)
+            {
+                Fail(exception);
+                return false;
+            }
+
+            _idleRounds = 0;
+            if (!wasHalfFull && file.UsedBytes >= file.Header.Capacity / 2)
+                _scheduler.Schedule(this);
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Makes a log's records durable in its segment file, and then ensures that they are never replayed again. Must
+    /// precede opening the log, and any change to its last segment other than an append. Blocks.
+    /// </summary>
+    /// <exception cref="DiskException">An I/O error. The caller must leave the log's files unchanged.</exception>
+    internal void Revoke(string directory)
+    {
+        lock (_gate)
+        {
+            if (_file is not { } file || !_segments.TryGetValue(directory, out var segments))
+                return;
+            Replay(file, segments, scan: null);
+            try
+            {
+                foreach (var segment in segments.Where(static segment => !segment.IsRevoked))
+                {
+                    var frame = new WalFrame();
+                    frame.AddRevocation(segment);
+                    file.Append(frame);
+                    segment.IsRevoked = true;
+                }
+
+                // Without the header as proof, a corrupt revocation in the last frame would pass for a torn write.
+                file.WriteHeader(file.Header.Start);
+            }
+            catch (DiskException exception)
+            {
+                Fail(exception);
+                throw new DiskException(DiskFailure.Io, Path, exception.Message, exception);
+            }
+
+            Untrack(directory);
+        }
+    }
+
+    private void Recover(StateJournal journal)
+    {
+        WalScan? scan = null;
+        if ((_file = WalFile.TryOpen(Disk, DiskOpenMode.ReadWrite)) is { } file)
+        {
+            scan = new WalScan(file, _directory.WasStoppedCleanly ? file.End : null);
+            file.End = scan.End;
+            foreach (var (path, records) in scan.Records)
+                Track(new WalSegment(path, records[0].ChainSeed, sync: null), scan.End);
+        }
+
+        var isIntact = scan is { CorruptionEnd: null };
+        _mustReplaceFile = !isIntact || _file?.Header.Capacity != _options.Bytes;
+        WasCorrupt = !isIntact && !_directory.WasStoppedCleanly;
+        if (WasCorrupt)
+        {
+            // The lost frames may have belonged to any partition. The checkpoint below destroys the evidence.
+            foreach (var (group, _) in journal.ListReplicas().Where(static each => Covers(each.Key)))
+                journal.AddFlags(group, ReplicaFlags.Suspect);
+            journal.MakeDurable();
+        }
+
+        if (_file is null)
+            DeleteFile();
+        if (TryCheckpoint(scan))
+            return;
+
+        // The file stays until its records are replayed. Its revocations may still be only in the page cache.
+        _mustReplaceFile = true;
+        _file?.WriteHeader(_file.Header.Start);
+    }
+
+    /// <summary>False for the metadata log, which offline tools and earlier releases read without the WAL.</summary>
+    internal static bool Covers(RaftGroupId group) => group != RaftGroupId.ClusterMetadata;
+
+    private bool TryCheckpoint(WalScan? scan = null)
+    {
+        try
+        {
+            do
+            {
+                Checkpoint(scan);
+            } while (UsedBytes >= _file?.Header.Capacity / 2);
+            _isCheckpointStalled = false;
+        }
+        catch (DiskException exception)
+        {
+            (_isCheckpointStalled, _backoffRounds) = (true, BackoffRounds);
+            _options.OnFailure?.Invoke(exception);
+        }
+
+        return !_isCheckpointStalled;
+    }
+
+    /// <summary>Makes all current records durable in their segment files, and frees their frames.</summary>
+    private void Checkpoint(WalScan? scan)
+    {
+        List<WalSegment> segments;
+        long end;
+        bool deletesFile;
+        lock (_gate)
+            (segments, end, deletesFile) = (
+                [.. _segments.Values.SelectMany(static each => each)],
+                _file?.End ?? 0,
+                _mustReplaceFile
+            );
+        var withoutWriter = segments.FindAll(static segment => !segment.TrySync());
+        lock (_gate)
+        {
+            if (_file is { } source)
+                Replay(source, withoutWriter, scan);
+            if (deletesFile)
+                DeleteFile();
+            else if (_file is { } file && end > file.Header.Start)
+                Free(file, end);
+        }
+    }
+
+    /// <summary>Replays the unsynced segments. One segment's failure is thrown only after the others are done.</summary>
+    private void Replay(WalFile file, List<WalSegment> segments, WalScan? scan)
+    {
+        DiskException? failure = null;
+        foreach (var segment in segments.Where(static segment => !segment.IsSynced))
+        {
+            try
+            {
+                if (Disk.FileExists(segment.Path))
+                {
+                    var replay = new WalReplay(Disk, file, scan ??= new WalScan(file, file.End));
+                    _directory.Reserve.RunWithReserve(() => replay.Replay(segment.Path));
+                }
+
+                segment.IsSynced = true;
+            }
+            catch (DiskException exception)
+            {
+                failure = exception;
+            }
+        }
+
+        if (failure is not null)
+            throw failure;
+    }
+
+    private void Free(WalFile file, long end)
+    {
+        try
+        {
+            file.WriteHeader(end);
+        }
+        catch (DiskException)
+        {
+            _mustReplaceFile = true;
+            throw;
+        }
+
+        foreach (var (directory, segments) in _segments)
+        {
+            if (segments.TrueForAll(segment => segment.EndLsn <= end))
+                Untrack(directory);
+        }
+    }
+
+    private void DeleteFile()
+    {
+        WalFile.Delete(Disk);
+        _file?.Dispose();
+        _segments.Clear();
+        (_file, _revocationBytes, _mustReplaceFile) = (null, 0, false);
+    }
+
+    private void CreateFile()
+    {
+        try
+        {
+            // The WAL is an optimization, so it never takes the last free space.
+            if (Disk.GetSpace().Free >= 8 * _options.Bytes)
+                _file = WalFile.Create(Disk, _options.Bytes, _options.NewSalt());
+        }
+        catch (DiskException exception)
+        {
+            Fail(exception);
+        }
+    }
+
+    /// <summary>Stops using the file. The checkpoint deletes it once the segment files hold its records.</summary>
+    private void Fail(DiskException exception)
+    {
+        (_mustReplaceFile, _backoffRounds) = (true, BackoffRounds);
+        _options.OnFailure?.Invoke(exception);
+        _scheduler.Schedule(this);
+    }
+
+    private void Track(WalSegment segment, long end)
+    {
+        (segment.EndLsn, segment.IsSynced) = (end, false);
+        if (!_segments.TryGetValue(segment.Directory, out var segments))
+            _segments.Add(segment.Directory, segments = []);
+        if (segments.Contains(segment))
+            return;
+        segments.Add(segment);
+        _revocationBytes += segment.RevocationBytes;
+    }
+
+    private void Untrack(string directory)
+    {
+        if (_segments.Remove(directory, out var segments))
+            _revocationBytes -= segments.Sum(static segment => segment.RevocationBytes);
+    }
+}
