@@ -8,7 +8,7 @@ namespace RaftLog.Primitives;
 public readonly ref struct SendBatch
 {
     [ThreadStatic]
-    private static Pending? _ofThread;
+    private static Pending? OfThread;
 
     // Null in a nested scope.
     private readonly Pending? _pending;
@@ -16,19 +16,19 @@ public readonly ref struct SendBatch
     private SendBatch(Pending pending) => (_pending, pending.IsOpen) = (pending, true);
 
     /// <summary>Opens a scope on the current thread.</summary>
-    public static SendBatch Begin() => (_ofThread ??= new()).IsOpen ? default : new(_ofThread);
+    public static SendBatch Begin() => (OfThread ??= new()).IsOpen ? default : new(OfThread);
 
     /// <summary>Postpones a send. Returns false outside a scope, where the caller must send by itself.</summary>
     public static bool TryDefer(IBatchedSend send)
     {
-        if (_ofThread is not { IsOpen: true } pending)
+        if (OfThread is not { IsOpen: true } pending)
             return false;
         pending.Sends.Enqueue(send);
         return true;
     }
 
     /// <summary>Like <see cref="TryDefer"/>, for a caller that does not track whether it is already postponed.</summary>
-    public static bool TryDeferOnce(IBatchedSend send) => _ofThread?.Sends.Contains(send) == true || TryDefer(send);
+    public static bool TryDeferOnce(IBatchedSend send) => OfThread?.Sends.Contains(send) == true || TryDefer(send);
 
     /// <summary>Runs the postponed sends in order, including those that they add.</summary>
     public void Dispose()

@@ -8,6 +8,9 @@ namespace RaftLog.Replication;
 /// <content>Peer message delivery, ticks, and broker-wide notifications to all groups.</content>
 public sealed partial class ReplicationHost
 {
+    /// <summary>Bounds the time for which a tick holds back other messages to a peer.</summary>
+    private const int TicksPerSendBatch = 256;
+
     /// <summary>
     /// Sets the cluster's other brokers, which enables node heartbeats, failure detection and quiescing. Thread-safe.
     /// </summary>
@@ -113,8 +116,13 @@ public sealed partial class ReplicationHost
         {
             _liveness.Tick();
             var count = _services.Awake.CopyTo(ref _ticked);
-            for (var i = 0; i < count; i++)
-                _ticked[i].Tick();
+            for (var first = 0; first < count; first += TicksPerSendBatch)
+            {
+                using var batch = SendBatch.Begin();
+                foreach (var replica in _ticked.AsSpan(first, Math.Min(TicksPerSendBatch, count - first)))
+                    replica.Tick();
+            }
+
             Array.Clear(_ticked, 0, count);
             if (_drains.Length > 0)
                 CompleteDrains();

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using RaftLog.Net;
+using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Connections;
 
@@ -27,7 +28,8 @@ internal static class FrameLoop
                 liveness.RecordActivity();
                 var buffer = result.Buffer;
                 var arrived = buffer.Length;
-                frames.Take(ref buffer);
+                using (SendBatch.Begin())
+                    frames.Take(ref buffer);
                 Interlocked.Add(ref counters.BytesReceived, arrived - buffer.Length);
                 var isTruncated = !buffer.IsEmpty || frames.IsWithinFrame;
                 input.AdvanceTo(buffer.Start, buffer.End);

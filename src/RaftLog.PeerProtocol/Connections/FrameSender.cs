@@ -37,9 +37,10 @@ internal readonly record struct SenderLimits(
 /// <remarks>
 /// A message is encoded when it is queued, so only bytes and payload references are retained. On an idle lane the
 /// calling thread writes inline, which saves a thread wake-up. On a busy lane inline writes would cost one system call
-/// per message, so a thread-pool thread writes instead and batches the messages queued in the meantime.
+/// per message, so a thread-pool thread writes instead and batches the messages queued in the meantime. Within a
+/// <see cref="SendBatch"/>, the calling thread writes once, at the end of the batch.
 /// </remarks>
-internal sealed class FrameSender : IThreadPoolWorkItem
+internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 {
     /// <summary>
     /// The approximate size of a frame of entries, and of the data in one write round. This bounds how long a vote can
@@ -336,6 +337,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => _ = WriteRoundsAsync(once: false);
 
+    void IBatchedSend.Send() => _ = WriteRoundsAsync(once: true);
+
     private bool TrySendCall(ulong id, byte kind, bool failed, Payload bytes, bool isResponse)
     {
         bool isFirst;
@@ -402,6 +405,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
     private void Write(bool mayWriteInline)
     {
+        if (SendBatch.TryDefer(this))
+            return;
         if (mayWriteInline && Stopwatch.GetTimestamp() - Volatile.Read(ref _lastWriteAt) > IdleTicks)
             _ = WriteRoundsAsync(once: true);
         else

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Net;
+using RaftLog.Primitives;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Tls;
@@ -230,6 +231,7 @@ internal sealed class ClientConnection
     /// <summary>Dispatches the complete frames in the buffer until the response queue is full.</summary>
     private FrameDispatchResult DispatchFrames(ref ReadOnlySequence<byte> buffer)
     {
+        using var batch = SendBatch.Begin();
         var isHeld = _responses.TryHold();
         try
         {

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using RaftLog.Net;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.KafkaApi.Requests;
@@ -18,7 +19,7 @@ namespace RaftLog.Server.KafkaApi.Connections;
 /// flush. Invariants: requests leave in arrival order. At most one thread or pending flush holds the writer role. Every
 /// request is released exactly once, and never while the output still references its buffers.
 /// </remarks>
-internal sealed class ResponseQueue : IResponseQueue
+internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
 {
     private readonly Lock _lock = new();
     private readonly PipeWriter _output;
@@ -190,8 +191,11 @@ internal sealed class ResponseQueue : IResponseQueue
             _isWriting = true;
         }
 
-        Write();
+        if (!SendBatch.TryDefer(this))
+            Write();
     }
+
+    void IBatchedSend.Send() => Write();
 
     /// <summary>Takes the writer role for the read loop. Returns false if the role is already held.</summary>
     internal bool TryHold()

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
@@ -18,7 +19,7 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// there is little to send, on an I/O thread for disk reads, and otherwise on the thread pool. A signal that arrives
 /// during a pass causes another pass.
 /// </remarks>
-internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork, IThreadPoolWorkItem
+internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork, IThreadPoolWorkItem, IBatchedSend
 {
     private const int Working = 1;
     private const int Changed = 2;
@@ -26,7 +27,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private const int Abandoned = 8;
 
     /// <summary>Limits the work done inline on a partition's thread to about the cost of two thread wake-ups.</summary>
-    private const int BorrowedPartitionsMax = 32;
+    private const int BorrowedPartitionsMax = 128;
     private const int BorrowedBytesMax = 64 << 10;
 
     /// <summary>The maximum record bytes per response under high memory pressure.</summary>
@@ -103,9 +104,12 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         else if (Interlocked.Or(ref _signals, Changed) == 0)
         {
             _isThreadBorrowed = true;
-            Work();
+            if (!SendBatch.TryDefer(this))
+                Work();
         }
     }
+
+    void IBatchedSend.Send() => Work();
 
     /// <inheritdoc/>
     public void Abandon() => Signal(Abandoned);

@@ -359,6 +359,7 @@ public sealed class StateJournal : IFlushable, IDisposable
 
     private void Report(StateJournalFailedException? failure)
     {
+        using var sends = SendBatch.Begin();
         foreach (var save in _batch)
             save.Listener?.OnStateSaved(save.Record.Group, save.Ticket, failure);
         _batch.Clear();
