@@ -88,11 +88,15 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         _bytesMin = Math.Min(request.MinBytes, _bytesMax);
         _maxWait = TimeSpan.FromMilliseconds(Math.Max(request.MaxWaitMs, 0));
         _onlyStable = request.IsolationLevel == 1;
-        _hasWaitEnded = _isThrottled || _maxWait == TimeSpan.Zero || plan.Targets.Count == 0;
+        _hasWaitEnded = _isThrottled || _maxWait == TimeSpan.Zero || (plan.Session?.Count ?? plan.Targets.Count) == 0;
     }
 
     /// <summary>Runs the first pass, on the socket thread.</summary>
-    internal void Start() => Work();
+    internal void Start()
+    {
+        _plan.Session?.Idle.SetFetch(this);
+        Work();
+    }
 
     /// <inheritdoc/>
     public void PartitionChanged(Partition partition, bool isOnlyWatcher)
@@ -187,6 +191,13 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
 
         _hasWaitEnded |= (_seen & WaitEnded) != 0;
+        foreach (var target in _plan.Session?.ActivateWoken() ?? [])
+        {
+            _plan.Targets.Add(target);
+            if (_isParked)
+                target.Partition?.Watch(this);
+        }
+
         return ReadPartitions(mayBlock: false);
     }
 

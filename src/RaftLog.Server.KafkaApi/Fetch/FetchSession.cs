@@ -1,3 +1,5 @@
+using RaftLog.Coordination.Metadata;
+
 namespace RaftLog.Server.KafkaApi.Fetch;
 
 /// <summary>
@@ -14,6 +16,10 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     private readonly List<FetchTarget> _targets = [];
     private readonly List<FetchTarget> _served = [];
 
+    // Weak, so that an abandoned session keeps neither old metadata nor a closed connection in memory.
+    private readonly WeakReference _image = new(null);
+    private readonly WeakReference _client = new(null);
+
     internal int Id => id;
 
     internal bool UsesTopicIds => usesTopicIds;
@@ -27,7 +33,12 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// <summary>The time of last use, on the broker's monotonic clock.</summary>
     internal long LastUsedTimestamp { get; set; }
 
-    /// <summary>The partitions in read order, least recently served first.</summary>
+    /// <summary>The number of partitions, including the idle ones.</summary>
+    internal int Count => _byKey.Count;
+
+    internal IdleTargets Idle { get; } = new();
+
+    /// <summary>The partitions that are not idle, in read order: least recently served first.</summary>
     internal IReadOnlyList<FetchTarget> Targets => _targets;
 
     /// <summary>Adds a partition or updates its fetch parameters.</summary>
@@ -35,6 +46,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     {
         if (_byKey.TryGetValue(query.Key, out var target))
         {
+            Idle.Wake(target.Partition);
             target.Query = query;
             return;
         }
@@ -44,17 +56,41 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
         _targets.Add(target);
     }
 
+    /// <summary>Adds the partitions that have stopped being idle to the targets, and returns them.</summary>
+    internal FetchTarget[] ActivateWoken()
+    {
+        var woken = Idle.TakeWoken();
+        _targets.AddRange(woken);
+        return woken;
+    }
+
+    /// <summary>
+    /// Records the metadata and the connection for which the partitions are looked up and authorized. Returns false if
+    /// the previous request had others, so that the idle partitions must be checked again.
+    /// </summary>
+    internal bool IsStillResolved(MetadataImage image, object client)
+    {
+        var isSame = ReferenceEquals(_image.Target, image) && ReferenceEquals(_client.Target, client);
+        (_image.Target, _client.Target) = (image, client);
+        return isSame;
+    }
+
     /// <summary>Removes partitions.</summary>
     internal void Forget(HashSet<FetchKey> keys)
     {
         foreach (var key in keys)
-            _byKey.Remove(key);
+        {
+            if (_byKey.Remove(key, out var removed))
+                Idle.Wake(removed.Partition);
+        }
+
+        ActivateWoken();
         _targets.RemoveAll(target => keys.Contains(target.Query.Key));
     }
 
     /// <summary>
     /// Moves partitions that returned records in the last response to the end. Every partition eventually comes first,
-    /// which is the only position where an oversized batch is returned (KP-28).
+    /// which is the only position where an oversized batch is returned (KP-28). Caught-up partitions become idle.
     /// </summary>
     internal void Rotate()
     {
@@ -65,6 +101,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
         }
 
         _targets.RemoveAll(static target => target.WasServed);
+        _targets.RemoveAll(Idle.TryAdd);
         _targets.AddRange(_served);
         foreach (var target in _served)
             target.WasServed = false;

@@ -58,6 +58,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         lock (_lock)
         {
             session.IsInUse = false;
+            session.Idle.SetFetch(null);
             session.Rotate();
             session.LastUsedTimestamp = time.GetTimestamp();
         }
@@ -71,7 +72,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
             return FetchPlan.Failed(ErrorCode.FetchSessionTopicIdError);
         if (session.NextEpoch != request.SessionEpoch || session.IsInUse)
             return FetchPlan.Failed(ErrorCode.InvalidFetchSessionEpoch);
-        var before = session.Targets.Count;
+        var before = session.Count;
         Forget(session, request);
         foreach (var topic in request.Topics)
         {
@@ -79,7 +80,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
                 session.Put(QueryOf(topic, partition));
         }
 
-        _partitions += session.Targets.Count - before;
+        _partitions += session.Count - before;
         if (_partitions > options.SessionPartitionsMax || HasOversizedName(request))
         {
             // As after an eviction, the client continues with a full fetch.
@@ -128,7 +129,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         }
 
         _sessions.Add(id, session);
-        _partitions += session.Targets.Count;
+        _partitions += session.Count;
         Use(session);
         return session;
     }
@@ -159,7 +160,8 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     private void Remove(FetchSession session)
     {
         _sessions.Remove(session.Id);
-        _partitions -= session.Targets.Count;
+        session.Idle.Close();
+        _partitions -= session.Count;
     }
 
     private static List<FetchTarget> TargetsOf(FetchRequest request)

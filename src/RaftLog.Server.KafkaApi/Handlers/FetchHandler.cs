@@ -47,6 +47,19 @@ internal sealed class FetchHandler(
 
         var replicaId = context.Version >= 15 ? request.ReplicaState.ReplicaId : request.ReplicaId;
         var image = cluster.Image;
+        if (plan.Session is { } session)
+        {
+            // Leadership checks and diagnostics need every partition, too.
+            if (
+                !session.IsStillResolved(image, context.Client)
+                || replicaId >= 0
+                || cluster.IsStale
+                || operationDependencies.Taps.AreOpen
+            )
+                session.Idle.WakeAll();
+            plan.Targets.AddRange(session.ActivateWoken());
+        }
+
         foreach (var target in plan.Targets)
             Resolve(context, image, target, replicaId >= 0);
         StaleMetadata.CheckLeaderships(cluster, plan.Targets);

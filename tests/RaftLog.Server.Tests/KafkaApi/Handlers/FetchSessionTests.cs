@@ -187,6 +187,49 @@ public sealed class FetchSessionTests
         Assert.Equal(sessionsLeft, cache.Count);
     }
 
+    [Fact]
+    public async Task Idle_partitions_are_skipped_until_another_connection_uses_the_session()
+    {
+        var authorizer = new RecordingAuthorizer();
+        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = authorizer });
+        using var client = await broker.ConnectAsync();
+        using var other = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        await client.ProduceAsync("t", Batches.Of("x"));
+        var atEnd = Request(0, 0, 0);
+        atEnd.Topics[0].Partitions[0].FetchOffset = 1;
+        var opened = await FetchAsync(client, atEnd);
+        authorizer.Checks.Clear();
+
+        await FetchAsync(client, Request(opened.SessionId, 1));
+        Assert.Empty(authorizer.Checks);
+
+        authorizer.Forbids = static (_, _) => true;
+        var denied = await FetchAsync(other, Request(opened.SessionId, 2));
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Assert.Single(Partitions(denied)).ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_long_poll_collects_records_of_partitions_that_were_idle()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        using var producer = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", partitions: 3);
+        var batch = Batches.Of("x");
+        var poll = Request((await FetchAsync(client, Request(0, 0, 0, 1, 2))).SessionId, 1);
+        (poll.MaxWaitMs, poll.MinBytes) = (3_600_000, 3 * batch.Length);
+
+        await client.SendAsync(poll, 11);
+        for (var i = 0; i < 3; i++)
+            await producer.ProduceAsync("t", batch, partition: i % 2);
+
+        Assert.Equal(
+            ["x", "x", "x"],
+            Partitions(await client.ReadAsync<FetchResponse>()).SelectMany(static row => row.Values())
+        );
+    }
+
     private static FetchRequest Request(int sessionId, int epoch, params int[] partitions) =>
         new()
         {
