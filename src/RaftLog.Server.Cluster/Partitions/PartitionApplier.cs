@@ -243,7 +243,7 @@ internal sealed class PartitionApplier
 
         DeleteLeftovers(image);
         if (configsDiffer)
-            ConfigurePartitions(image);
+            ConfigurePartitions(before, image);
         Volatile.Write(ref _appliedIndex, index.Value);
     }
 
@@ -574,8 +574,10 @@ internal sealed class PartitionApplier
     }
 
     private static bool ConfigsDiffer(MetadataImage before, MetadataImage image) =>
-        !ReferenceEquals(before.TopicsById, image.TopicsById)
-        || before.FormatLevel != image.FormatLevel
+        !ReferenceEquals(before.TopicsById, image.TopicsById) || DefaultsDiffer(before, image);
+
+    private static bool DefaultsDiffer(MetadataImage before, MetadataImage image) =>
+        before.FormatLevel != image.FormatLevel
         || !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
         || !ReferenceEquals(before.DefaultBrokerConfigs, image.DefaultBrokerConfigs);
 
@@ -588,15 +590,24 @@ internal sealed class PartitionApplier
         _host.Cleaner.Options = CompactionConfigs.OfBroker(broker, KeyMapBytesMax);
     }
 
-    private void ConfigurePartitions(MetadataImage image)
+    /// <summary>Compares settings by topic, because every leader report changes the image.</summary>
+    private void ConfigurePartitions(MetadataImage before, MetadataImage image)
     {
-        foreach (var partition in _host.Partitions)
+        foreach (var (id, topic) in image.TopicsById)
         {
-            if (!image.TryGetTopic(partition.Id.TopicId, out var topic))
+            if (
+                !before.TopicsById.TryGetValue(id, out var old)
+                || (ReferenceEquals(old, topic) && !DefaultsDiffer(before, image))
+            )
                 continue;
             var settings = PartitionSettingsOf(image, topic);
-            if (settings != partition.Settings)
-                ReplicationHost.Configure(partition, settings);
+            if (settings == PartitionSettingsOf(before, old))
+                continue;
+            foreach (var partition in topic.Partitions)
+            {
+                if (_host.TryGet(topic.GroupOf(partition.Index), out var open) && settings != open.Settings)
+                    ReplicationHost.Configure(open, settings);
+            }
         }
     }
 
