@@ -484,6 +484,7 @@ internal sealed partial class RaftReplica : ILogObserver
     private void RoleChanged()
     {
         _elections.RoleChanged();
+        Store.KeepWritesCached(Node.IsLeader || Store.Options.IsCompacted);
         if (Node.IsLeader)
         {
             Members.LeadershipBegan();

@@ -29,6 +29,9 @@ public interface IDiskFile : IDisposable
     /// </summary>
     void Allocate(long length) => SetLength(length);
 
+    /// <summary>Advises the system to evict a synced range from the page cache. Never throws.</summary>
+    void DropCachedPages(long position, long length) { }
+
     /// <summary>
     /// Makes the data and the length durable (fdatasync). A failure must not be retried: the kernel may have marked the
     /// pages clean, so a later success proves nothing. The caller must fail the replica.

@@ -74,6 +74,8 @@ public sealed class MeasuredDisk(IDisk disk, IDiskObserver observer, TimeProvide
 
         public void Allocate(long length) => file.Allocate(length);
 
+        public void DropCachedPages(long position, long length) => file.DropCachedPages(position, length);
+
         public void SyncData()
         {
             var start = time.GetTimestamp();

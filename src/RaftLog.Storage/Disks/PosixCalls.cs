@@ -11,6 +11,7 @@ internal static partial class PosixCalls
 {
     public const int LockExclusive = 2;
     public const int LockNonBlocking = 4;
+    public const int AdviceDontNeed = 4;
 
     private const int Interrupted = 4;
     private const int OpenCloseOnExecLinux = 0x80000;
@@ -46,6 +47,10 @@ internal static partial class PosixCalls
     /// <summary>posix_fallocate, which returns its error number.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     public static partial int FAllocate(SafeFileHandle file, long offset, long length);
+
+    /// <summary>posix_fadvise, which returns its error number.</summary>
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    public static partial int FAdvise(SafeFileHandle file, long offset, long length, int advice);
 
     /// <summary>rename, which POSIX does not allow to fail with EINTR.</summary>
     [LibraryImport("libc", EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -90,6 +90,12 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
             throw DiskErrors.FromError(error, path, "posix_fallocate");
     }
 
+    public void DropCachedPages(long position, long length)
+    {
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
+            _ = PosixCalls.FAdvise(handle, position, length, PosixCalls.AdviceDontNeed);
+    }
+
     public void SyncData()
     {
         if (OperatingSystem.IsLinux())

@@ -89,6 +89,12 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
         lease.File.SetLength(length);
     }
 
+    public void DropCachedPages(long position, long length)
+    {
+        lock (_gate)
+            _file?.DropCachedPages(position, length);
+    }
+
     public void SyncData()
     {
         IDiskFile file;

@@ -54,6 +54,8 @@ internal sealed class LogState
     /// <summary>Entries below this index may be read from disk.</summary>
     public LogIndex DiskEnd { get; set; } = new(1);
 
+    public PageCacheTrimmer PageCache { get; } = new();
+
     /// <summary>Counts truncations, resets and swaps, so that a disk read can detect a concurrent change.</summary>
     public long Rewrites { get; set; }
 

@@ -330,6 +330,7 @@ internal sealed partial class LogWriter(
             return;
         WaitForSync();
         store.Sync();
+        store.ReleasePages(_unsyncedBytes);
         RecordDurable();
     }
 

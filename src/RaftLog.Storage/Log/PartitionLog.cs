@@ -234,6 +234,9 @@ public sealed partial class PartitionLog : IFlushable
         };
     }
 
+    /// <summary>Sets whether large writes stay in the page cache after their fsync, as they do by default.</summary>
+    public void KeepWritesCached(bool keeps) => _state.PageCache.IsEnabled = !keeps;
+
     /// <summary>Sets the observer for write results. Call once, before the first append.</summary>
     public void Attach(ILogObserver observer) => _writer.Attach(observer);
 

@@ -186,6 +186,9 @@ internal sealed class SegmentStore(
         WalSegment = null;
     }
 
+    /// <summary>Lets the page cache drop the last <paramref name="bytes"/> bytes, which are synced.</summary>
+    public void ReleasePages(long bytes) => state.PageCache.Synced(File, Content.Bytes, bytes);
+
     /// <summary>Captures the state that a background fsync starting now will cover.</summary>
     public SyncPoint TakeSyncPoint(long unsyncedBytes, bool writesIndex) =>
         new(File, Active, CurrentCheckpoint(), unsyncedBytes, writesIndex ? Encode(Active, Content) : null);
@@ -195,6 +198,7 @@ internal sealed class SegmentStore(
     public void Sync(SyncPoint point)
     {
         SyncFile(point.File.File, files.LogPath(point.Segment));
+        state.PageCache.Synced(point.File, point.Checkpoint.Position, point.Bytes);
         if (point.Index is { } index)
             TryWriteIndex(point.Segment, index, durably: true);
     }
