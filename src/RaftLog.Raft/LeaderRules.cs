@@ -258,11 +258,20 @@ internal sealed class LeaderRules
     /// </summary>
     public void Emit()
     {
+        var replacesHeartbeat = _state.Options.MinimizesHeartbeats;
         foreach (var peer in Peers.All)
         {
-            if (!peer.IsSelf)
-                Replicate(peer);
+            if (peer.IsSelf)
+                continue;
+            var next = peer.Next;
+            Replicate(peer);
+            replacesHeartbeat &= peer.Ackable + 1 == next && peer.Next > next;
         }
+
+        // The current tick is partly over, so a full interval ends one tick later.
+        if (replacesHeartbeat)
+            _heartbeatAt =
+                _state.Now + (2 * _state.Options.HeartbeatTicks < _state.Options.ElectionTimeoutTicks ? 1 : 0);
 
         if (!_heartbeatDue)
             return;

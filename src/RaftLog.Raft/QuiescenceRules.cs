@@ -20,15 +20,19 @@ internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
             return false;
         if (state.Membership.Current.IsJoint || leader.Peers.AckableByQuorum() < state.Log.LastIndex)
             return false;
+        var areAllKnown = true;
         foreach (var peer in leader.Peers.All)
         {
+            areAllKnown &= leader.IsActive(peer) || peer.IsLost;
             if (peer.IsSelf || !leader.IsActive(peer))
                 continue;
             if (peer.Ackable < state.Log.LastIndex || peer.SentCommit < state.CommitIndex || peer.HasLostTail)
                 return false;
         }
 
-        return state.Now - leader.Clock.StartedAt >= state.Options.ElectionTimeoutTicks;
+        // A silent follower counts as dead only after an election timeout. One that is known to be lost needs no wait.
+        return (areAllKnown && state.Options.MinimizesHeartbeats)
+            || state.Now - leader.Clock.StartedAt >= state.Options.ElectionTimeoutTicks;
     }
 
     public bool TryQuiesce(NodeId leaderNode, Term term, LogIndex lastIndex, bool hasPendingEffects)

@@ -73,6 +73,12 @@ public sealed record RaftOptions
     /// </summary>
     public bool AnnounceCommits { get; init; } = true;
 
+    /// <summary>
+    /// Avoids heartbeats that carry no information. An append to followers that had all earlier entries postpones the
+    /// next heartbeat, and a leader may quiesce as soon as every follower has responded.
+    /// </summary>
+    public bool MinimizesHeartbeats { get; init; }
+
     /// <summary>The maximum number of reads awaiting confirmation, 1 to 1,000,000. Further reads fail.</summary>
     public int MaxPendingReads { get; init; } = 4096;
 

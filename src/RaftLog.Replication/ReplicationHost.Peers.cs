@@ -8,9 +8,6 @@ namespace RaftLog.Replication;
 /// <content>Peer message delivery, ticks, and broker-wide notifications to all groups.</content>
 public sealed partial class ReplicationHost
 {
-    /// <summary>Bounds the time for which a tick holds back other messages to a peer.</summary>
-    private const int TicksPerSendBatch = 256;
-
     /// <summary>
     /// Sets the cluster's other brokers, which enables node heartbeats, failure detection and quiescing. Thread-safe.
     /// </summary>
@@ -115,15 +112,7 @@ public sealed partial class ReplicationHost
         try
         {
             _liveness.Tick();
-            var count = _services.Awake.CopyTo(ref _ticked);
-            for (var first = 0; first < count; first += TicksPerSendBatch)
-            {
-                using var batch = SendBatch.Begin();
-                foreach (var replica in _ticked.AsSpan(first, Math.Min(TicksPerSendBatch, count - first)))
-                    replica.Tick();
-            }
-
-            Array.Clear(_ticked, 0, count);
+            _services.Awake.Tick();
             if (_drains.Length > 0)
                 CompleteDrains();
         }

@@ -45,7 +45,6 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     // Held while a replica is closed and opened. Only threads that may block take it.
     private readonly Lock _replaceLock = new();
     private DiskSpace? _space;
-    private RaftReplica[] _ticked = [];
     private volatile Drain[] _drains = [];
     private long _retentionInterval;
     private int _isTicking;

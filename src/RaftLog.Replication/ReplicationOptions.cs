@@ -109,6 +109,9 @@ public sealed record ReplicationOptions
     /// </summary>
     internal int AbortedTransactionsMax { get; init; } = 65_536;
 
+    /// <summary>With more awake groups than this, groups quiesce sooner and are ticked less often (ADR 0010).</summary>
+    internal int AwakeGroupsPerTick { get; init; } = 1000;
+
     /// <summary>Adjusts the Raft core's options, for simulations with small windows.</summary>
     internal Func<RaftOptions, RaftOptions> TuneRaft { get; init; } = static options => options;
 

@@ -35,6 +35,7 @@ internal static class BrokerSettings
                     MaxInflightMessages = swarm.MaxInflight,
                     MaxAppendBytes = swarm.MaxAppendBytes,
                     SnapshotChunkBytes = swarm.ChunkBytes,
+                    MinimizesHeartbeats = swarm.WalBytes > 0,
                 },
         };
 

@@ -1,13 +1,33 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// The replicas that need ticks. Quiesced groups and single-replica leaders are excluded, so they add nothing to the
 /// cost of a tick. Thread-safe.
 /// </summary>
-internal sealed class AwakeReplicas
+internal sealed class AwakeReplicas(ReplicationOptions options)
 {
+    /// <summary>Bounds the time for which a tick holds back other messages to a peer.</summary>
+    private const int TicksPerSendBatch = 256;
+
     private readonly Lock _gate = new();
     private readonly List<RaftReplica> _groups = [];
+    private RaftReplica[] _ticked = [];
+    private int _skippedTicks;
+
+    /// <summary>True if so many groups are awake that idle groups should quiesce without delay.</summary>
+    internal bool IsCrowded => Count > options.AwakeGroupsPerTick;
+
+    /// <summary>
+    /// The number of broker ticks per tick of a group. Slowing the groups' timers bounds their CPU time. Heartbeats
+    /// stay frequent enough for followers on a broker whose timers run at full speed.
+    /// </summary>
+    internal int TickStride =>
+        Math.Min(
+            1 + (Count / options.AwakeGroupsPerTick),
+            Math.Max(1, options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2))
+        );
 
     internal int Count
     {
@@ -44,6 +64,23 @@ internal sealed class AwakeReplicas
             _groups.CopyTo(destination);
             return _groups.Count;
         }
+    }
+
+    /// <summary>Ticks the replicas if they are due. Called on each broker tick, by one thread at a time.</summary>
+    internal void Tick()
+    {
+        if (++_skippedTicks < TickStride)
+            return;
+        _skippedTicks = 0;
+        var count = CopyTo(ref _ticked);
+        for (var first = 0; first < count; first += TicksPerSendBatch)
+        {
+            using var batch = SendBatch.Begin();
+            foreach (var replica in _ticked.AsSpan(first, Math.Min(TicksPerSendBatch, count - first)))
+                replica.Tick();
+        }
+
+        Array.Clear(_ticked, 0, count);
     }
 
     private void Add(RaftReplica replica)

@@ -59,7 +59,10 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         }
 
         if (
-            ++_idleTicks < replica.Settings.QuiesceAfterTicks
+            (
+                ++_idleTicks < replica.Settings.QuiesceAfterTicks
+                && !(replica.Settings.MayQuiesce && services.Awake.IsCrowded)
+            )
             || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2
         )
             return;

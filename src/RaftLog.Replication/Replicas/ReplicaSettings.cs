@@ -11,6 +11,8 @@ internal sealed record ReplicaSettings
     /// <summary>The idle ticks after which a leader offers to quiesce the group.</summary>
     internal int QuiesceAfterTicks { get; init; } = int.MaxValue;
 
+    internal bool MayQuiesce => QuiesceAfterTicks != int.MaxValue;
+
     /// <summary>
     /// When a broker dies, the elections of the groups that it led are spread over this many ticks; at least 1.
     /// </summary>
@@ -52,6 +54,7 @@ internal sealed record ReplicaSettings
                     InSyncTicks = (int)Math.Clamp(options.ReplicaLagMax / options.TickInterval, 1, int.MaxValue),
                     MaxUncommittedBytes = options.UncommittedBytesMax,
                     AnnounceCommits = announcesCommits,
+                    MinimizesHeartbeats = true,
 
                     // Reads use a quorum round trip instead of a lease. A restarted replica may therefore vote
                     // immediately, and elections need not wait for a dead broker's lease.

@@ -89,7 +89,7 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal required PeerLivenessMonitor Liveness { get; init; }
 
     /// <summary>The replicas that get ticks.</summary>
-    internal AwakeReplicas Awake { get; } = new();
+    internal AwakeReplicas Awake { get; } = new(options);
 
     /// <summary>
     /// True while free disk space is below the minimum, so that produces are rejected before the disk is full.
@@ -111,7 +111,11 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     /// <summary>One group's share of the learner bandwidth, in bytes per tick; at least 1.</summary>
     internal long LearnerBytesPerTick =>
-        Math.Max(1, CatchUpBytesPerTick / Math.Max(1, Volatile.Read(ref _reassignments)));
+        Math.Max(
+            1,
+            long.CreateSaturating((Int128)CatchUpBytesPerTick * Awake.TickStride)
+                / Math.Max(1, Volatile.Read(ref _reassignments))
+        );
 
     /// <summary>The number of locally led groups that are being reassigned.</summary>
     internal int Reassignments => Volatile.Read(ref _reassignments);

@@ -258,6 +258,64 @@ public sealed class QuiescenceTests
         Assert.False(cluster[1].Partition().Status.IsLeader);
     }
 
+    [Fact]
+    public void Appends_replace_heartbeats()
+    {
+        using var cluster = Asleep();
+        cluster.Produce();
+        Assert.Contains("Heartbeat", cluster.Traffic.Keys);
+        cluster.ForgetTraffic();
+
+        for (var i = 0; i < 30; i++)
+        {
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+            cluster.Run(90);
+        }
+
+        Assert.DoesNotContain("Heartbeat", cluster.Traffic.Keys);
+    }
+
+    [Fact]
+    public void With_many_awake_groups_the_idle_ones_quiesce_early()
+    {
+        using var cluster = new ReplicationTestCluster(
+            options: new ReplicationOptions { AwakeGroupsPerTick = 2, QuiesceAfter = TimeSpan.FromHours(1) }
+        );
+        cluster.Run(300);
+        foreach (var p in Partitions(10))
+            cluster.Open(p);
+
+        cluster.Run(2000);
+
+        Assert.All(cluster.Nodes, node => Assert.InRange(node.Host!.AwakeCount, 0, 2));
+    }
+
+    [Fact]
+    public void A_leader_with_slowed_ticks_keeps_followers_that_tick_at_full_speed()
+    {
+        using var cluster = new ReplicationTestCluster(
+            4,
+            new ReplicationOptions { AwakeGroupsPerTick = 2, QuiesceAfter = Timeout.InfiniteTimeSpan }
+        );
+        cluster.Run(300);
+        cluster.Open(0, null, 1, 2, 3);
+        for (var p = 1; p < 20; p++)
+            cluster.Open(p, null, 1, 4);
+        cluster.Run(1000);
+        cluster.ForgetTraffic();
+
+        for (var i = 0; i < 20; i++)
+        {
+            cluster.Produce();
+            cluster.Run(1010);
+        }
+
+        Assert.Equal(
+            ["AppendEntries", "AppendEntriesResponse", "Heartbeat", "HeartbeatResponse", "node heartbeat"],
+            cluster.Traffic.Keys.Order(StringComparer.Ordinal)
+        );
+    }
+
     private static IEnumerable<int> Partitions(int count) => Enumerable.Range(0, count);
 
     private static ReplicationTestCluster Asleep(int partitions = 1)

@@ -41,6 +41,8 @@ public sealed class ReportTests
         using var cluster = Ready(out _);
         if (sleeps)
             cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
+        else
+            cluster.Produce();
 
         cluster[3].Kill();
         cluster.Run(900);
