@@ -1,8 +1,8 @@
 namespace RaftLog.Primitives;
 
 /// <summary>
-/// A scope in which one thread handles events of many partitions, such as the messages of one socket read. Socket writes
-/// and thread wake-ups are postponed to the end of the scope, so each destination costs one system call.
+/// A scope in which one thread handles events of many partitions, such as the messages of one socket read. Socket
+/// writes and thread wake-ups are postponed to the end of the scope, so each destination costs one system call.
 /// </summary>
 /// <remarks>Scopes may nest; the outermost one sends. A thread must not block while it has postponed output.</remarks>
 public readonly ref struct SendBatch
@@ -27,7 +27,9 @@ public readonly ref struct SendBatch
         return true;
     }
 
-    /// <summary>Like <see cref="TryDefer"/>, for a caller that does not track whether it is already postponed.</summary>
+    /// <summary>
+    /// Like <see cref="TryDefer"/>, for a caller that does not track whether it is already postponed.
+    /// </summary>
     public static bool TryDeferOnce(IBatchedSend send) => OfThread?.Sends.Contains(send) == true || TryDefer(send);
 
     /// <summary>Runs the postponed sends in order, including those that they add.</summary>

@@ -34,7 +34,9 @@ internal static class SimulatedWal
         return wal;
     }
 
-    /// <summary>Flips a bit in a frame that recovery needs. Returns false if there is none before the last frame.</summary>
+    /// <summary>
+    /// Flips a bit in a frame that recovery needs. Returns false if there is none before the last frame.
+    /// </summary>
     internal static bool TryCorrupt(SimulatedDisk disk, DeterministicRandom random)
     {
         var durable = disk.Clone();

@@ -59,7 +59,9 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock f
         return more && !TryQueueForCommit();
     }
 
-    /// <summary>Writes the next append to the segment file and to the frame, without waiting for another thread.</summary>
+    /// <summary>
+    /// Writes the next append to the segment file and to the frame, without waiting for another thread.
+    /// </summary>
     /// <returns>The segment, in which case <see cref="LeaveRound"/> must follow; null if nothing was written.</returns>
     internal WalSegment? TryJoinRound(WalFrame frame)
     {

@@ -85,7 +85,9 @@ internal sealed partial class LogWriter
         RecordDurable();
     }
 
-    /// <summary>Fsyncs the segment file for a WAL checkpoint. Returns false if the log is closed or has failed.</summary>
+    /// <summary>
+    /// Fsyncs the segment file for a WAL checkpoint. Returns false if the log is closed or has failed.
+    /// </summary>
     public bool TrySyncWalWrites()
     {
         if (state.Failure is not null || state.IsClosed)

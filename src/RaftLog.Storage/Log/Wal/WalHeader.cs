@@ -4,7 +4,9 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log.Wal;
 
-/// <summary>The header of the WAL file, which is stored twice (docs/internals/log-format.md, Write-ahead log).</summary>
+/// <summary>
+/// The header of the WAL file, which is stored twice (docs/internals/log-format.md, Write-ahead log).
+/// </summary>
 /// <param name="Capacity">The size of the ring of frames, in bytes.</param>
 /// <param name="Salt">Seeds the frames' CRCs, so that bytes inside a client's record never pass for a frame.</param>
 /// <param name="Start">The log sequence number (LSN) of the first frame that recovery replays.</param>

@@ -12,7 +12,9 @@ public sealed record WalOptions
     /// <summary>A log with more pending bytes than this fsyncs its own file instead of writing them twice.</summary>
     public int AppendBytesMax { get; init; } = 64 << 10;
 
-    /// <summary>The number of small appends before the file is created. A broker with few writes never pays for it.</summary>
+    /// <summary>
+    /// The number of small appends before the file is created. A broker with few writes never pays for it.
+    /// </summary>
     public int AppendsBeforeCreation { get; init; }
 
     /// <summary>Receives I/O errors, after which logs may fall back to their own fsyncs. Must not block.</summary>

@@ -37,6 +37,8 @@ internal sealed class WalSegment(string path, uint chainSeed, Func<bool>? sync)
         set => _isSynced = value;
     }
 
-    /// <summary>Makes the current records durable in the file. Returns false if the log is closed or has failed.</summary>
+    /// <summary>
+    /// Makes the current records durable in the file. Returns false if the log is closed or has failed.
+    /// </summary>
     internal bool TrySync() => IsSynced || sync?.Invoke() == true;
 }

@@ -29,7 +29,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private readonly IFlushScheduler _scheduler;
     private readonly WalOptions _options;
 
-    // The segments that may have records. There is one for each folder, except after a revocation was lost to corruption.
+    // The segments that may have records. There is one for each folder, except after a revocation was lost to
+    // corruption.
     private readonly Dictionary<string, List<WalSegment>> _segments = new(StringComparer.Ordinal);
     private volatile WalFile? _file;
 
@@ -104,7 +105,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         }
     }
 
-    /// <summary>Schedules any checkpoint or file creation that is due. Called about once a second by one thread.</summary>
+    /// <summary>
+    /// Schedules any checkpoint or file creation that is due. Called about once a second by one thread.
+    /// </summary>
     public void Maintain()
     {
         _backoffRounds = Math.Max(0, _backoffRounds - 1);
@@ -294,7 +297,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         }
     }
 
-    /// <summary>Replays the unsynced segments. One segment's failure is thrown only after the others are done.</summary>
+    /// <summary>
+    /// Replays the unsynced segments. One segment's failure is thrown only after the others are done.
+    /// </summary>
     private void Replay(WalFile file, List<WalSegment> segments, WalScan? scan)
     {
         DiskException? failure = null;
