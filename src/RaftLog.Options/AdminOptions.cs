@@ -34,6 +34,12 @@ public sealed class AdminOptions
     /// </summary>
     public string? TokenFile { get; set; }
 
+    /// <summary>
+    /// The OIDC bearer tokens that the endpoint accepts. Without an issuer, the endpoint accepts the same tokens as the
+    /// listeners that offer <see cref="ListenerSaslMechanism.OAuthBearer"/>.
+    /// </summary>
+    public ListenerOAuthOptions OAuth { get; set; } = new();
+
     /// <summary>Returns the endpoint to bind. For <c>localhost</c>, its address is 127.0.0.1.</summary>
     /// <exception cref="FormatException">The address is invalid.</exception>
     public IPEndPoint ToEndPoint() => new(HostAddress.ParseIp(Address), Port);

@@ -1,7 +1,8 @@
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// Token validation settings for a listener that offers <see cref="ListenerSaslMechanism.OAuthBearer"/>.
+/// Token validation settings for a listener that offers <see cref="ListenerSaslMechanism.OAuthBearer"/>, or for the
+/// admin endpoint.
 /// </summary>
 public sealed class ListenerOAuthOptions
 {

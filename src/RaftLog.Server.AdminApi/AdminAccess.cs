@@ -36,6 +36,9 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
 
     private volatile Users? _users;
 
+    /// <summary>Validates OIDC bearer tokens; null if no issuer is configured.</summary>
+    internal BearerTokens? BearerTokens { get; init; }
+
     /// <summary>Enables user authentication, once the broker has loaded its users.</summary>
     internal void Open(AuthenticationServices authentication, IAuthorizer authorizer) =>
         _users = new Users(authentication, authorizer);
@@ -87,7 +90,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         }
 
         if (presented.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
-            return (client, CheckToken(client, presented.Parameter ?? ""));
+            return (client, await CheckTokenAsync(client, presented.Parameter ?? ""));
         if (_users is null)
             return (client, Credential.NotReady);
         await AuthenticateAsync(client, presented, context.RequestAborted);
@@ -120,7 +123,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         {
             // The scraper token has no principal, so it grants read access only.
             Credential.Token => isReading ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
-            Credential.Password or Credential.Certificate => Authorize(
+            Credential.Password or Credential.OidcToken or Credential.Certificate => Authorize(
                 client,
                 isReading ? AclOperation.Describe : AclOperation.Alter
             ),
@@ -130,14 +133,31 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         };
     }
 
-    private Credential CheckToken(ClientIdentity client, string presented)
+    private async Task<Credential> CheckTokenAsync(ClientIdentity client, string presented)
     {
         if (token?.Matches(presented) == true)
             return Credential.Token;
-        const string Reason = "its token does not match admin.tokenFile";
-        AuthenticationLog.LoginFailed(logger, client, "", Listener, Reason);
-        _users?.Authentication.Audit?.AuthenticationFailed(client, null, Reason);
-        return Credential.Invalid;
+        List<string> reasons = token is null ? [] : ["its token does not match admin.tokenFile"];
+        if (BearerTokens is not null)
+        {
+            var (user, problem) = await BearerTokens.AuthenticateAsync(presented);
+            if (user is not null)
+            {
+                client.Principal = ClientIdentity.UserPrefix + user;
+                _users?.Authentication.Audit?.Authenticated(client, SaslMechanisms.OAuthBearer);
+                return Credential.OidcToken;
+            }
+
+            reasons.Add(problem);
+        }
+
+        var reason =
+            reasons.Count > 0
+                ? string.Join(", and ", reasons)
+                : "it sent a token, but neither admin.oauth nor admin.tokenFile is set";
+        AuthenticationLog.LoginFailed(logger, client, "", Listener, reason);
+        _users?.Authentication.Audit?.AuthenticationFailed(client, null, reason);
+        return Credential.InvalidToken;
     }
 
     private static int AllowAnonymousProbe(HttpContext context)

@@ -56,6 +56,11 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                 throw Forbidden(
                     "The token in admin.tokenFile grants access to metrics and health only. Authenticate as a user."
                 );
+            case Credential.InvalidToken:
+                context.Response.Headers.WWWAuthenticate = BearerTokens.Challenge;
+                throw Unauthenticated(
+                    "The bearer token was rejected. Check its expiry, issuer and audience; the broker log has the reason."
+                );
             case Credential.Certificate when !AcceptsCertificates:
                 throw Unauthenticated(
                     "This certificate grants access to metrics and health only: no Kafka listener authenticates clients with the same ca, revoked, principalRules and principalFrom settings as admin.tls. Authenticate as a user."
@@ -73,7 +78,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                 when AllowsAnonymous
                     && caller.IsAuthorized(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):
                 return caller;
-            case Credential.Certificate or Credential.Password:
+            case Credential.Certificate or Credential.Password or Credential.OidcToken:
             case Credential.None when !AcceptsPasswords:
                 caller.Require(
                     ApiKey.DescribeCluster,
@@ -84,7 +89,8 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                 return caller;
             default:
                 throw Unauthenticated(
-                    "Authentication required. Send the name and password of a cluster user (HTTP Basic)."
+                    "Authentication required. Send the name and password of a cluster user (HTTP Basic)"
+                        + (access.BearerTokens is null ? "." : ", or an OIDC bearer token.")
                 );
         }
     }

@@ -129,7 +129,7 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
     private static Task WriteProblemAsync(HttpContext context, ApiException problem)
     {
         context.Response.StatusCode = problem.Status;
-        if (problem.Status == StatusCodes.Status401Unauthorized)
+        if (problem.Status == StatusCodes.Status401Unauthorized && context.Response.Headers.WWWAuthenticate.Count == 0)
             context.Response.Headers.WWWAuthenticate = AdminAccess.Challenge;
         if (problem.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
             context.Response.Headers.RetryAfter = "1";

@@ -6,8 +6,11 @@ internal enum Credential
     /// <summary>No credential.</summary>
     None,
 
-    /// <summary>An invalid token or password.</summary>
+    /// <summary>An invalid password.</summary>
     Invalid,
+
+    /// <summary>A rejected bearer token.</summary>
+    InvalidToken,
 
     /// <summary>A password, presented before the broker has loaded its users.</summary>
     NotReady,
@@ -17,6 +20,9 @@ internal enum Credential
 
     /// <summary>A user's password.</summary>
     Password,
+
+    /// <summary>A user's OIDC bearer token.</summary>
+    OidcToken,
 
     /// <summary>A certificate trusted by <c>admin.tls.ca</c>.</summary>
     Certificate,

@@ -8,6 +8,9 @@ internal static class AdminChecks
     /// <summary>The path of the TLS section.</summary>
     internal const string Tls = "admin.tls";
 
+    /// <summary>The path of the OIDC section.</summary>
+    internal const string OAuth = "admin.oauth";
+
     /// <summary>
     /// True if the endpoint requires authentication: it has a token file or a non-loopback address, and
     /// <c>admin.insecure</c> is not set.
@@ -16,11 +19,12 @@ internal static class AdminChecks
         !admin.Insecure && (admin.TokenFile is not null || !BrokerOptionsChecks.IsLoopback(admin.Address));
 
     /// <summary>
-    /// True if the admin endpoint or a Kafka listener accepts only authenticated clients. The admin API then requires
-    /// authentication too.
+    /// True if the admin endpoint or a Kafka listener accepts only authenticated clients, or if <c>admin.oauth</c> is
+    /// set. The admin API then requires authentication too.
     /// </summary>
     internal static bool RequiresAuthentication(BrokerOptions options) =>
         EndpointRequiresAuthentication(options.Admin)
+        || options.Admin.OAuth.Issuer is not null
         || options.Listeners.Exists(static listener =>
             listener.Security.UsesSasl() || listener.Tls.ClientAuth == TlsClientAuth.Require
         );
@@ -31,6 +35,24 @@ internal static class AdminChecks
             ListenerTlsChecks.AddFileErrors(admin.Tls, Tls, errors);
         else if (ListenerTlsChecks.IsSet(admin.Tls) && errors.IsValid($"{Tls}.certificate"))
             errors.Add($"{Tls}.certificate", $"is required because {Tls} is set");
+
+        var hasIssuer = admin.OAuth.Issuer is not null;
+        OAuthChecks.AddErrors(
+            admin.OAuth,
+            OAuth,
+            hasIssuer,
+            $"{OAuth}.issuer is {(hasIssuer ? "" : "not ")}set",
+            errors
+        );
+        if (
+            hasIssuer
+            && admin is { Insecure: true, Tls.Certificate: null }
+            && !BrokerOptionsChecks.IsLoopback(admin.Address)
+        )
+            errors.Add(
+                $"{OAuth}.issuer",
+                $"has no effect, because tokens are accepted only over TLS or on loopback; set {Tls}"
+            );
 
         if (admin.Insecure && admin.TokenFile is not null)
             errors.Add(

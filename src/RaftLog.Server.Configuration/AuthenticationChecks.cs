@@ -1,5 +1,4 @@
 using RaftLog.Server.Security;
-using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Server.Configuration;
 
@@ -70,40 +69,11 @@ internal static class AuthenticationChecks
     private static bool AcceptsPasswords(BrokerOptions options) =>
         AdminChecks.RequiresAuthentication(options) || options.Security.Authorizer == AuthorizerKind.Acl;
 
-    /// <summary>
-    /// Validates the OAuth settings. Issuer and audience are required, or tokens from any issuer or for another service
-    /// would be accepted.
-    /// </summary>
     private static void AddTokenErrors(ListenerOptions listener, string path, ConfigErrors errors)
     {
         var isOffered = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer);
-        var oauth = listener.Sasl.OAuth;
-        var isDiscovered =
-            oauth.JwksFile is null && oauth.JwksUrl is null && (oauth.Issuer is null || KeyUrl.IsSafe(oauth.Issuer));
-        ReadOnlySpan<(string Key, bool IsSet, bool IsRequired)> keys =
-        [
-            ("issuer", oauth.Issuer is not null, true),
-            ("audience", oauth.Audience is not null, oauth.Audiences.Count == 0),
-            ("audiences", oauth.Audiences.Count > 0, false),
-            ("jwksFile", oauth.JwksFile is not null, oauth.JwksUrl is null && !isDiscovered),
-            ("jwksUrl", oauth.JwksUrl is not null, false),
-        ];
-        foreach (var (key, isSet, isRequired) in keys)
-        {
-            var advice = key == "jwksFile" ? "; set it or jwksUrl, or use an https URL as the issuer" : "";
-            if (isOffered && isRequired && !isSet)
-                errors.Add($"{path}.oauth.{key}", $"is required because {path}.mechanisms has OAUTHBEARER{advice}");
-            if (!isOffered && isSet)
-                errors.Add($"{path}.oauth.{key}", $"has no effect, because {path}.mechanisms has no OAUTHBEARER");
-        }
-
-        if (isOffered && oauth.JwksUrl is not null && oauth.JwksFile is not null)
-            errors.Add($"{path}.oauth.jwksUrl", $"conflicts with {path}.oauth.jwksFile; set only one of them");
-        if (oauth.JwksUrl is { } url && !KeyUrl.IsSafe(url))
-            errors.Add(
-                $"{path}.oauth.jwksUrl",
-                "must be an https URL without credentials (http is allowed only for localhost); an attacker who alters the response could authenticate as any user"
-            );
+        var reason = $"{path}.mechanisms has {(isOffered ? "" : "no ")}OAUTHBEARER";
+        OAuthChecks.AddErrors(listener.Sasl.OAuth, $"{path}.oauth", isOffered, reason, errors);
     }
 
     internal static void AddWarnings(BrokerOptions options, List<string> warnings)

@@ -491,6 +491,10 @@ internal static class BrokerKeys
                 (o, v) => o.TokenFile = v,
                 "A file with a token of at least 16 characters. A client that sends it (`Authorization: Bearer`) can read metrics and health. Authentication is then required, even on loopback. A changed file is reloaded within seconds."
             ),
+            SecurityKeys.OAuth<AdminOptions>(
+                o => o.OAuth,
+                "Which OIDC bearer tokens (JWT) the endpoint accepts. Setting the issuer makes the admin API require authentication. By default, the endpoint accepts the same tokens as the `OAUTHBEARER` listeners."
+            ),
             new NotSupportedKey<AdminOptions>("auth", "configure authentication with admin.tls and admin.tokenFile")
         );
 

@@ -97,59 +97,69 @@ internal static class SecurityKeys
                 (o, v) => o.SessionLifetime = v,
                 "The time until a client must re-authenticate with its current credentials (KIP-368); clients that cannot do this reconnect. Null for as long as the connection."
             ),
-            new SectionKey<ListenerSaslOptions, ListenerOAuthOptions>(
-                "oauth",
+            OAuth<ListenerSaslOptions>(
                 o => o.OAuth,
-                "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `jwksFile` and `jwksUrl`, OpenID Connect discovery at the issuer finds the keys.",
-                Text<ListenerOAuthOptions>(
-                    "issuer",
-                    "an issuer",
-                    o => o.Issuer,
-                    (o, v) => o.Issuer = v,
-                    "The required `iss` claim."
-                ),
-                Text<ListenerOAuthOptions>(
-                    "audience",
-                    "an audience",
-                    o => o.Audience,
-                    (o, v) => o.Audience = v,
-                    "The required `aud` claim."
-                ),
-                new NamesKey<ListenerOAuthOptions>(
-                    "audiences",
-                    o => o.Audiences,
-                    "Several audiences, beside or instead of `audience`. A token must name one of them."
-                ),
-                Text<ListenerOAuthOptions>(
-                    "jwksFile",
-                    "a file",
-                    o => o.JwksFile,
-                    (o, v) => o.JwksFile = v,
-                    "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds.",
-                    alias: "keysFile"
-                ),
-                Text<ListenerOAuthOptions>(
-                    "jwksUrl",
-                    "an address",
-                    o => o.JwksUrl,
-                    (o, v) => o.JwksUrl = v,
-                    "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine.",
-                    alias: "keysUrl"
-                ),
-                new ValueKey<ListenerOAuthOptions, string>(
-                    "nameClaim",
-                    new Text("a claim"),
-                    o => o.NameClaim,
-                    (o, v) => o.NameClaim = v,
-                    "The claim that holds the user's name."
-                ),
-                new ValueKey<ListenerOAuthOptions, TimeSpan>(
-                    "clockSkew",
-                    new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)),
-                    o => o.ClockSkew,
-                    (o, v) => o.ClockSkew = v,
-                    "The tolerated clock skew between the issuer and the broker."
-                )
+                "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `jwksFile` and `jwksUrl`, OpenID Connect discovery at the issuer finds the keys."
+            )
+        );
+
+    /// <summary>The <c>oauth</c> section of a listener or of the admin endpoint.</summary>
+    internal static SectionKey<TOwner, ListenerOAuthOptions> OAuth<TOwner>(
+        Func<TOwner, ListenerOAuthOptions> get,
+        string doc
+    ) =>
+        new(
+            "oauth",
+            get,
+            doc,
+            Text<ListenerOAuthOptions>(
+                "issuer",
+                "an issuer",
+                o => o.Issuer,
+                (o, v) => o.Issuer = v,
+                "The required `iss` claim."
+            ),
+            Text<ListenerOAuthOptions>(
+                "audience",
+                "an audience",
+                o => o.Audience,
+                (o, v) => o.Audience = v,
+                "The required `aud` claim."
+            ),
+            new NamesKey<ListenerOAuthOptions>(
+                "audiences",
+                o => o.Audiences,
+                "Several audiences, beside or instead of `audience`. A token must name one of them."
+            ),
+            Text<ListenerOAuthOptions>(
+                "jwksFile",
+                "a file",
+                o => o.JwksFile,
+                (o, v) => o.JwksFile = v,
+                "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds.",
+                alias: "keysFile"
+            ),
+            Text<ListenerOAuthOptions>(
+                "jwksUrl",
+                "an address",
+                o => o.JwksUrl,
+                (o, v) => o.JwksUrl = v,
+                "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine.",
+                alias: "keysUrl"
+            ),
+            new ValueKey<ListenerOAuthOptions, string>(
+                "nameClaim",
+                new Text("a claim"),
+                o => o.NameClaim,
+                (o, v) => o.NameClaim = v,
+                "The claim that holds the user's name."
+            ),
+            new ValueKey<ListenerOAuthOptions, TimeSpan>(
+                "clockSkew",
+                new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)),
+                o => o.ClockSkew,
+                (o, v) => o.ClockSkew = v,
+                "The tolerated clock skew between the issuer and the broker."
             )
         );
 

@@ -107,7 +107,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             _adminTls,
             time,
             logger
-        );
+        )
+        {
+            BearerTokens = BearerTokens.Open(options.Admin, _sasl, time, logger),
+        };
         _api = new ApiEndpoint(new ApiAccessControl(options, _access), logger);
         var files = new EmbeddedFiles(options.Admin.Console, EmbeddedFiles.OfAssembly);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "RaftLog" });
@@ -183,7 +186,8 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     }
 
     /// <summary>The file watchers, which live as long as the sockets.</summary>
-    private IEnumerable<IDisposable?> Owned() => [.. _tls, .. _sasl.Select(static rules => rules?.Tokens)];
+    private IEnumerable<IDisposable?> Owned() =>
+        [.. _tls, .. _sasl.Select(static rules => rules?.Tokens), _access.BearerTokens];
 
     /// <summary>Advertises the bound IP address instead of localhost, which not every client can resolve.</summary>
     private static BrokerEndpoint AdvertisedOf(ListenerOptions listener, IPEndPoint bound)

@@ -1,0 +1,51 @@
+using RaftLog.Server.Security.Authentication;
+
+namespace RaftLog.Server.Configuration;
+
+/// <summary>
+/// Validates an <c>oauth</c> section. Issuer and audience are required, or tokens from any issuer or for another
+/// service would be accepted.
+/// </summary>
+internal static class OAuthChecks
+{
+    /// <param name="oauth">The section.</param>
+    /// <param name="path">The section's path.</param>
+    /// <param name="isUsed">True if tokens are validated with this section.</param>
+    /// <param name="reason">The reason that the section is used or unused, as a clause.</param>
+    /// <param name="errors">Receives the errors.</param>
+    internal static void AddErrors(
+        ListenerOAuthOptions oauth,
+        string path,
+        bool isUsed,
+        string reason,
+        ConfigErrors errors
+    )
+    {
+        var isDiscovered =
+            oauth.JwksFile is null && oauth.JwksUrl is null && (oauth.Issuer is null || KeyUrl.IsSafe(oauth.Issuer));
+        ReadOnlySpan<(string Key, bool IsSet, bool IsRequired)> keys =
+        [
+            ("issuer", oauth.Issuer is not null, true),
+            ("audience", oauth.Audience is not null, oauth.Audiences.Count == 0),
+            ("audiences", oauth.Audiences.Count > 0, false),
+            ("jwksFile", oauth.JwksFile is not null, oauth.JwksUrl is null && !isDiscovered),
+            ("jwksUrl", oauth.JwksUrl is not null, false),
+        ];
+        foreach (var (key, isSet, isRequired) in keys)
+        {
+            var advice = key == "jwksFile" ? "; set it or jwksUrl, or use an https URL as the issuer" : "";
+            if (isUsed && isRequired && !isSet)
+                errors.Add($"{path}.{key}", $"is required because {reason}{advice}");
+            if (!isUsed && isSet)
+                errors.Add($"{path}.{key}", $"has no effect, because {reason}");
+        }
+
+        if (isUsed && oauth.JwksUrl is not null && oauth.JwksFile is not null)
+            errors.Add($"{path}.jwksUrl", $"conflicts with {path}.jwksFile; set only one of them");
+        if (oauth.JwksUrl is { } url && !KeyUrl.IsSafe(url))
+            errors.Add(
+                $"{path}.jwksUrl",
+                "must be an https URL without credentials (http is allowed only for localhost); an attacker who alters the response could authenticate as any user"
+            );
+    }
+}
