@@ -17,7 +17,8 @@ internal sealed class AdminEndpoint : IDisposable
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http;
-    private readonly AuthenticationHeaderValue? _credentials;
+    private readonly Func<CancellationToken, ValueTask<string>>? _tokenProvider;
+    private AuthenticationHeaderValue? _credentials;
     private string? _certificateError;
 
     /// <exception cref="CliException">A certificate cannot be read.</exception>
@@ -32,6 +33,7 @@ internal sealed class AdminEndpoint : IDisposable
         if (url.Scheme == Uri.UriSchemeHttps)
             ConfigureTls(handler, tls, tls.ServerName ?? url.IdnHost);
         (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Timeout.InfiniteTimeSpan });
+        _tokenProvider = sasl?.TokenProvider;
         if (sasl is { Username: { } user, Password: { } password })
             _credentials = new AuthenticationHeaderValue(
                 "Basic",
@@ -84,10 +86,13 @@ internal sealed class AdminEndpoint : IDisposable
             var body = await response.Content.ReadAsStringAsync(timeout.Token);
             if (
                 request.Headers.Authorization is null
-                && _credentials is not null
+                && (_credentials is not null || _tokenProvider is not null)
                 && IsAuthenticationChallenge(response, body)
             )
             {
+                // A token is sent only after a challenge, because earlier releases reject every request with a token.
+                if (_tokenProvider is not null)
+                    _credentials = BearerOf(await _tokenProvider(ct));
                 WithholdsPassword = false;
                 return await SendAsync(path, json, extraTimeout, ct);
             }
@@ -116,6 +121,16 @@ internal sealed class AdminEndpoint : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static AuthenticationHeaderValue BearerOf(string token) =>
+        token.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? throw new CliException(
+                ExitCode.UsageError,
+                "The token cannot be sent to the admin endpoint.",
+                "It contains white space or non-ASCII characters.",
+                "Check that --sasl-token-file contains only the token."
+            )
+            : new AuthenticationHeaderValue("Bearer", token);
 
     private static bool IsAuthenticationChallenge(HttpResponseMessage response, string body) =>
         response.StatusCode switch
