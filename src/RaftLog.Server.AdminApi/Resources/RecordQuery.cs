@@ -75,8 +75,32 @@ internal sealed record RecordQuery(
         Default = "committed",
     };
 
+    private static readonly ApiParameter InternalFormat = new(
+        "internalFormat",
+        "Use json to return and search the keys and values of __consumer_offsets and __transaction_state as JSON. Records of an unknown type stay raw."
+    )
+    {
+        AllowedValues = ["raw", "json"],
+        Default = "raw",
+    };
+
     internal static ApiParameter[] Parameters =>
-        [InPartition, InOrder, AtOffset, AtTime, WithText, Isolation, Size, ValueBytes, ScanBytes, Paging.Token];
+        [
+            InPartition,
+            InOrder,
+            AtOffset,
+            AtTime,
+            WithText,
+            Isolation,
+            InternalFormat,
+            Size,
+            ValueBytes,
+            ScanBytes,
+            Paging.Token,
+        ];
+
+    /// <summary>Converts each record before it is searched and returned; null to use the stored bytes.</summary>
+    internal InternalRecordJson? InternalDecoder { get; private init; }
 
     /// <summary>The sort order that page tokens are bound to.</summary>
     internal string Order => IsNewestFirst ? "newest" : "oldest";
@@ -106,7 +130,10 @@ internal sealed record RecordQuery(
             (int)request.Integer(Size).GetValueOrDefault(),
             (int)request.Integer(ValueBytes).GetValueOrDefault(),
             Math.Min(request.Integer(ScanBytes).GetValueOrDefault(), request.Services.Bulk.ScanBytesMax)
-        );
+        )
+        {
+            InternalDecoder = request.Text(InternalFormat) == "json" ? InternalRecordJson.ForTopic(request.Name) : null,
+        };
     }
 
     /// <summary>

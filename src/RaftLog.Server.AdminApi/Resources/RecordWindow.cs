@@ -38,7 +38,7 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
 
     internal long Records { get; private set; }
 
-    /// <summary>The decompressed size of the scanned batches.</summary>
+    /// <summary>The decompressed size of the scanned batches, plus the size of any decoded records.</summary>
     internal long Bytes { get; private set; }
 
     private bool IsFull => !query.IsNewestFirst && Found.Count == query.Limit;
@@ -104,14 +104,23 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
             Records++;
             if (!query.IsNewestFirst || LastScannedTimestamp is null)
                 LastScannedTimestamp = timestamp;
-            if (Matches(record))
+            var key = record.Key;
+            var value = record.Value;
+            if (query.InternalDecoder?.Decode(key, value) is { } json)
+            {
+                key = json.Key;
+                value = json.Value;
+                Bytes += key.Span.Length + value.Span.Length;
+            }
+
+            if (Matches(record, key, value))
                 AddMatch(
                     new StoredRecord(
                         partition,
                         offset,
                         timestamp,
-                        Truncate(record.Key),
-                        Truncate(record.Value),
+                        Truncate(key),
+                        Truncate(value),
                         HeadersOf(record),
                         record.HeadersCount
                     )
@@ -136,9 +145,9 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
         LastScannedTimestamp = Found.Peek().Timestamp.Value;
     }
 
-    private bool Matches(in RecordView record)
+    private bool Matches(in RecordView record, NullableBytes key, NullableBytes value)
     {
-        if (query.Search is not { } search || Contains(record.Key.Span, search) || Contains(record.Value.Span, search))
+        if (query.Search is not { } search || Contains(key.Span, search) || Contains(value.Span, search))
             return true;
         foreach (var header in record.Headers)
         {
