@@ -22,6 +22,9 @@ internal sealed class ApiException(int status, ErrorCode code, string detail) : 
     internal static ApiException NotFound(ErrorCode code, string detail) =>
         new(StatusCodes.Status404NotFound, code, detail);
 
+    internal static ApiException Conflict(ErrorCode code, string detail) =>
+        new(StatusCodes.Status409Conflict, code, detail);
+
     /// <summary>Creates the exception for an error returned by a Kafka request handler.</summary>
     /// <param name="code">The handler's error code.</param>
     /// <param name="operation">The failed operation, such as "orders/3 cannot be read".</param>
@@ -34,9 +37,18 @@ internal sealed class ApiException(int status, ErrorCode code, string detail) : 
         {
             ErrorCode.TopicAuthorizationFailed
             or ErrorCode.GroupAuthorizationFailed
+            or ErrorCode.TransactionalIdAuthorizationFailed
             or ErrorCode.ClusterAuthorizationFailed => StatusCodes.Status403Forbidden,
-            ErrorCode.TopicAlreadyExists or ErrorCode.UnknownMemberId or ErrorCode.RebalanceInProgress =>
-                StatusCodes.Status409Conflict,
+            ErrorCode.GroupIdNotFound or ErrorCode.TransactionalIdNotFound or ErrorCode.ResourceNotFound =>
+                StatusCodes.Status404NotFound,
+            ErrorCode.NonEmptyGroup
+            or ErrorCode.GroupSubscribedToTopic
+            or ErrorCode.NoReassignmentInProgress
+            or ErrorCode.SecurityDisabled
+            or ErrorCode.TopicDeletionDisabled
+            or ErrorCode.TopicAlreadyExists
+            or ErrorCode.UnknownMemberId
+            or ErrorCode.RebalanceInProgress => StatusCodes.Status409Conflict,
             ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge => StatusCodes.Status413PayloadTooLarge,
             ErrorCode.ThrottlingQuotaExceeded => StatusCodes.Status429TooManyRequests,
             ErrorCode.UnknownServerError => StatusCodes.Status500InternalServerError,

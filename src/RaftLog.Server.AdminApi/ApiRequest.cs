@@ -23,8 +23,11 @@ internal sealed class ApiRequest(
     ApiServices services
 )
 {
-    /// <summary>The topic, group or broker in the path.</summary>
+    /// <summary>The first name in the path, such as a topic, a group or a user.</summary>
     internal string Name => pathValues[0];
+
+    /// <summary>The second name in the path.</summary>
+    internal string SecondName => pathValues[1];
 
     /// <summary>The partition number that follows the topic in the path.</summary>
     /// <exception cref="ApiException">The path segment is not a non-negative integer.</exception>
@@ -87,10 +90,15 @@ internal sealed class ApiRequest(
     internal TopicImage Topic(string topicName, ApiKey api, AclOperation operation)
     {
         caller.Require(api, operation, AclResource.Topic, topicName);
-        return Image.TryGetTopic(topicName, out var topic)
+        return ExistingTopic(topicName);
+    }
+
+    /// <summary>Finds a topic for a caller that is already authorized.</summary>
+    /// <exception cref="ApiException">The topic does not exist.</exception>
+    internal TopicImage ExistingTopic(string topicName) =>
+        Image.TryGetTopic(topicName, out var topic)
             ? topic
             : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topicName}'.");
-    }
 
     /// <exception cref="ApiException">The topic has no such partition.</exception>
     internal static int PartitionOf(TopicImage topic, int partition) =>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi;
 
@@ -17,7 +18,7 @@ internal sealed record ApiRoute(
     Func<ApiRequest, Task<object>> HandleAsync
 )
 {
-    /// <summary>The JSON type of the request body, or null for a GET route.</summary>
+    /// <summary>The JSON type of the request body, or null for a GET or DELETE route.</summary>
     internal JsonTypeInfo? Body { get; private init; }
 
     internal IReadOnlyList<ApiParameter> Parameters { get; private init; } = [];
@@ -31,7 +32,7 @@ internal sealed record ApiRoute(
     /// <summary>True when <see cref="BulkLimits"/> apply.</summary>
     internal bool IsBulk { get; init; }
 
-    internal string Method => Body is null ? HttpMethods.Get : HttpMethods.Post;
+    internal string Method { get; private init; } = HttpMethods.Get;
 
     internal static ApiRoute Get<TResponse>(
         string path,
@@ -60,8 +61,22 @@ internal sealed record ApiRoute(
             await handler(request, await request.ReadBodyAsync(body))
         )
         {
+            Method = HttpMethods.Post,
             Body = body,
             IsBulk = true,
+        };
+
+    /// <summary>A deletion has no body. A cross-site DELETE needs a CORS preflight, which is never granted.</summary>
+    internal static ApiRoute Delete(
+        string path,
+        string operation,
+        string summary,
+        Func<ApiRequest, Task<ChangeReceipt>> handler,
+        params ApiParameter[] parameters
+    ) =>
+        Get(path, operation, summary, ApiJson.Default.ChangeReceipt, handler, parameters) with
+        {
+            Method = HttpMethods.Delete,
         };
 
     /// <summary>Matches a path against this route and extracts the path parameters.</summary>

@@ -1,3 +1,4 @@
+using RaftLog.Server.AdminApi.Management;
 using RaftLog.Server.AdminApi.Resources;
 
 namespace RaftLog.Server.AdminApi;
@@ -9,7 +10,8 @@ internal static class ApiRoutes
 {
     internal const string Prefix = "/api/v1/";
 
-    internal static IReadOnlyList<ApiRoute> All { get; } = Build(ApiJson.Default);
+    internal static IReadOnlyList<ApiRoute> All { get; } =
+    [.. Build(ApiJson.Default), .. ManagementRoutes.Build(ApiJson.Default)];
 
     private static ApiRoute[] Build(ApiJson json) =>
         [

@@ -1,7 +1,9 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Management;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Transactions;
 
 namespace RaftLog.Server.AdminApi;
 
@@ -15,6 +17,10 @@ internal sealed record ApiServices
     public required Leadership Leadership { get; init; }
 
     public required GroupCoordinator Groups { get; init; }
+
+    public required TransactionCoordinator Transactions { get; init; }
+
+    public required SecurityPolicy Security { get; init; }
 
     public required CallerFactory Callers { get; init; }
 

@@ -45,6 +45,7 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
         {
             AclResource.Topic => (ErrorCode.TopicAuthorizationFailed, $"topic '{name}'"),
             AclResource.Group => (ErrorCode.GroupAuthorizationFailed, $"group '{name}'"),
+            AclResource.TransactionalId => (ErrorCode.TransactionalIdAuthorizationFailed, $"transactional id '{name}'"),
             _ => (ErrorCode.ClusterAuthorizationFailed, "the cluster"),
         };
         throw new ApiException(
@@ -53,6 +54,10 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
             $"Authorization failed: {client.Principal} lacks the permission {operation} on {resourceLabel}."
         );
     }
+
+    /// <exception cref="ApiException">The caller lacks the operation on the cluster.</exception>
+    internal void RequireOnCluster(ApiKey api, AclOperation operation) =>
+        Require(api, operation, AclResource.Cluster, IAuthorizer.ClusterName);
 
     /// <summary>Records a change or a failed attempt in the audit log.</summary>
     internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) =>

@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.KafkaApi.Audit;
 using RaftLog.Server.KafkaApi.Forwarding;
 using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Requests;
@@ -67,13 +68,45 @@ internal sealed class ClientCalls
     /// <param name="audit">The resource and the change, for the audit log.</param>
     /// <param name="outcomeOf">Extracts the error code from the response.</param>
     /// <exception cref="ApiException">The broker does not respond. It may have applied the change.</exception>
-    internal async Task<TResponse> ChangeAsync<TResponse>(
+    internal Task<TResponse> ChangeAsync<TResponse>(
         Caller caller,
         NodeId broker,
         IWireMessage request,
         short version,
         (string Resource, string Change) audit,
         Func<TResponse, ErrorCode> outcomeOf
+    )
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        CallAuditedAsync<TResponse>(caller, broker, request, version, audit, response =>
+            [new(audit.Resource, audit.Change, outcomeOf(response))]
+        );
+
+    /// <summary>
+    /// Sends a mutating request, and writes the same audit events as a Kafka listener does for that request. A
+    /// validate-only request is not audited. Without a response, the event names <paramref name="resource"/>.
+    /// </summary>
+    /// <exception cref="ApiException">The broker does not respond. It may have applied the change.</exception>
+    internal Task<TResponse> ChangeAsync<TResponse>(
+        ApiRequest apiRequest,
+        NodeId broker,
+        IWireMessage request,
+        short version,
+        string resource
+    )
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        AuditedChanges.IsAudited(request)
+            ? CallAuditedAsync<TResponse>(apiRequest.Caller, broker, request, version, (resource, ""), response =>
+                AuditedChanges.Of(request, response)
+            )
+            : QueryAsync<TResponse>(apiRequest, broker, request, version);
+
+    private async Task<TResponse> CallAuditedAsync<TResponse>(
+        Caller caller,
+        NodeId broker,
+        IWireMessage request,
+        short version,
+        (string Resource, string Change) audit,
+        Func<TResponse, IEnumerable<AuditedChanges.Row>> eventsOf
     )
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -87,7 +120,8 @@ internal sealed class ClientCalls
                 ChangeTimeout,
                 CancellationToken.None
             );
-            caller.Audit(TResponse.Api, audit.Resource, audit.Change, outcomeOf(response));
+            foreach (var (resource, change, outcome) in eventsOf(response))
+                caller.Audit(TResponse.Api, resource.Length > 0 ? resource : audit.Resource, change, outcome);
             return response;
         }
         catch (ApiException e)

@@ -117,6 +117,19 @@ internal static class Leaders
         }
     }
 
+    /// <summary>Like <see cref="ListOffsetsAsync"/>, for a caller that needs the offset of every partition.</summary>
+    /// <exception cref="ApiException">A partition's offset could not be listed.</exception>
+    internal static async Task<Dictionary<int, long>> RequireOffsetsAsync(
+        ApiRequest request,
+        TopicImage topic,
+        IEnumerable<int> partitions,
+        long timestamp
+    )
+    {
+        var (offsets, failures) = await ListOffsetsAsync(request, topic, partitions, timestamp);
+        return failures.Count == 0 ? offsets : throw failures[0].Problem;
+    }
+
     private static ApiException NoLeader(string partitions) =>
         ApiException.Of(
             ErrorCode.LeaderNotAvailable,

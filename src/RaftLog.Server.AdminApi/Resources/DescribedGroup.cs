@@ -26,11 +26,7 @@ internal sealed record DescribedGroup(
     internal static async Task<DescribedGroup> FindAsync(ApiRequest request)
     {
         request.Caller.Require(ApiKey.DescribeGroups, AclOperation.Describe, AclResource.Group, request.Name);
-        if (!request.Services.Groups.TryLocate(request.Name, out var partition))
-            throw NotFound(request);
-        var coordinator = Leaders.Of(request, partition);
-        if (coordinator.IsNone)
-            throw Failed(request, ErrorCode.CoordinatorNotAvailable);
+        var coordinator = CoordinatorOf(request);
         var group = await DescribeClassicAsync(request, coordinator)
             ?? await DescribeConsumerAsync(request, coordinator)
             ?? throw NotFound(request);
@@ -51,6 +47,18 @@ internal sealed record DescribedGroup(
         }
 
         return group;
+    }
+
+    /// <summary>Finds the coordinator of the group named in the request path.</summary>
+    /// <exception cref="ApiException">The cluster has no groups, or the group has no coordinator now.</exception>
+    internal static NodeId CoordinatorOf(ApiRequest request)
+    {
+        if (!request.Services.Groups.TryLocate(request.Name, out var partition))
+            throw NotFound(request);
+        var coordinator = Leaders.Of(request, partition);
+        if (coordinator.IsNone)
+            throw Failed(request, ErrorCode.CoordinatorNotAvailable);
+        return coordinator;
     }
 
     private static async Task<DescribedGroup?> DescribeClassicAsync(ApiRequest request, NodeId coordinator)

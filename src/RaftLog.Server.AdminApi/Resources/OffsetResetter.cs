@@ -159,11 +159,8 @@ internal static class OffsetResetter
                     $"The offset of group '{request.Name}' in {topic.Name}/{step.Partition} has changed since the preview, so no offsets were reset. Review a new preview, then retry."
                 );
 
-        async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)
-        {
-            var (offsets, failures) = await Leaders.ListOffsetsAsync(request, topic, partitions, timestamp);
-            return failures.Count == 0 ? offsets : throw failures[0].Problem;
-        }
+        Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp) =>
+            Leaders.RequireOffsetsAsync(request, topic, partitions, timestamp);
     }
 
     private static ErrorCode ErrorOf(OffsetCommitResponse response) =>

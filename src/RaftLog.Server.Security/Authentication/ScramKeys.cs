@@ -42,6 +42,6 @@ internal static class ScramKeys
     internal static byte[] Hash(ScramMechanism mechanism, ReadOnlySpan<byte> data) =>
         CryptographicOperations.HashData(HashOf(mechanism), data);
 
-    private static HashAlgorithmName HashOf(ScramMechanism mechanism) =>
+    internal static HashAlgorithmName HashOf(ScramMechanism mechanism) =>
         mechanism == ScramMechanism.Sha512 ? HashAlgorithmName.SHA512 : HashAlgorithmName.SHA256;
 }

@@ -258,6 +258,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Quorum = member.Metadata,
             Leadership = handlers.Leadership,
             Groups = handlers.Groups,
+            Transactions = handlers.Transactions.Coordinator,
+            Security = new(node.Options),
             Callers = callers,
             Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
             Reports = new BrokerReports(

@@ -93,7 +93,9 @@ public sealed class ApiAccessTests : IDisposable
 
         foreach (var route in ApiRoutes.All)
         {
-            var reply = await api.SendAsync(route.Path, route.Body is null ? null : "{}");
+            var reply = await api.SendAsync(route.Path, route.Body is null ? null : "{}", r =>
+                r.Method = new(route.Method)
+            );
             reply.AssertProblem(401, "Authentication required");
             Assert.StartsWith("Basic", reply.Headers["WWW-Authenticate"], StringComparison.Ordinal);
         }

@@ -48,11 +48,11 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
     }
 
     /// <summary>Returns the first response that is not a retriable error.</summary>
-    internal async Task<Reply> SettledAsync(string path, string? json = null)
+    internal async Task<Reply> SettledAsync(string path, string? json = null, Action<HttpRequestMessage>? alter = null)
     {
         Reply? reply = null;
         await TestCluster.EventuallyAsync(
-            async () => (reply = await SendAsync(path, json)).Status != HttpStatusCode.ServiceUnavailable,
+            async () => (reply = await SendAsync(path, json, alter)).Status != HttpStatusCode.ServiceUnavailable,
             $"an answer to {path}"
         );
         return reply!; // at least one request was sent
@@ -86,6 +86,9 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
     }
 
     internal async Task<T> PostAsync<T>(string path, string json) => (await SettledAsync(path, json)).As<T>();
+
+    internal Task<Reply> DeleteAsync(string path) =>
+        SettledAsync(path, alter: static request => request.Method = HttpMethod.Delete);
 
     /// <summary>Creates a topic, and waits until each partition is available through this broker.</summary>
     internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)

@@ -50,13 +50,14 @@ internal sealed class OpenApiDocument
             ["security"] = new JsonArray(
                 new JsonObject(),
                 new JsonObject { ["password"] = new JsonArray() },
+                new JsonObject { ["token"] = new JsonArray() },
                 new JsonObject { ["certificate"] = new JsonArray() }
             ),
             ["paths"] = paths,
             ["components"] = new JsonObject
             {
                 ["securitySchemes"] = JsonNode.Parse(
-                    """{"password":{"type":"http","scheme":"basic"},"certificate":{"type":"mutualTLS"}}"""
+                    """{"password":{"type":"http","scheme":"basic"},"token":{"type":"http","scheme":"bearer","bearerFormat":"JWT"},"certificate":{"type":"mutualTLS"}}"""
                 ),
                 ["responses"] = new JsonObject { ["Problem"] = problem },
                 ["schemas"] = new JsonObject(_schemas),

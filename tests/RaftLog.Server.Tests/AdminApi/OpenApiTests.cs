@@ -38,6 +38,6 @@ public sealed partial class OpenApiTests(SharedCluster cluster)
         Assert.Equal(ApiRoutes.All.Select(static route => $"{route.Method} {route.Path}"), listed);
     }
 
-    [GeneratedRegex(@"^\| `((?:GET|POST) \S+)`", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| `((?:GET|POST|DELETE) \S+)`", RegexOptions.Multiline)]
     private static partial Regex RouteRow();
 }

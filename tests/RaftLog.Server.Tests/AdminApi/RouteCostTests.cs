@@ -22,6 +22,17 @@ public sealed class RouteCostTests
             "discardCorruptRanges" =>
                 $$"""{"ranges":[{{Repeat(Values / 3, static i => $$"""{"firstOffset":{{i}},"endOffset":{{i}} }""")}}]}""",
             "moveOffsets" => $$"""{"topic":"t","to":"start","partitions":[{{Repeat(Values, static _ => "0")}}]}""",
+            "alterTopicConfigs" => $$"""{"set":{{{Repeat(Values, static i => $"\"c{i}\":\"x\"")}} } }""",
+            "addPartitions" => """{"count":2147483647}""",
+            "trimTopic" => $$"""{"before":"end","partitions":[{{Repeat(Values, static _ => "0")}}]}""",
+            "createUser" => $$"""{"name":"u","password":"{{new string('p', 1024)}}"}""",
+            "setPassword" => $$"""{"password":"{{new string('p', 8_000_000)}}"}""",
+            "createAcls" or "deleteAcls" =>
+                $$"""{"acls":[{{Repeat(Values / 5, static _ => """{"principal":"User:u","operation":"read","resourceType":"topic","resourceName":"t"}""")}}]}""",
+            "alterQuotas" =>
+                $$"""{"entity":[{"type":"user","name":"u"}],"set":{{{Repeat(Values, static i => $"\"q{i}\":1")}} } }""",
+            "abortTransaction" => "{}",
+            "reassignPartition" => $$"""{"replicas":[{{Repeat(Values, static _ => "1")}}]}""",
             _ => throw new ArgumentException($"Add the largest body of {operation}."),
         };
 
@@ -34,8 +45,11 @@ public sealed class RouteCostTests
         await cluster.CreateAsync("t");
         await cluster.CommitAsync("g", "t", 0);
         await cluster.ProduceAsync("t", 0, Batches.Of(new string('x', 500_000)));
+        await cluster.InitProducerAsync("x");
         List<(string Route, HttpStatusCode Status, long AllocatedMiB, int ResponseKiB, double CpuSeconds)> costs = [];
-        foreach (var route in ApiRoutes.All)
+
+        // A deletion has no body and no size parameter, and would remove what the other routes need.
+        foreach (var route in ApiRoutes.All.Where(static route => route.Method != "DELETE"))
         {
             var body = route.Body is null ? null : LargestBody(route.Operation);
             var (allocated, cpuTime) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
@@ -74,6 +88,8 @@ public sealed class RouteCostTests
                     "{topic}" => "t",
                     "{group}" => "g",
                     "{partition}" => "0",
+                    "{user}" => "u",
+                    "{transactionalId}" => "x",
                     "{broker}" => "1",
                     _ => segment,
                 }

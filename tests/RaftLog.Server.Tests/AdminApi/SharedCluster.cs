@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
@@ -61,6 +62,13 @@ public sealed class SharedCluster : IAsyncLifetime
             ErrorCode.None,
             await Kafka.ErrorAsync<ProduceResponse>(Batches.Produce(topic, partition, batch), 9)
         );
+
+    internal async Task<ProducerIdentity> InitProducerAsync(string transactionalId)
+    {
+        await Kafka.RoundTripAsync<FindCoordinatorResponse>(TransactionRequests.Find(transactionalId), 4);
+        var response = await Kafka.RoundTripAsync<InitProducerIdResponse>(TransactionRequests.Init(transactionalId), 4);
+        return new(response.ProducerId, response.ProducerEpoch);
+    }
 
     /// <summary>Commits these offsets for a group, starting at partition 0.</summary>
     internal async Task CommitAsync(string group, string topic, params long[] offsets)
