@@ -1,4 +1,5 @@
 const timeoutMs = 20_000;
+const unknownOutcome = ' The change may still have been applied, so check before you retry.';
 
 /** A failed request, with the broker's error message if there was a response. */
 export class Problem extends Error {
@@ -26,8 +27,17 @@ export function post<T>(path: string, body: object): Promise<T> {
         body: JSON.stringify(body),
         signal: AbortSignal.timeout(2 * timeoutMs),
     };
-    const outcomeWarning = 'dryRun' in body && body.dryRun ? '' : ' The change may still have been applied, so check before you retry.';
+    const outcomeWarning = 'dryRun' in body && body.dryRun ? '' : unknownOutcome;
     return send(path, request, `The broker did not respond.${outcomeWarning}`);
+}
+
+export function remove(path: string): Promise<unknown> {
+    return send(path, { method: 'DELETE', signal: AbortSignal.timeout(2 * timeoutMs) }, `The broker did not respond.${unknownOutcome}`);
+}
+
+/** Builds an API path from unescaped segments. */
+export function pathOf(...segments: (string | number)[]): string {
+    return segments.map(encodeURIComponent).join('/');
 }
 
 /** Rejects only with a {@link Problem}. */

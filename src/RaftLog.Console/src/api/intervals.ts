@@ -21,6 +21,8 @@ export const pollInterval = {
     groups: (count: number) => count / 3,
     /** Coordinators also scan the groups' offsets, and leaders return the end offsets. */
     lags: (count: number) => 2 * count,
+    /** A broker sorts `count` users, ACLs, quotas, transactions or reassignments. */
+    items: (count: number) => count,
     /** One fetch per partition. Whole batches are read, even if few of their records are shown. */
     records: (count: number, bytes: number) => 200 * count + bytes / 500,
 };

@@ -88,6 +88,7 @@ export interface TopicSummary {
 }
 
 export interface Topic extends PartialResponse {
+    id: string;
     summary: TopicSummary;
     partitions: Partition[];
 }
@@ -118,6 +119,7 @@ export interface Config {
     name: string;
     value: string | null;
     source: 'topic' | 'broker' | 'cluster' | 'file' | 'default';
+    isReadOnly: boolean;
     isSensitive: boolean;
     documentation: string | null;
 }

@@ -2,13 +2,16 @@ import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import { Poll } from '../api/poll';
 import type { Config, PartialResponse } from '../api/shapes';
+import { Actions, rowActions } from '../parts/actions';
 import { renderResponse, dataWarnings } from '../parts/response';
 import { empty, filterBox, tag, toggle } from '../parts/blocks';
 import { Page } from '../parts/page';
 import { pagedTable, type Table } from '../parts/table';
 import { parameter } from '../shell/route';
+import { meaningOf } from '../text/config';
 import { visible } from '../text/decode';
-import { bytes, duration, unknown } from '../text/format';
+import { unknown } from '../text/format';
+import { EditConfigDialog, resetConfigDialog } from './edit-config';
 
 const sources = { topic: 'This topic', broker: 'This broker', cluster: 'Cluster default', file: 'broker.yaml', default: 'Default' };
 
@@ -32,10 +35,12 @@ const configs: Table<Config> = {
 export class Configs extends Page {
     /** The topic's or the broker's path in the API. */
     @property() owner = '';
+    @property({ type: Boolean }) editable = false;
 
     readonly #configs = new Poll<{ items: Config[] } & Partial<PartialResponse>>(this, () => `${this.owner}/configs`, {
         intervalMs: () => 5000,
     });
+    readonly #actions = new Actions(this, this.#configs);
 
     protected override render() {
         const isDefault = (config: Config) => config.source === 'default';
@@ -45,9 +50,20 @@ export class Configs extends Page {
             items.filter(isWanted).sort((a, b) => Number(isDefault(a)) - Number(isDefault(b)) || a.name.localeCompare(b.name));
         return html`
             <div class="toolbar">${filterBox('Search configs')} ${toggle('Hide defaults', 'set')}</div>
-            ${dataWarnings(this.#configs)}
-            <div class="card">${renderResponse(this.#configs, ({ items }) => pagedTable(configs, rows(items)))}</div>
+            ${dataWarnings(this.#configs)} ${this.#actions.receipt()}
+            <div class="card">${renderResponse(this.#configs, ({ items }) => pagedTable(this.table(), rows(items)))}</div>
         `;
+    }
+
+    private table(): Table<Config> {
+        if (!this.editable) return configs;
+        const path = `${this.owner}/configs`;
+        const cell = (config: Config) =>
+            rowActions(
+                config.source === 'topic' ? this.#actions.rowButton('Reset', config.name, () => resetConfigDialog(path, config)) : nothing,
+                config.isReadOnly ? nothing : this.#actions.rowButton('Edit', config.name, () => new EditConfigDialog(path, config)),
+            );
+        return { ...configs, columns: [...configs.columns, { title: 'Actions', cell, classes: 'number' }] };
     }
 }
 
@@ -58,10 +74,4 @@ function valueOf({ name, value, isSensitive }: Config) {
         <code>${visible(value)}</code>
         ${meaning ? html`<span class="quiet">${meaning}</span>` : nothing}
     `;
-}
-
-function meaningOf(name: string, value: string): string | undefined {
-    if (value === '9223372036854775807' || (value === '-1' && name.includes('retention'))) return 'no limit';
-    if (!(Number(value) >= 1024)) return undefined;
-    return name.endsWith('.ms') ? duration(Number(value)) : name.endsWith('.bytes') ? bytes(Number(value)) : undefined;
 }

@@ -28,6 +28,9 @@ export abstract class Dialog extends View {
  * request is in flight, because the request cannot be undone.
  */
 export abstract class FormDialog extends Dialog {
+    /** The confirmation message, set after a success. */
+    receipt = '';
+
     @state() protected failure = '';
     @state() private isBusy = false;
 
@@ -35,6 +38,11 @@ export abstract class FormDialog extends Dialog {
 
     /** The text of the button. */
     protected abstract readonly submitLabel: string;
+
+    protected readonly isDestructive: boolean = false;
+
+    /** True if the request changes nothing, so that the user may cancel it. */
+    protected readonly isReadOnly: boolean = false;
 
     protected get isReady(): boolean {
         return true;
@@ -62,19 +70,34 @@ export abstract class FormDialog extends Dialog {
             });
     }
 
+    /**
+     * Parses a form control as a list of non-negative integers.
+     * @param expected Completes the error message "'x' is not …".
+     */
+    protected integers(name: string, expected: string): number[] {
+        const items = this.fieldValue(name)
+            .split(/[\s,]+/)
+            .filter(Boolean);
+        const wrong = items.find((item) => !/^\d+$/.test(item));
+        if (wrong) throw new Problem(400, `'${wrong}' is not ${expected}.`);
+        return items.map(Number);
+    }
+
     protected override render() {
+        const isLocked = this.isBusy && !this.isReadOnly;
+        const tone = this.isDestructive ? 'danger' : '';
         return html`
             <dialog
                 aria-labelledby="dialog-heading"
-                closedby=${this.isBusy ? 'none' : nothing}
-                @cancel=${(event: Event) => this.isBusy && event.preventDefault()}
+                closedby=${isLocked ? 'none' : nothing}
+                @cancel=${(event: Event) => isLocked && event.preventDefault()}
             >
-                <form @submit=${this.submitted} autocomplete="off" spellcheck="false">
+                <form @submit=${this.submitted} @input=${() => this.requestUpdate()} autocomplete="off" spellcheck="false">
                     <h2 id="dialog-heading">${visible(this.heading)}</h2>
                     ${this.fields()} ${this.failure ? notice('bad', visible(this.failure)) : nothing}
                     <div class="actions">
-                        <button type="button" aria-disabled=${this.isBusy} @click=${() => this.isBusy || this.close()}>Cancel</button>
-                        <button class="primary" aria-disabled=${this.isBusy || !this.isReady}>${this.submitLabel}</button>
+                        <button type="button" aria-disabled=${isLocked} @click=${() => isLocked || this.close()}>Cancel</button>
+                        <button class="primary ${tone}" aria-disabled=${this.isBusy || !this.isReady}>${this.submitLabel}</button>
                     </div>
                 </form>
             </dialog>
@@ -98,7 +121,7 @@ export abstract class FormDialog extends Dialog {
     }
 }
 
-export function field(label: string, control: unknown, hint?: string) {
+export function field(label: unknown, control: unknown, hint?: string) {
     return html`
         <label class="field">
             <span>${label}</span>

@@ -9,8 +9,13 @@ import '../pages/groups/group';
 import '../pages/groups/list';
 import '../pages/overview';
 import '../pages/raft';
+import '../pages/reassignments/list';
+import '../pages/security/acls';
+import '../pages/security/quotas';
+import '../pages/security/users';
 import '../pages/topics/list';
 import '../pages/topics/topic';
+import '../pages/transactions';
 import { empty } from '../parts/blocks';
 import type { Icon } from '../parts/icons';
 import { heading } from '../parts/page';
@@ -27,10 +32,15 @@ export const sections: readonly Section[] = [
     { name: 'overview', title: 'Overview', key: 'o' },
     { name: 'topics', title: 'Topics', key: 't' },
     { name: 'groups', title: 'Groups', key: 'g' },
+    { name: 'transactions', title: 'Transactions', key: 'x' },
     { name: 'brokers', title: 'Brokers', key: 'b' },
+    { name: 'reassignments', title: 'Reassignments', key: 'm' },
     { name: 'raft', title: 'Raft', key: 'r' },
     { name: 'disks', title: 'Disks', key: 'd' },
     { name: 'events', title: 'Events', key: 'e' },
+    { name: 'users', title: 'Users', key: 'u' },
+    { name: 'acls', title: 'ACLs', key: 'a' },
+    { name: 'quotas', title: 'Quotas', key: 'q' },
 ];
 
 /** Each topic, group or broker gets a new element, so that the previous page's data never appears under the new name. */
@@ -52,6 +62,16 @@ export function pageAt([section = 'overview', name, tab = '']: readonly string[]
             return html`<rl-disks></rl-disks>`;
         case 'events':
             return html`<rl-events></rl-events>`;
+        case 'transactions':
+            return html`<rl-transactions></rl-transactions>`;
+        case 'reassignments':
+            return html`<rl-reassignments></rl-reassignments>`;
+        case 'users':
+            return html`<rl-users></rl-users>`;
+        case 'acls':
+            return html`<rl-acls></rl-acls>`;
+        case 'quotas':
+            return html`<rl-quotas></rl-quotas>`;
         default:
             return [heading('Not found'), empty('The console has no such page', html`Go to the <a href="#/">overview</a>.`)];
     }

@@ -38,6 +38,15 @@ export function asText(data: Uint8Array): string {
     return lenient.decode(data);
 }
 
+/** Returns undefined unless the bytes are valid UTF-8. */
+export function asUtf8(data: Uint8Array): string | undefined {
+    try {
+        return strict.decode(data);
+    } catch {
+        return undefined;
+    }
+}
+
 /** Escapes control, invisible and bidirectional characters. */
 export function visible(text: string): string {
     return text.replace(hidden, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);

@@ -63,7 +63,11 @@ export function timeOfDay(epochMs: number): string {
 /** `underReplicated` and `PreparingRebalance` as words. */
 export function words(name: string): string {
     const spaced = name.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-    return spaced.charAt(0).toUpperCase() + spaced.slice(1);
+    return capitalized(spaced);
+}
+
+export function capitalized(text: string): string {
+    return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 export function sum<T>(items: readonly T[], of: (item: T) => Known): number {

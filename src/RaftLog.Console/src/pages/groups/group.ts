@@ -1,16 +1,18 @@
 import { html, nothing } from 'lit';
-import { customElement, property, state } from 'lit/decorators.js';
+import { customElement, property } from 'lit/decorators.js';
 import { History } from '../../api/history';
 import { Poll } from '../../api/poll';
 import type { Group, Member, Position } from '../../api/shapes';
+import { Actions } from '../../parts/actions';
 import { renderResponse, dataWarnings } from '../../parts/response';
-import { card, clipped, figures, link, meter, notice } from '../../parts/blocks';
+import { card, clipped, figures, link, meter } from '../../parts/blocks';
 import '../../parts/chart';
 import { heading, Page } from '../../parts/page';
 import { numbers, pagedTable, type Table } from '../../parts/table';
 import { visible } from '../../text/decode';
 import { compact, count, largest, unknown } from '../../text/format';
 import { ExplainDialog } from '../explain';
+import { deleteGroupDialog, DeleteOffsetsDialog } from './delete';
 import { groupStatus } from './list';
 import { ResetOffsetsDialog } from './reset';
 
@@ -38,12 +40,12 @@ const members: Table<Member> = {
 @customElement('rl-group')
 export class GroupPage extends Page {
     @property() name = '';
-    @state() private receipt = '';
 
     readonly #lags = new History<'lag'>();
     readonly #group = new Poll<Group>(this, () => `groups/${encodeURIComponent(this.name)}`, {
         onResponse: ({ lag }) => this.#lags.add({ lag }),
     });
+    readonly #actions = new Actions(this, this.#group);
 
     protected override render() {
         const group = this.#group.value;
@@ -51,12 +53,12 @@ export class GroupPage extends Page {
         const actions = [
             // Also offered while the coordinator is unavailable, which is one possible cause of lag.
             group || this.#group.problem?.isRetriable ? html`<button @click=${explain}>Explain the lag</button>` : nothing,
-            group?.positions.length ? html`<button @click=${() => this.resetOffsets(group)}>Reset offsets</button>` : nothing,
+            group ? this.changeButtons(group) : nothing,
         ];
         return [
             heading(this.name, { up: 'Groups', beside: group && groupStatus(group.state), actions }),
             dataWarnings(this.#group),
-            this.receipt ? notice('good', this.receipt) : nothing,
+            this.#actions.receipt(),
             renderResponse(this.#group, (value) => this.content(value)),
         ];
     }
@@ -81,11 +83,13 @@ export class GroupPage extends Page {
         ];
     }
 
-    private async resetOffsets(group: Group): Promise<void> {
-        const dialog = new ResetOffsetsDialog(group.id, [...new Set(group.positions.map((position) => position.topic))]);
-        await dialog.show();
-        this.receipt = dialog.receipt;
-        await this.#group.refresh();
+    private changeButtons({ id, positions }: Group) {
+        const topics = [...new Set(positions.map((position) => position.topic))];
+        const offsetButtons = [
+            this.#actions.button('Reset offsets', () => new ResetOffsetsDialog(id, topics)),
+            this.#actions.button('Delete offsets', () => new DeleteOffsetsDialog(id, topics)),
+        ];
+        return [topics.length > 0 ? offsetButtons : nothing, this.#actions.button('Delete', () => deleteGroupDialog(id), ['groups'])];
     }
 }
 

@@ -2,6 +2,7 @@ import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import { pollInterval } from '../../api/intervals';
 import type { GroupSummary } from '../../api/shapes';
+import { Actions } from '../../parts/actions';
 import { dataWarnings } from '../../parts/response';
 import { choice, clipped, empty, filterBox, link, meter, status, type Options } from '../../parts/blocks';
 import { Listing } from '../../parts/listing';
@@ -28,6 +29,7 @@ export class GroupsPage extends Page {
         () => ({ topic: this.topic, state: parameter('state') }),
         { intervalMs: ({ total = 0 }) => this.intervalMs(total) },
     );
+    readonly #actions = new Actions(this);
 
     /** With a filter, the total does not reveal how many groups were scanned. */
     private intervalMs(total: number): number {
@@ -38,7 +40,7 @@ export class GroupsPage extends Page {
     protected override render() {
         const groups = groupTable(this.#groups.value?.items ?? [], this.topic);
         return html`
-            ${this.topic ? nothing : heading('Groups')}
+            ${this.topic ? nothing : heading('Groups')} ${this.#actions.receipt()}
             <div class="toolbar">${filterBox('Search groups')} ${choice('State', 'state', states)}</div>
             ${dataWarnings(this.#groups)}
             ${this.#groups.show('group', parameter('state') ? { ...groups, empty: empty('No group is in this state') } : groups)}

@@ -1,9 +1,10 @@
 import { html, nothing } from 'lit';
-import { customElement, state } from 'lit/decorators.js';
-import { post, Problem } from '../../api/client';
+import { customElement } from 'lit/decorators.js';
+import { post, type Problem } from '../../api/client';
 import type { OffsetReset } from '../../api/shapes';
 import { notice, options, type Options } from '../../parts/blocks';
-import { field, FormDialog } from '../../parts/dialog';
+import { field } from '../../parts/dialog';
+import { change, PreviewDialog } from '../../parts/preview';
 import { table, type Table } from '../../parts/table';
 import { visible } from '../../text/decode';
 import { count, plural, sum, unknown } from '../../text/format';
@@ -15,9 +16,6 @@ const targets: Options = [
     ['offset', 'Offset'],
     ['shift', 'Shift by'],
 ];
-
-/** The delay before retrying a preview that is temporarily blocked, for example by consumers that are still stopping. */
-const retryMs = 2000;
 
 const changes: Table<OffsetReset['partitions'][number]> = {
     label: 'Preview',
@@ -31,15 +29,8 @@ const changes: Table<OffsetReset['partitions'][number]> = {
 
 /** Resets a group's offsets in one topic. The user must first see the result of a dry run. */
 @customElement('rl-reset-offsets')
-export class ResetOffsetsDialog extends FormDialog {
-    /** The confirmation message, set after a successful reset. */
-    receipt = '';
-
+export class ResetOffsetsDialog extends PreviewDialog<OffsetReset> {
     protected override readonly submitLabel = 'Reset';
-
-    @state() private to = 'start';
-    @state() private preview?: OffsetReset;
-    #previews = 0;
 
     constructor(
         private readonly group: string,
@@ -56,10 +47,12 @@ export class ResetOffsetsDialog extends FormDialog {
         return this.preview?.obstacle === null;
     }
 
-    protected override firstUpdated(): void {
-        super.firstUpdated();
-        this.addEventListener('input', () => this.restartPreview());
-        void this.restartPreview();
+    private get to(): string {
+        return this.fieldValue('to');
+    }
+
+    protected override isBlocked({ obstacle }: OffsetReset): boolean {
+        return obstacle !== null;
     }
 
     protected override fields() {
@@ -97,59 +90,21 @@ export class ResetOffsetsDialog extends FormDialog {
         return this.to === 'shift' ? field('Records', html`<input name="value" placeholder="-100" />`) : html`<span></span>`;
     }
 
-    private async restartPreview(): Promise<void> {
-        const generation = ++this.#previews;
-        this.to = this.fieldValue('to');
-        this.preview = undefined;
-        this.failure = '';
-        await this.updateComplete;
-        await this.loadPreview(generation);
-    }
-
-    /** If several previews are in flight, only the latest is shown. */
-    private async loadPreview(generation: number): Promise<void> {
-        const isLatest = () => generation === this.#previews && this.isConnected;
-        const again = () => setTimeout(() => isLatest() && this.loadPreview(generation), retryMs);
-        try {
-            const request = this.request();
-            const reset = request && (await this.send({ ...request, dryRun: true }));
-            if (!reset || !isLatest()) return;
-            [this.preview, this.failure] = [reset, ''];
-            if (reset.obstacle) again();
-        } catch (error) {
-            if (!(error instanceof Problem)) throw error;
-            if (!isLatest()) return;
-            this.failure = error.message;
-            if (error.isRetriable) again();
-        }
-    }
-
-    /** Returns undefined while the form is incomplete. */
-    private request(): object | undefined {
+    protected override request(): object | undefined {
         const typed = this.fieldValue('value').replace(/[\s,]/g, '');
         const needsValue = this.to !== 'start' && this.to !== 'end';
         if (needsValue && /^[-+]?$/.test(typed)) return undefined;
-        const partitions = this.fieldValue('partitions')
-            .split(/[\s,]+/)
-            .filter(Boolean);
-        const wrong = partitions.find((partition) => !/^\d+$/.test(partition));
-        if (wrong)
-            throw new Problem(400, `'${wrong}' is not a partition number. Enter a list such as 0, 2, or leave the field empty for all.`);
         return {
             topic: this.fieldValue('topic'),
-            partitions: partitions.length > 0 ? partitions.map(Number) : undefined,
+            partitions: this.selectedPartitions(),
             to: this.to,
             value: !needsValue ? undefined : this.to === 'time' ? Date.parse(typed) : typed,
         };
     }
 
-    private send(request: object): Promise<OffsetReset> {
+    protected override send(request: object): Promise<OffsetReset> {
         return post(`groups/${encodeURIComponent(this.group)}/offsets`, request);
     }
-}
-
-function change(before: string, after: string) {
-    return html`<span class="quiet">${before} →</span> ${after}`;
 }
 
 function effectOf({ partitions }: OffsetReset): string {

@@ -2,16 +2,18 @@ import { html, nothing } from 'lit';
 import { customElement, property, state } from 'lit/decorators.js';
 import { pollInterval } from '../../api/intervals';
 import type { LogRecord, Partition, Records } from '../../api/shapes';
+import { Actions } from '../../parts/actions';
 import { dataWarnings } from '../../parts/response';
-import { choice, empty, status, valueOf, type Options } from '../../parts/blocks';
+import { choice, empty, status, toggle, valueOf, type Options } from '../../parts/blocks';
 import { icon } from '../../parts/icons';
 import { Listing } from '../../parts/listing';
 import { Page } from '../../parts/page';
 import type { Table } from '../../parts/table';
 import { parameter, updateQuery, type Query } from '../../shell/route';
 import { bytes, localTime, plural, timestamp } from '../../text/format';
+import { ExportDialog } from './export';
 import { payloadPreview } from './payload';
-import { idOf } from './record';
+import { hasInternalFormat, idOf, internalFormat } from './record';
 
 const starts: Options = [
     ['', 'Newest first'],
@@ -34,11 +36,21 @@ export class RecordBrowser extends Page {
 
     @state() private isHoveredOrFocused = false;
 
-    readonly #records = new Listing<LogRecord, Records>(this, () => `topics/${encodeURIComponent(this.topic)}/records`, seek, {
-        intervalMs: ({ scannedBytes }) => pollInterval.records(parameter('partition') ? 1 : this.partitions.length, scannedBytes),
-        repeats: () => this.isLive,
-        version: () => this.logVersion,
-    });
+    readonly #records = new Listing<LogRecord, Records>(
+        this,
+        () => `topics/${encodeURIComponent(this.topic)}/records`,
+        () => this.filters,
+        {
+            intervalMs: ({ scannedBytes }) => pollInterval.records(parameter('partition') ? 1 : this.partitions.length, scannedBytes),
+            repeats: () => this.isLive,
+            version: () => this.logVersion,
+        },
+    );
+    readonly #actions = new Actions(this);
+
+    private get filters(): Query {
+        return { ...seek(), internalFormat: internalFormat(this.topic) };
+    }
 
     /** A fetch wakes a quiesced Raft group; reporting offsets does not. So an idle topic is fetched again only if data was missing. */
     private get logVersion(): string | undefined {
@@ -79,12 +91,14 @@ export class RecordBrowser extends Page {
                 />
                 ${choice('Partition', 'partition', this.partitionOptions(), clearPage)}
                 ${choice('Show', 'from', starts, { ...clearPage, at: null })} ${startBox()}
+                ${hasInternalFormat(this.topic) ? toggle('Raw bytes', 'raw') : nothing}
                 <div class="actions">
                     ${this.awaitsTransaction ? status('quiet', 'An open transaction holds back newer records') : nothing}
                     ${this.isLive && !problem ? status('accent', 'Live') : html`<button @click=${() => this.#records.refresh()}>Refresh</button>`}
+                    ${value ? this.#actions.button('Export', () => new ExportDialog(this.topic, this.filters)) : nothing}
                 </div>
             </div>
-            ${dataWarnings(this.#records)}
+            ${dataWarnings(this.#records)} ${this.#actions.receipt()}
             ${this.#records.show('record', this.table(searched), parameter('q') ? searched : plural(value?.items.length ?? 0, 'record'))}
         `;
     }
@@ -96,6 +110,7 @@ export class RecordBrowser extends Page {
     }
 
     private table(searched: string): Table<LogRecord> {
+        const isJson = internalFormat(this.topic) !== null;
         return {
             label: 'Records',
             key: idOf,
@@ -103,9 +118,9 @@ export class RecordBrowser extends Page {
                 { title: 'Offset', cell: opener },
                 { title: 'Partition', cell: (record) => record.partition, classes: 'number minor' },
                 { title: 'Time', cell: (record) => timestamp(record.timestamp), classes: 'quiet minor' },
-                { title: 'Key', cell: (record) => payloadPreview(record.key), classes: 'name minor' },
-                { title: 'Value', cell: (record) => payloadPreview(record.value), classes: 'fill most' },
-                { title: 'Size', cell: (record) => bytes(record.value?.size), classes: 'number quiet minor' },
+                { title: 'Key', cell: (record) => payloadPreview(record.key), classes: isJson ? 'fill' : 'name minor' },
+                { title: 'Value', cell: (record) => payloadPreview(record.value), classes: isJson ? 'fill' : 'fill most' },
+                { title: isJson ? 'JSON size' : 'Size', cell: (record) => bytes(record.value?.size), classes: 'number quiet minor' },
             ],
             below: (record) => isOpen(record) && html`<rl-record .topic=${this.topic} .record=${record}></rl-record>`,
             empty: this.nothingFound(searched),

@@ -4,7 +4,7 @@ import { Poll } from '../../api/poll';
 import type { LogRecord, Produced, Records } from '../../api/shapes';
 import { notice } from '../../parts/blocks';
 import { View } from '../../parts/view';
-import { href, queryString } from '../../shell/route';
+import { href, parameter, queryString } from '../../shell/route';
 import { count, timestamp } from '../../text/format';
 import { payloadPreview } from './payload';
 
@@ -20,6 +20,20 @@ export function recordHref(topic: string, record: Produced): string {
     return href(['topics', topic], { partition: record.partition, from: 'offset', at: record.offset, open: idOf(record) });
 }
 
+export function isTruncated({ key, value, headers }: LogRecord): boolean {
+    return [key, value, ...headers.flatMap((header) => [header.key, header.value])].some((part) => part?.isTruncated);
+}
+
+/** True for the internal topics whose records the broker can convert to JSON. */
+export function hasInternalFormat(topic: string): boolean {
+    return topic === '__consumer_offsets' || topic === '__transaction_state';
+}
+
+/** The value of the API parameter `internalFormat`. */
+export function internalFormat(topic: string): 'json' | null {
+    return hasInternalFormat(topic) && !parameter('raw') ? 'json' : null;
+}
+
 /** One record, in full. */
 @customElement('rl-record')
 export class RecordView extends View {
@@ -30,7 +44,8 @@ export class RecordView extends View {
 
     protected override render() {
         // If compaction has removed the record, the response holds the next record instead.
-        const record = this.#whole.value?.items.find((one) => idOf(one) === idOf(this.record)) ?? this.record;
+        const loaded = this.#whole.isOutdated ? undefined : this.#whole.value;
+        const record = loaded?.items.find((one) => idOf(one) === idOf(this.record)) ?? this.record;
 
         return html`
             <p class="quiet">
@@ -49,9 +64,10 @@ export class RecordView extends View {
     }
 
     private pathOfWhole(): string | undefined {
-        const { partition, offset, key, value, headers } = this.record;
-        if (![key, value, ...headers.flatMap((header) => [header.key, header.value])].some((part) => part?.isTruncated)) return undefined;
-        return `topics/${encodeURIComponent(this.topic)}/records${queryString({ partition, offset, limit: 1, valueBytes: shownBytesMax })}`;
+        if (!isTruncated(this.record)) return undefined;
+        const { partition, offset } = this.record;
+        const query = { partition, offset, limit: 1, valueBytes: shownBytesMax, internalFormat: internalFormat(this.topic) };
+        return `topics/${encodeURIComponent(this.topic)}/records${queryString(query)}`;
     }
 }
 

@@ -2,6 +2,7 @@ import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
 import { pollInterval } from '../../api/intervals';
 import type { TopicSummary } from '../../api/shapes';
+import { Actions } from '../../parts/actions';
 import { dataWarnings } from '../../parts/response';
 import { empty, filterBox, link, meter, tag, toggle } from '../../parts/blocks';
 import { icon } from '../../parts/icons';
@@ -21,11 +22,12 @@ export class TopicsPage extends Page {
         () => ({ internal: parameter('internal') && 'true' }),
         { intervalMs: ({ items }) => pollInterval.replicas(scannedPartitions(items)) },
     );
+    readonly #actions = new Actions(this);
 
     protected override render() {
         const create = html`<button class="primary" @click=${() => new CreateTopicDialog().show()}>${icon('plus')}Create a topic</button>`;
         return html`
-            ${heading('Topics', { actions: create })}
+            ${heading('Topics', { actions: create })} ${this.#actions.receipt()}
             <div class="toolbar">${filterBox('Search topics')} ${toggle('Internal topics', 'internal')}</div>
             ${dataWarnings(this.#topics)} ${this.#topics.show('topic', topicTable(this.#topics.value?.items ?? []))}
         `;

@@ -3,6 +3,7 @@ import { customElement, property, state } from 'lit/decorators.js';
 import { pollInterval } from '../../api/intervals';
 import { Poll } from '../../api/poll';
 import type { Partition, Produced, Topic } from '../../api/shapes';
+import { Actions, rowActions } from '../../parts/actions';
 import { renderResponse, dataWarnings } from '../../parts/response';
 import { card, figures, link, meter, notice } from '../../parts/blocks';
 import { icon } from '../../parts/icons';
@@ -13,10 +14,14 @@ import '../configs';
 import { ExplainDialog } from '../explain';
 import '../groups/list';
 import { placement, raftColumns, replicaLegend } from '../partitions';
+import { ReassignDialog } from '../reassignments/reassign';
 import '../records/browser';
 import { ProduceDialog } from '../records/produce';
 import { recordHref } from '../records/record';
+import { AddPartitionsDialog } from './add-partitions';
+import { deleteTopicDialog } from './delete';
 import { topicStatus } from './list';
+import { TrimDialog } from './trim';
 
 @customElement('rl-topic')
 export class TopicPage extends Page {
@@ -25,6 +30,7 @@ export class TopicPage extends Page {
     @state() private produced?: Produced;
 
     readonly #topic = new Poll<Topic>(this, () => this.path, { intervalMs: ({ partitions }) => pollInterval.replicas(partitions.length) });
+    readonly #actions = new Actions(this, this.#topic);
 
     private get path(): string {
         return `topics/${encodeURIComponent(this.name)}`;
@@ -32,13 +38,11 @@ export class TopicPage extends Page {
 
     protected override render() {
         const summary = this.#topic.value?.summary;
-        const actions =
-            summary && !summary.isInternal
-                ? html`<button class="primary" @click=${() => this.produce(summary.partitions)}>${icon('plus')}Produce a record</button>`
-                : nothing;
+        const actions = this.#topic.value && !summary?.isInternal ? this.changeButtons(this.#topic.value) : nothing;
         return [
             heading(this.name, { up: 'Topics', beside: summary && topicStatus(summary), actions }),
             dataWarnings(this.#topic),
+            this.#actions.receipt(),
             this.produced ? this.receipt(this.produced) : nothing,
             renderResponse(this.#topic, (topic) => [
                 figures(
@@ -54,17 +58,26 @@ export class TopicPage extends Page {
         ];
     }
 
+    private changeButtons(topic: Topic) {
+        return [
+            this.#actions.button('Add partitions', () => new AddPartitionsDialog(topic.summary)),
+            this.#actions.button('Trim', () => new TrimDialog(topic)),
+            this.#actions.button('Delete', () => deleteTopicDialog(topic), ['topics']),
+            html`<button class="primary" @click=${() => this.produce(topic.summary.partitions)}>${icon('plus')}Produce a record</button>`,
+        ];
+    }
+
     private content({ partitions }: Topic) {
         switch (this.tab) {
             case 'partitions':
                 return html`
                     ${card('Replica placement', placement(partitions), replicaLegend())}
-                    <div class="card">${pagedTable(partitionTable(partitions), partitions)}</div>
+                    <div class="card">${pagedTable(partitionTable(partitions, this.#actions), partitions)}</div>
                 `;
             case 'groups':
                 return html`<rl-groups .topic=${this.name}></rl-groups>`;
             case 'configs':
-                return html`<rl-configs .owner=${this.path}></rl-configs>`;
+                return html`<rl-configs .owner=${this.path} editable></rl-configs>`;
             default:
                 return html`<rl-records .topic=${this.name} .partitions=${partitions}></rl-records>`;
         }
@@ -88,7 +101,8 @@ export class TopicPage extends Page {
     }
 }
 
-function partitionTable(partitions: readonly Partition[]): Table<Partition> {
+function partitionTable(partitions: readonly Partition[], actions: Actions): Table<Partition> {
+    const reassignButton = (one: Partition) => actions.rowButton('Reassign', `partition ${one.partition}`, () => new ReassignDialog(one));
     const most = largest(partitions, (one) => one.bytes);
     return {
         label: 'Partitions',
@@ -115,7 +129,7 @@ function partitionTable(partitions: readonly Partition[]): Table<Partition> {
                 classes: 'minor',
                 cell: (one) => meter(bytes(one.bytes), one.bytes, most),
             }),
-            { title: 'Diagnosis', cell: explainButton },
+            { title: 'Actions', cell: (one) => rowActions(explainButton(one), reassignButton(one)), classes: 'number' },
         ],
     };
 }

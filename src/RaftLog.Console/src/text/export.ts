@@ -1,0 +1,67 @@
+/** The file formats of a record export. */
+
+import type { Bytes, LogRecord } from '../api/shapes';
+import { asUtf8, fromBase64 } from './decode';
+
+export interface ExportFormat {
+    readonly extension: string;
+    readonly mediaType: string;
+    readonly header: string;
+    readonly line: (topic: string, record: LogRecord) => string;
+}
+
+/** The lossless format that `raftlog produce --format json` reads. */
+export const jsonLines: ExportFormat = {
+    extension: 'jsonl',
+    mediaType: 'application/jsonl',
+    header: '',
+    line(topic, record) {
+        const origin = JSON.stringify({ topic, partition: record.partition });
+        const content = JSON.stringify({
+            timestamp: timeOf(record),
+            ...fieldOf('key', record.key),
+            ...fieldOf('value', record.value),
+            headers: headersOf(record),
+        });
+        // The offset is inserted as text, because it can exceed the precision of a JavaScript number.
+        return `${origin.slice(0, -1)},"offset":${record.offset},${content.slice(1)}\n`;
+    },
+};
+
+/** RFC 4180, with a byte order mark so that spreadsheets detect UTF-8. */
+export const csv: ExportFormat = {
+    extension: 'csv',
+    mediaType: 'text/csv',
+    header: '\ufefftopic,partition,offset,timestamp,key,value,headers,keyBase64,valueBase64\r\n',
+    line(topic, record) {
+        const { key, keyBase64 } = fieldOf('key', record.key);
+        const { value, valueBase64 } = fieldOf('value', record.value);
+        const headers = record.headers.length > 0 ? JSON.stringify(headersOf(record)) : null;
+        const texts = [key, value, headers, keyBase64, valueBase64].map(cell);
+        return `${[cell(topic), record.partition, record.offset, timeOf(record), ...texts].join()}\r\n`;
+    },
+};
+
+/** Valid UTF-8 goes in the field `name`, and other bytes in `nameBase64`. */
+function fieldOf(name: string, part: Bytes | null): Record<string, string | null> {
+    if (!part) return { [name]: null };
+    const text = asUtf8(fromBase64(part.base64));
+    return text === undefined ? { [`${name}Base64`]: part.base64 } : { [name]: text };
+}
+
+function headersOf({ headers }: LogRecord) {
+    return headers.map(({ key, value }) => ({ ...fieldOf('key', key), ...fieldOf('value', value) }));
+}
+
+/** Returns null for a timestamp that is absent or beyond the year 9999. */
+function timeOf({ timestamp }: LogRecord): string | null {
+    const time = new Date(Number(timestamp));
+    return time.getTime() >= 0 && time.getUTCFullYear() <= 9999 ? time.toISOString() : null;
+}
+
+/** A leading apostrophe keeps a spreadsheet from evaluating a producer's text as a formula. Null is an unquoted empty cell. */
+function cell(text: string | null | undefined): string {
+    if (text == null) return '';
+    const isFormula = /^(\s*[=+\-@]|[\t\r])/.test(text) && !/^-\d+(\.\d+)?$/.test(text);
+    return `"${isFormula ? "'" : ''}${text.replaceAll('"', '""')}"`;
+}
