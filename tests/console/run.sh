@@ -43,5 +43,6 @@ is_current() {
   check "the built files are those of the sources" is_current
   finish
   node "$here/acceptance.js" "$broker"
+  node "$here/management.js" "$broker"
 } 2>&1 | tee "$work/printed" | grep --line-buffered -v '^[0-9]* passed, '
-add_up 2 "$work/printed"
+add_up 3 "$work/printed"

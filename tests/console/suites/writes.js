@@ -124,6 +124,12 @@ export async function writes({ tab, kafka, admin, send }) {
         assert.ok(await dialog.getByRole('button', { name: 'Reset' }).isEnabled());
     });
 
+    await check('without an authorizer, the ACL page says so and offers no change', tab, async () => {
+        await tab.go('acls');
+        await sees(tab, 'ACLs are disabled.');
+        assert.equal(await tab.getByRole('button', { name: 'Create ACLs' }).count(), 0);
+    });
+
     await check('offsets: an active group cannot be reset, and the preview says why', tab, async () => {
         await tab.go('groups/watchers');
         await click(tab, 'Reset offsets');
