@@ -226,16 +226,20 @@ public sealed class SimulatedDisk : IDisk
         }
     }
 
+    /// <summary>A folder that cannot be listed, and whose files appear to be missing, as after EACCES.</summary>
+    public string? DeniedDirectory { get; set; }
+
     /// <inheritdoc/>
     public bool FileExists(string path)
     {
         DiskPath.Check(path);
         lock (_gate)
-            return _tree.Find(path) is SimulatedFile;
+            return _tree.Find(path) is SimulatedFile && DiskPath.DirectoryOf(path) != DeniedDirectory;
     }
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> ListFiles(string directory) => Names<SimulatedFile>(directory);
+    public IReadOnlyList<string> ListFiles(string directory) =>
+        directory == DeniedDirectory ? throw Refused(directory, "permission denied") : Names<SimulatedFile>(directory);
 
     /// <inheritdoc/>
     public IReadOnlyList<string> ListDirectories(string directory) => Names<SimulatedDirectory>(directory);

@@ -66,12 +66,19 @@ internal sealed class WalFile : IDisposable
     }
 
     /// <summary>True if the directory has a WAL, or should have one.</summary>
-    internal static bool IsExpected(IDisk disk) => disk.FileExists(WriteAheadLog.Path) || disk.FileExists(MarkerPath);
+    internal static bool IsExpected(IDisk disk) => !IsMissing(disk, WriteAheadLog.Path) || disk.FileExists(MarkerPath);
+
+    /// <summary>
+    /// True if a file is known not to exist. <see cref="IDisk.FileExists"/> also returns false after EACCES or EIO.
+    /// </summary>
+    /// <exception cref="DiskException">The file's folder cannot be read.</exception>
+    internal static bool IsMissing(IDisk disk, string path) =>
+        !disk.FileExists(path) && !disk.ListFiles(DiskPath.DirectoryOf(path)).Contains(DiskPath.NameOf(path));
 
     /// <summary>Returns null if the file is missing, or both copies of its header are corrupt.</summary>
     internal static WalFile? TryOpen(IDisk disk, DiskOpenMode mode)
     {
-        if (!disk.FileExists(WriteAheadLog.Path))
+        if (IsMissing(disk, WriteAheadLog.Path))
             return null;
         var (first, second) = (ReadHeader(disk, 0), ReadHeader(disk, 1));
         var isSecondNewer = first is null || second?.SyncedEnd > first?.SyncedEnd || second?.Start > first?.Start;

@@ -6,13 +6,13 @@ namespace RaftLog.Storage.Log.Wal;
 /// <summary>Copies the WAL's records into their segment files.</summary>
 internal sealed class WalReplay(IDisk disk, WalFile wal, WalScan scan)
 {
-    /// <summary>Writes a segment's records and fsyncs the file. Does nothing if the file was deleted.</summary>
+    /// <summary>Writes a segment's records and fsyncs the file.</summary>
     /// <remarks>
     /// Bytes that the file already shows are written too. After a failed fsync they may exist only in clean pages.
     /// </remarks>
     internal void Replay(string path)
     {
-        if (!scan.Records.ContainsKey(path) || !disk.FileExists(path))
+        if (!scan.Records.ContainsKey(path))
             return;
         using var file = disk.Open(path, DiskOpenMode.ReadWrite);
         foreach (var record in RecordsOf(path, file))

@@ -307,7 +307,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         {
             try
             {
-                if (Disk.FileExists(segment.Path))
+                if (!WalFile.IsMissing(Disk, segment.Path))
                 {
                     var replay = new WalReplay(Disk, file, scan ??= new WalScan(file, file.End));
                     _directory.Reserve.RunWithReserve(() => replay.Replay(segment.Path));

@@ -137,6 +137,17 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void The_records_of_an_inaccessible_folder_stay_in_the_WAL()
+    {
+        var disk = _node.DiskAfterPowerCut();
+        disk.DeniedDirectory = "t-0";
+        var restarted = new WalNode(disk);
+
+        disk.DeniedDirectory = null;
+        restarted.AssertDurable(_logs);
+    }
+
+    [Fact]
     public void A_flipped_bit_is_detected_and_never_undoes_a_truncation()
     {
         _logs[0].Log.TruncateFrom(new LogIndex(2));
