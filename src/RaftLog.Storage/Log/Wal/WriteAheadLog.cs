@@ -34,6 +34,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private readonly Dictionary<string, List<WalSegment>> _segments = new(StringComparer.Ordinal);
     private volatile WalFile? _file;
 
+    // The records found at startup, until all are replayed. The WAL accepts no appends meanwhile.
+    private WalScan? _recovered;
+
     // The space that is kept free so that every segment can be revoked.
     private long _revocationBytes;
     private volatile bool _mustReplaceFile;
@@ -195,7 +198,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         {
             if (_file is not { } file || !_segments.TryGetValue(directory, out var segments))
                 return;
-            Replay(file, segments, scan: null);
+
+            // A failed log knows its durable end when it reopens, so it detects records that the WAL has lost.
+            Replay(file, segments, toleratesCorruption: true);
             try
             {
                 foreach (var segment in segments.Where(static segment => !segment.IsRevoked))
@@ -221,16 +226,15 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     private void Recover(StateJournal journal)
     {
-        WalScan? scan = null;
         if ((_file = WalFile.TryOpen(Disk, DiskOpenMode.ReadWrite)) is { } file)
         {
-            scan = new WalScan(file, _directory.WasStoppedCleanly ? file.End : null);
+            var scan = _recovered = new WalScan(file, _directory.WasStoppedCleanly ? file.End : null);
             file.End = scan.End;
             foreach (var (path, records) in scan.Records)
                 Track(new WalSegment(path, records[0].ChainSeed, sync: null), scan.End);
         }
 
-        var isIntact = scan is { CorruptionEnd: null };
+        var isIntact = _recovered is { CorruptionEnd: null };
         _mustReplaceFile = !isIntact || _file?.Header.Capacity != _options.Bytes;
         WasCorrupt = !isIntact && !_directory.WasStoppedCleanly;
         if (WasCorrupt)
@@ -243,7 +247,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
         if (_file is null)
             DeleteFile();
-        if (TryCheckpoint(scan))
+        if (TryCheckpoint())
             return;
 
         // The file stays until its records are replayed. Its revocations may still be only in the page cache.
@@ -254,13 +258,13 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>False for the metadata log, which offline tools and earlier releases read without the WAL.</summary>
     internal static bool Covers(RaftGroupId group) => group != RaftGroupId.ClusterMetadata;
 
-    private bool TryCheckpoint(WalScan? scan = null)
+    private bool TryCheckpoint()
     {
         try
         {
             do
             {
-                Checkpoint(scan);
+                Checkpoint();
             } while (UsedBytes >= _file?.Header.Capacity / 2);
             _isCheckpointStalled = false;
         }
@@ -274,7 +278,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     }
 
     /// <summary>Makes all current records durable in their segment files, and frees their frames.</summary>
-    private void Checkpoint(WalScan? scan)
+    private void Checkpoint()
     {
         List<WalSegment> segments;
         long end;
@@ -289,7 +293,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         lock (_gate)
         {
             if (_file is { } source)
-                Replay(source, withoutWriter, scan);
+                Replay(source, withoutWriter, toleratesCorruption: false);
+            _recovered = null;
             if (deletesFile)
                 DeleteFile();
             else if (_file is { } file && end > file.Header.Start)
@@ -300,8 +305,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>
     /// Replays the unsynced segments. One segment's failure is thrown only after the others are done.
     /// </summary>
-    private void Replay(WalFile file, List<WalSegment> segments, WalScan? scan)
+    private void Replay(WalFile file, List<WalSegment> segments, bool toleratesCorruption)
     {
+        var scan = _recovered;
         DiskException? failure = null;
         foreach (var segment in segments.Where(static segment => !segment.IsSynced))
         {
@@ -311,6 +317,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
                 {
                     var replay = new WalReplay(Disk, file, scan ??= new WalScan(file, file.End));
                     _directory.Reserve.RunWithReserve(() => replay.Replay(segment.Path));
+                    if (scan.CorruptionEnd is not null && scan != _recovered && !toleratesCorruption)
+                        throw new DiskException(DiskFailure.Io, Path, "a frame is corrupt or cannot be read");
                 }
 
                 segment.IsSynced = true;

@@ -148,6 +148,34 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void A_postponed_replay_does_not_skip_unreadable_frames()
+    {
+        var disk = _node.DiskAfterPowerCut();
+        disk.Inject(new SimulatedFault(DiskOperation.Write, "t-0", Times: int.MaxValue) { Failure = DiskFailure.Full });
+        var restarted = new WalNode(disk);
+        disk.HealFaults();
+        disk.Inject(new SimulatedFault(DiskOperation.Read, WriteAheadLog.Path, Times: int.MaxValue));
+        restarted.Checkpoint();
+        Assert.Throws<StorageFailedException>(() => restarted.Open(0));
+
+        disk.HealFaults();
+        Assert.Equal(_logs[0].Contents(), restarted.Open(0).Contents());
+    }
+
+    [Fact]
+    public void A_checkpoint_keeps_the_unreadable_frames_of_a_failed_segment()
+    {
+        var contents = _logs[0].Contents();
+        _node.Disk.Inject(new SimulatedFault(DiskOperation.SyncData, "t-0"));
+        _node.Disk.Inject(new SimulatedFault(DiskOperation.Read, WriteAheadLog.Path, Times: int.MaxValue));
+        _node.Checkpoint();
+
+        Assert.NotEqual(0, _node.Wal.UsedBytes);
+        _node.Disk.HealFaults();
+        Assert.Equal(contents, new WalNode(_node.DiskAfterPowerCut()).Open(0).Contents());
+    }
+
+    [Fact]
     public void A_flipped_bit_is_detected_and_never_undoes_a_truncation()
     {
         _logs[0].Log.TruncateFrom(new LogIndex(2));
