@@ -247,7 +247,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
         if (_file is null)
             DeleteFile();
-        if (TryCheckpoint())
+
+        // If the first checkpoint cannot write the header, the second one deletes the file.
+        if (TryCheckpoint() || (_recovered is null && TryCheckpoint()))
             return;
 
         // The file stays until its records are replayed. Its revocations may still be only in the page cache.

@@ -175,6 +175,16 @@ public sealed class WriteAheadLogTests
         Assert.Equal(contents, new WalNode(_node.DiskAfterPowerCut()).Open(0).Contents());
     }
 
+    [Theory]
+    [InlineData(DiskOperation.Write)]
+    [InlineData(DiskOperation.SyncData)]
+    public void An_unwritable_WAL_does_not_prevent_startup(DiskOperation operation)
+    {
+        var disk = _node.DiskAfterPowerCut();
+        disk.Inject(new SimulatedFault(operation, WriteAheadLog.Path, Times: int.MaxValue));
+        new WalNode(disk).AssertDurable(_logs);
+    }
+
     [Fact]
     public void A_flipped_bit_is_detected_and_never_undoes_a_truncation()
     {
