@@ -19,7 +19,7 @@ internal sealed class WalFile : IDisposable
     /// <summary>Each header copy has its own disk block.</summary>
     internal const int RingPosition = 2 * BlockwiseRead.BlockBytes;
 
-    private const string TemporaryPath = WriteAheadLog.Path + AtomicFile.TemporarySuffix;
+    internal const string TemporaryPath = WriteAheadLog.Path + AtomicFile.TemporarySuffix;
 
     private readonly IDiskFile _file;
 

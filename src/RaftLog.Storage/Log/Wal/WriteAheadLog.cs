@@ -97,6 +97,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         var wal = new WriteAheadLog(directory, scheduler, options);
         try
         {
+            if (directory.Disk.FileExists(WalFile.TemporaryPath))
+                directory.Disk.DeleteFile(WalFile.TemporaryPath);
             if (WalFile.IsExpected(directory.Disk))
                 wal.Recover(journal);
             return wal;
@@ -235,7 +237,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         }
 
         var isIntact = _recovered is { CorruptionEnd: null };
-        _mustReplaceFile = !isIntact || _file?.Header.Capacity != _options.Bytes;
+        _mustReplaceFile =
+            !isIntact || _file?.Header.Capacity != _options.Bytes || !Disk.FileExists(WalFile.MarkerPath);
         WasCorrupt = !isIntact && !_directory.WasStoppedCleanly;
         if (WasCorrupt)
         {

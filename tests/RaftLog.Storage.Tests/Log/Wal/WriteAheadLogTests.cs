@@ -186,6 +186,19 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void Startup_cleans_up_an_interrupted_creation()
+    {
+        const string Draft = WriteAheadLog.Path + AtomicFile.TemporarySuffix;
+        var disk = _node.DiskAfterPowerCut();
+        disk.DeleteFile(WalFile.MarkerPath);
+        Assert.True(new WalNode(disk).Disk.FileExists(WalFile.MarkerPath));
+
+        disk = _node.DiskAfterPowerCut();
+        disk.Open(Draft, DiskOpenMode.CreateNew).Dispose();
+        Assert.False(new WalNode(disk, walBytes: 0).Disk.FileExists(Draft));
+    }
+
+    [Fact]
     public void A_flipped_bit_is_detected_and_never_undoes_a_truncation()
     {
         _logs[0].Log.TruncateFrom(new LogIndex(2));
