@@ -36,6 +36,8 @@ internal sealed class WalFile : IDisposable
 
     internal long UsedBytes => End - Header.Start;
 
+    internal bool IsHalfFull => 2 * UsedBytes >= Header.Capacity;
+
     /// <summary>Creates an empty WAL; durable on return.</summary>
     internal static WalFile Create(IDisk disk, long capacity, uint salt)
     {

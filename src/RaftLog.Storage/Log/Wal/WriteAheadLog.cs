@@ -171,10 +171,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             // Track the segments first, because even a frame whose fsync fails may reach the disk.
             foreach (var segment in segments)
                 Track(segment, file.End + frame.Length);
-            var wasHalfFull = file.UsedBytes >= file.Header.Capacity / 2;
             try
             {
-                file.Append(frame);
+                Append(file, frame);
             }
             catch (DiskException exception)
             {
@@ -183,8 +182,6 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             }
 
             _idleRounds = 0;
-            if (!wasHalfFull && file.UsedBytes >= file.Header.Capacity / 2)
-                _scheduler.Schedule(this);
             return true;
         }
     }
@@ -209,7 +206,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
                 {
                     var frame = new WalFrame();
                     frame.AddRevocation(segment);
-                    file.Append(frame);
+                    Append(file, frame);
                     segment.IsRevoked = true;
                 }
 
@@ -224,6 +221,14 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
             Untrack(directory);
         }
+    }
+
+    private void Append(WalFile file, WalFrame frame)
+    {
+        var wasHalfFull = file.IsHalfFull;
+        file.Append(frame);
+        if (!wasHalfFull && file.IsHalfFull)
+            _scheduler.Schedule(this);
     }
 
     private void Recover(StateJournal journal)
@@ -270,7 +275,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             do
             {
                 Checkpoint();
-            } while (UsedBytes >= _file?.Header.Capacity / 2);
+            } while (_file is { IsHalfFull: true });
             _isCheckpointStalled = false;
         }
         catch (DiskException exception)

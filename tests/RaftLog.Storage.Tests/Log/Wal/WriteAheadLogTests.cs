@@ -199,6 +199,20 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void A_revocation_that_fills_half_of_the_ring_starts_a_checkpoint()
+    {
+        var node = new WalNode(new SimulatedDisk(2), walBytes: 2 * (_node.Wal.UsedBytes + 1));
+        LogHarness[] logs = [node.Create(0), node.Create(1)];
+        node.Append(logs);
+        node.Append(logs);
+        Assert.Equal(_node.Wal.UsedBytes, node.Wal.UsedBytes);
+
+        logs[0].Roll();
+        node.Flusher.FlushAll();
+        Assert.Equal(0, node.Wal.UsedBytes);
+    }
+
+    [Fact]
     public void A_flipped_bit_is_detected_and_never_undoes_a_truncation()
     {
         _logs[0].Log.TruncateFrom(new LogIndex(2));
