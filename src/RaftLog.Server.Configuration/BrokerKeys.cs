@@ -100,7 +100,7 @@ internal static class BrokerKeys
                     new Optional<long>(new Size(0, 1L << 30)),
                     o => o.WalSize,
                     (o, v) => o.WalSize = v,
-                    "The size of the write-ahead log, which makes small appends of all partitions durable with one fsync. 0 disables it. Null means 64 MiB, at most 1/64 of the volume, created after the first 1,000 small appends."
+                    "The size of the write-ahead log, which makes small appends of all partitions durable with one fsync. 0 disables it; the minimum is otherwise 256 KiB. It is created only while eight times its size is free. Null means 64 MiB, at most 1/64 of the volume, created after the first 1,000 small appends."
                 ),
                 new ValueKey<StorageOptions, bool>(
                     "fairSyncs",

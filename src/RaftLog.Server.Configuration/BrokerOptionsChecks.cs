@@ -106,6 +106,8 @@ public static class BrokerOptionsChecks
         CheckPorts(options, errors);
         AdminChecks.AddErrors(options.Admin, errors);
         CheckTiming(options, errors);
+        if (options.Storage.WalSize is > 0 and < (256 << 10) and var walSize)
+            errors.Add("storage.walSize", $"must be 0 or at least 256KiB, is {walSize} bytes");
         CheckSeeds(options, errors);
         CheckPeerTls(options.Cluster.Listener.Tls, errors);
         ListenerTlsChecks.Add(options, errors);

@@ -17,6 +17,10 @@ public class ConfigurationErrorTests
                     "broker.yaml:4:5: listeners.1.nmae: unknown key; did you mean 'name'?",
                 ]
             },
+            {
+                "storage:\n  walSize: 64",
+                ["broker.yaml:2:3: storage.walSize: must be 0 or at least 256KiB, is 64 bytes"]
+            },
             { "node:\n  datadir: x", ["broker.yaml:2:3: node.datadir: unknown key; did you mean 'dataDir'?"] },
             { "node:\n  colour: x", ["broker.yaml:2:3: node.colour: unknown key; expected one of id, dataDir, rack"] },
             { "node:\n  id: x1", ["broker.yaml:2:3: node.id: 'x1' is not a whole number, at least 0"] },
