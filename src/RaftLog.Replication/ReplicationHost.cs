@@ -303,9 +303,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public static void Configure(Partition partition, PartitionSettings settings)
     {
         ArgumentNullException.ThrowIfNull(partition);
-        partition.Settings = settings;
-        partition.Replica.Durability.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
-        partition.Compaction.Check(mayOrder: true);
+        partition.Configure(settings);
     }
 
     /// <summary>

@@ -21,6 +21,7 @@ namespace RaftLog.Replication.Partitions;
 /// </remarks>
 public sealed class Partition : IReplicaListener
 {
+    private readonly Lock _settingsLock = new();
     private readonly ReplicationServices _services;
     private readonly PartitionLog _log;
     private readonly PartitionState _state;
@@ -37,6 +38,7 @@ public sealed class Partition : IReplicaListener
     private PartitionSettings _settings;
     private (NodeId Leader, Term Epoch) _newestLeader = (NodeId.None, Term.None);
     private bool _hasChanged;
+    private Partition? _successor;
     private bool _isRefilling;
 
     internal Partition(
@@ -359,6 +361,24 @@ public sealed class Partition : IReplicaListener
         _newestLeader = earlier._newestLeader;
         _status.Write(CurrentStatus());
         PreferLeader(earlier.Replica.Handover.Preferred);
+        lock (earlier._settingsLock)
+        {
+            earlier._successor = this;
+            if (earlier.Settings != Settings)
+                Configure(earlier.Settings);
+        }
+    }
+
+    /// <summary>Applies the settings, also to a reopened instance that is replacing this one. Thread-safe.</summary>
+    internal void Configure(PartitionSettings settings)
+    {
+        lock (_settingsLock)
+        {
+            Settings = settings;
+            Replica.Durability.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
+            Compaction.Check(mayOrder: true);
+            _successor?.Configure(settings);
+        }
     }
 
     /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits.</summary>

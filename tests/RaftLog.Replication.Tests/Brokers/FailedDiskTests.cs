@@ -43,6 +43,23 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
+    public void Settings_that_change_while_a_replica_reopens_are_applied()
+    {
+        using var cluster = Ready(3);
+        var node = cluster[3];
+        var old = FailSync(cluster, node, isMarked: true);
+        var changed = old.Settings with { RetentionMs = 123_456_789 };
+        node.Disk.BeforeChange = (operation, path) =>
+        {
+            if (operation == DiskOperation.Delete && path.EndsWith(".sync-failed", StringComparison.Ordinal))
+                ReplicationHost.Configure(old, changed);
+        };
+
+        cluster.RunUntil(() => node.Partition() != old, 5000, "reopened");
+        Assert.Equal(changed, node.Partition().Settings);
+    }
+
+    [Fact]
     public void A_failed_sync_is_remembered_while_the_disk_does_not_give_the_log_back()
     {
         using var cluster = Ready(3);
