@@ -11,6 +11,9 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     /// <summary>Bounds the time for which a tick holds back other messages to a peer.</summary>
     private const int TicksPerSendBatch = 256;
 
+    /// <summary>Bounds the factor by which election timeouts and the ISR lag limit grow.</summary>
+    private const int TickStrideMax = 3;
+
     private readonly Lock _gate = new();
     private readonly List<RaftReplica> _groups = [];
     private RaftReplica[] _ticked = [];
@@ -26,7 +29,7 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     internal int TickStride =>
         Math.Min(
             1 + (Count / options.AwakeGroupsPerTick),
-            Math.Max(1, options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2))
+            Math.Clamp(options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2), 1, TickStrideMax)
         );
 
     internal int Count

@@ -291,6 +291,21 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
+    public void Ticks_slow_to_a_third_at_most_with_a_long_election_timeout()
+    {
+        using var cluster = Asleep(partitions: 5);
+        var awake = new Replication.Replicas.AwakeReplicas(
+            new ReplicationOptions { AwakeGroupsPerTick = 1, ElectionTimeout = TimeSpan.FromSeconds(5) }
+        );
+        var replicas = Partitions(5).Select(p => cluster[1].Partition(p).Replica).ToList();
+        replicas.ForEach(replica => awake.Set(replica, true));
+        var stride = awake.TickStride;
+        replicas.ForEach(replica => awake.Set(replica, false));
+
+        Assert.Equal(3, stride);
+    }
+
+    [Fact]
     public void A_leader_with_slowed_ticks_keeps_followers_that_tick_at_full_speed()
     {
         using var cluster = new ReplicationTestCluster(
