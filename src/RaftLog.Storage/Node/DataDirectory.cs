@@ -35,6 +35,7 @@ public sealed class DataDirectory : IDisposable
     private readonly IDisposable _lock;
     private readonly string _location;
     private readonly string _bootId;
+    private readonly Lock _metaGate = new();
     private readonly Lock _trashGate = new();
     private readonly HashSet<string> _unsyncedFolders = new(StringComparer.Ordinal);
     private int _purges;
@@ -317,6 +318,16 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Releases the directory lock. Does not write the clean-shutdown marker.</summary>
     public void Dispose() => _lock.Dispose();
 
+    /// <summary>Makes releases without this format reject the directory; durable on return. Thread-safe.</summary>
+    internal void RequireFormat(int format)
+    {
+        lock (_metaGate)
+        {
+            if (_meta.FormatVersion < format)
+                Rewrite(_meta with { FormatVersion = format });
+        }
+    }
+
     private void MoveInto(string folder, IReadOnlyCollection<string> directories)
     {
         foreach (var directory in directories)
@@ -383,7 +394,7 @@ public sealed class DataDirectory : IDisposable
     private static NodeMeta NewMeta(DataDirectoryOptions options) =>
         new()
         {
-            FormatVersion = NodeMeta.CurrentFormat,
+            FormatVersion = NodeMeta.InitialFormat,
             NodeId = options.NodeId.Value,
             NodeUuid = options.NewNodeUuid(),
             ClusterId = null,
@@ -462,7 +473,11 @@ public sealed class DataDirectory : IDisposable
 
     private void Rewrite(NodeMeta meta)
     {
-        Reserve.RunWithReserve(() => AtomicFile.Write(Disk, MetaPath, meta.Encode()));
-        _meta = meta;
+        lock (_metaGate)
+        {
+            meta = meta with { FormatVersion = Math.Max(meta.FormatVersion, _meta.FormatVersion) };
+            Reserve.RunWithReserve(() => AtomicFile.Write(Disk, MetaPath, meta.Encode()));
+            _meta = meta;
+        }
     }
 }

@@ -12,7 +12,11 @@ namespace RaftLog.Storage.Node;
 /// </summary>
 internal sealed record NodeMeta
 {
-    public const int CurrentFormat = 1;
+    public const int InitialFormat = 1;
+
+    /// <summary>The format of a directory that may have a write-ahead log.</summary>
+    public const int WalFormat = 2;
+    public const int CurrentFormat = WalFormat;
     public const int BytesMax = 64 * 1024;
 
     [JsonRequired]

@@ -84,8 +84,8 @@ public sealed class DataDirectoryTests
     {
         var disk = new MemoryDisk();
         Open(disk).Dispose();
-        Overwrite(disk, """{ "formatVersion": 2, "somethingElse": [] }"""u8);
-        Assert.Contains("format 2", Refused(disk, DataDirectoryProblem.NewerFormat).Message, StringComparison.Ordinal);
+        Overwrite(disk, """{ "formatVersion": 9, "somethingElse": [] }"""u8);
+        Assert.Contains("format 9", Refused(disk, DataDirectoryProblem.NewerFormat).Message, StringComparison.Ordinal);
     }
 
     [Fact]

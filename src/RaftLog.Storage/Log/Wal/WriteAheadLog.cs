@@ -52,7 +52,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         Committer = new GroupCommitter(this, scheduler);
     }
 
-    /// <summary>Allows new appends. Set it only once no release without a WAL can open the directory.</summary>
+    /// <summary>Allows new appends. Set it only once a downgrade to a release without a WAL is ruled out.</summary>
     public bool IsEnabled { get; set; }
 
     /// <summary>True if the WAL was corrupt or missing at startup, so acknowledged entries may be lost.</summary>
@@ -375,8 +375,12 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         try
         {
             // The WAL is an optimization, so it never takes the last free space.
-            if (Disk.GetSpace().Free >= 8 * _options.Bytes)
-                _file = WalFile.Create(Disk, _options.Bytes, _options.NewSalt());
+            if (Disk.GetSpace().Free < 8 * _options.Bytes)
+                return;
+
+            // An earlier release writes to its logs before the controller rejects it for its format level.
+            _directory.RequireFormat(NodeMeta.WalFormat);
+            _file = WalFile.Create(Disk, _options.Bytes, _options.NewSalt());
         }
         catch (DiskException exception)
         {

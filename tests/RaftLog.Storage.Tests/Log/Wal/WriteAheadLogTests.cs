@@ -212,6 +212,15 @@ public sealed class WriteAheadLogTests
         Assert.Equal(0, node.Wal.UsedBytes);
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(8192, 2)]
+    public void A_WAL_raises_the_directory_format_so_that_earlier_releases_reject_it(int walBytes, int format)
+    {
+        var disk = new WalNode(new SimulatedDisk(2), walBytes).DiskAfterPowerCut();
+        Assert.Equal(format, NodeMeta.TryReadFormat(AtomicFile.TryRead(disk, DataDirectory.MetaPath, 4096)!));
+    }
+
     [Fact]
     public void A_flipped_bit_is_detected_and_never_undoes_a_truncation()
     {
