@@ -41,7 +41,7 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
         );
         (await shell.RunAsync(Command)).Fails(
             ExitCode.UsageError,
-            "permanently discard 1 corrupt range of orders/0 with up to 1 record",
+            "permanently discard 1 corrupt range of orders-0 with up to 1 record",
             "--yes"
         );
         shell.IsTerminal = true;
@@ -53,7 +53,7 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
         );
         shell.IsTerminal = false;
 
-        var explained = await ExplainOutput.UntilAsync(shell, "partition orders/0 --for 100ms", static seen =>
+        var explained = await ExplainOutput.UntilAsync(shell, "partition orders-0 --for 100ms", static seen =>
             seen.Codes.Contains("damaged")
         );
         Assert.Contains(

@@ -10,8 +10,8 @@ internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
 {
     private readonly Argument<TopicPartition> _partition = Values.SingleArgument(
         "partition",
-        "The partition, as TOPIC/NUMBER.",
-        Parse
+        "The partition, as TOPIC-NUMBER or TOPIC/NUMBER.",
+        Values.ParsePartition
     );
 
     public ExplainPartition()
@@ -19,7 +19,7 @@ internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
             "partition",
             "Diagnose a missing leader, rejected writes, blocked consumers or a stalled reassignment.",
             "2s by default.",
-            "raftlog explain partition orders/2"
+            "raftlog explain partition orders-2"
         ) => Add(_partition, NameKind.Topic);
 
     protected override string Kind => "PartitionExplanation";
@@ -43,10 +43,4 @@ internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
             { "sizeBytes", Cell.Bytes(figures.Bytes) },
             { "syncMs", Milliseconds(figures.SyncMs) },
         };
-
-    private static TopicPartition Parse(string text) =>
-        text.Split('/') is [{ Length: > 0 } topic, var number]
-        && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
-            ? new TopicPartition(topic, partition)
-            : throw new FormatException("a topic and a partition number, such as orders/0");
 }

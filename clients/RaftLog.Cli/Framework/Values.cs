@@ -154,6 +154,13 @@ internal static class Values
             ? new(name, value)
             : throw new FormatException("NAME=VALUE");
 
+    /// <summary>Parses <c>orders-0</c>, as Kafka writes a partition, or <c>orders/0</c>.</summary>
+    internal static TopicPartition ParsePartition(string text) =>
+        (text.Contains('/') ? text.IndexOf('/') : text.LastIndexOf('-')) is > 0 and var separator
+        && int.TryParse(text.AsSpan(separator + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            ? new TopicPartition(text[..separator], partition)
+            : throw new FormatException("a topic and a partition number, such as orders-0");
+
     internal static string NotEmpty(string text) =>
         text.Length > 0 ? text : throw new FormatException("at least one character");
 

@@ -38,7 +38,7 @@ internal sealed class TopicDiscardCorrupt : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (topic, index) = (run.Get(_topic), run.Get(_partition) ?? throw run.UsageError("--partition is missing."));
-        var name = string.Create(CultureInfo.InvariantCulture, $"{topic}/{index}");
+        var name = string.Create(CultureInfo.InvariantCulture, $"{topic}-{index}");
         var path = string.Create(
             CultureInfo.InvariantCulture,
             $"topics/{Uri.EscapeDataString(topic)}/partitions/{index}/corrupt-ranges"

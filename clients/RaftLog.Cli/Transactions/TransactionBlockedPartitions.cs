@@ -23,7 +23,7 @@ internal sealed record TransactionBlockedPartitions(
 
     internal string Message =>
         $"{(LastStableOffsets.Count == 1 ? "An open transaction blocks" : "Open transactions block")} read_committed consumers of "
-        + $"{Phrases.List(LastStableOffsets.Select(partition => $"{Topic}/{partition.Key} at offset {partition.Value}"))}.";
+        + $"{Phrases.List(LastStableOffsets.Select(partition => $"{Topic}-{partition.Key} at offset {partition.Value}"))}.";
 
     internal string Command => $"raftlog txn list --topic {Topic}";
 

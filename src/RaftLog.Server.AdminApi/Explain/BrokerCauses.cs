@@ -40,7 +40,7 @@ internal static class BrokerCauses
             : [];
         if (disk.Largest.Count > 0)
             evidence.Add(
-                $"Largest replicas: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}/{size.Partition} ({Bytes(size.Bytes)})"))}."
+                $"Largest replicas: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}-{size.Partition} ({Bytes(size.Bytes)})"))}."
             );
         return HealthRules.DiskFull(broker).ToCause([.. evidence, .. more], "raftlog topic list") with
         {

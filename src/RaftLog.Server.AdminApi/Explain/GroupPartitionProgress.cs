@@ -18,7 +18,7 @@ internal sealed record GroupPartitionProgress(
     double Seconds
 )
 {
-    internal string Name => $"{After.Topic}/{After.Partition}";
+    internal string Name => $"{After.Topic}-{After.Partition}";
 
     internal long Lag => After.Lag ?? 0;
 

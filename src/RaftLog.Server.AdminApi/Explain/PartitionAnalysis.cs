@@ -52,7 +52,7 @@ internal sealed class PartitionAnalysis
 
     internal PartitionId Id { get; }
 
-    internal string Name => $"{Topic.Name}/{Id.Partition}";
+    internal string Name => $"{Topic.Name}-{Id.Partition}";
 
     /// <summary>The brokers that host a replica or witness of the partition, including reassignment targets.</summary>
     internal List<int> Members { get; }

@@ -25,7 +25,7 @@ internal static class Leaders
     internal static NodeId Require(ApiRequest request, TopicImage topic, int partition) =>
         Of(request, topic.GroupOf(partition)) is { IsNone: false } leader
             ? leader
-            : throw NoLeader($"{topic.Name}/{partition}");
+            : throw NoLeader($"{topic.Name}-{partition}");
 
     /// <summary>
     /// Finds each partition's first offset at or after a timestamp, or -1 if there is none. Sends one request per
@@ -62,7 +62,7 @@ internal static class Leaders
                             leader,
                             ApiException.Of(
                                 row.ErrorCode,
-                                $"The offsets of {topic.Name}/{row.PartitionIndex} could not be listed"
+                                $"The offsets of {topic.Name}-{row.PartitionIndex} could not be listed"
                             )
                         );
                 }
@@ -85,7 +85,7 @@ internal static class Leaders
         {
             if (leader.IsNone)
                 throw NoLeader(
-                    ReplicaHealthSnapshot.FormatNames(led.ConvertAll(partition => $"{topic.Name}/{partition}"))
+                    ReplicaHealthSnapshot.FormatNames(led.ConvertAll(partition => $"{topic.Name}-{partition}"))
                 );
             var query = new ListOffsetsRequest
             {

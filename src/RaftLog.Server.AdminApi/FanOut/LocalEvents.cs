@@ -66,7 +66,7 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
         return cluster.Image.TryGetTopic(group.TopicId, out var topic) && caller.CanDescribeTopic(topic.Name)
             ? clusterEvent with
             {
-                Message = $"Broker {self} leads {topic.Name}/{group.Partition} in term {term.Value}.",
+                Message = $"Broker {self} leads {topic.Name}-{group.Partition} in term {term.Value}.",
                 Topic = topic.Name,
                 Partition = group.Partition,
             }

@@ -58,5 +58,5 @@ internal sealed record PartitionEvidence(
     IEnumerable<int> OutOfSync
 )
 {
-    internal string Name => $"{Topic}/{Index}";
+    internal string Name => $"{Topic}-{Index}";
 }

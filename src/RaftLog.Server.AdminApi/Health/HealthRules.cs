@@ -189,7 +189,7 @@ internal static class HealthRules
 
             // Without a controller, the CLI cannot distinguish RaftLog from Apache Kafka.
             var explain =
-                $"To find the cause (RaftLog only): raftlog explain partition {Phrases.ShellArgument(same.First().Topic)}/{same.First().Index}";
+                $"To find the cause (RaftLog only): raftlog explain partition {Phrases.ShellArgument(same.First().Topic)}-{same.First().Index}";
             yield return same.Key == PartitionCondition.Leaderless
                 ? new(
                     Severity.Error,

@@ -26,7 +26,7 @@ internal static class CorruptionResource
             ? new CorruptRangeList(leader.Value, response.Ranges)
             : throw ApiException.Of(
                 response.Error,
-                $"Cannot list the corrupt ranges of {topic.Name}/{partition.Partition}"
+                $"Cannot list the corrupt ranges of {topic.Name}-{partition.Partition}"
             );
     }
 
@@ -61,7 +61,7 @@ internal static class CorruptionResource
             : await DiscardAndAuditAsync(request, leader, partition, discard);
         return response.Error == ErrorCode.None
             ? new DiscardReceipt(!discard.DryRun, response.Ranges)
-            : throw Rejection($"{topic.Name}/{partition.Partition}", leader, discard, response);
+            : throw Rejection($"{topic.Name}-{partition.Partition}", leader, discard, response);
     }
 
     private static (PartitionId Partition, NodeId Leader) Locate(ApiRequest request, TopicImage topic)

@@ -102,7 +102,7 @@ internal static class GroupResource
         [
             .. positions
                 .Where(static each => each.EndOffset is null)
-                .Select(static each => $"{each.Topic}/{each.Partition}"),
+                .Select(static each => $"{each.Topic}-{each.Partition}"),
         ];
         return new GroupDetail(
             request.Name,

@@ -127,7 +127,7 @@ internal static class OffsetResetter
                     + (
                         before
                         ?? throw ApiException.Invalid(
-                            $"Group '{request.Name}' has no offset in {topic.Name}/{partition} to shift. Select only the other partitions, or reset to a specific offset."
+                            $"Group '{request.Name}' has no offset in {topic.Name}-{partition} to shift. Select only the other partitions, or reset to a specific offset."
                         )
                     ),
             };
@@ -156,7 +156,7 @@ internal static class OffsetResetter
                 : throw new ApiException(
                     StatusCodes.Status409Conflict,
                     ErrorCode.InvalidRequest,
-                    $"The offset of group '{request.Name}' in {topic.Name}/{step.Partition} has changed since the preview, so no offsets were reset. Review a new preview, then retry."
+                    $"The offset of group '{request.Name}' in {topic.Name}-{step.Partition} has changed since the preview, so no offsets were reset. Review a new preview, then retry."
                 );
 
         async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)

@@ -34,7 +34,7 @@ internal sealed record PartitionSummary(TopicImage Topic, PartitionImage Partiti
     internal bool IsInSync(int broker) => View.InSync.Contains(broker);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Topic.Name}/{Partition.Index}";
+    public override string ToString() => $"{Topic.Name}-{Partition.Index}";
 
     private static PartitionSummary Of(ApiRequest request, TopicImage topic, PartitionImage partition)
     {

@@ -20,7 +20,7 @@ internal static class RaftResource
     {
         // request.Text(Sort) is not null: the Sort parameter has a default.
         var paging = Paging.Of(request, request.Text(Sort)!);
-        var (search, onlyUnhealthy) = (request.Text(Paging.Search), request.Flag(UnhealthyOnly));
+        var (search, onlyUnhealthy) = (request.Text(Paging.Search)?.Replace('/', '-'), request.Flag(UnhealthyOnly));
         var partitions = PartitionSummary
             .Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.CanDescribeTopic(topic.Name)))
             .FindAll(each =>

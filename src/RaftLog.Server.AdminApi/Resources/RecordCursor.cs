@@ -118,7 +118,7 @@ internal sealed class RecordCursor(
             fetchRequest,
             version: 12
         );
-        var failure = $"{topic.Name}/{partition} cannot be read at offset {from}";
+        var failure = $"{topic.Name}-{partition} cannot be read at offset {from}";
         if (response.ErrorCode != ErrorCode.None)
             throw ApiException.Of(response.ErrorCode, failure);
         var fetched = response.Responses[0].Partitions[0];

@@ -54,7 +54,7 @@ internal static class RecordWriter
             ? new RecordReceipt(partition, row.BaseOffset, row.LogAppendTimeMs >= 0 ? row.LogAppendTimeMs : timestampMs)
             : throw ApiException.Of(
                 row.ErrorCode,
-                $"{topic.Name}/{partition} did not acknowledge the record",
+                $"{topic.Name}-{partition} did not acknowledge the record",
                 row.RecordErrors.FirstOrDefault()?.BatchIndexErrorMessage ?? row.ErrorMessage
             );
     }

@@ -29,7 +29,7 @@ public class GroupLagTests(LiveCluster live)
         Assert.Equal(
             [
                 "warning: The group has no members, and is not committing offsets.",
-                scene.Own("  why: The group is 3 records behind in orders/0, orders/1 and orders/2."),
+                scene.Own("  why: The group is 3 records behind in orders-0, orders-1 and orders-2."),
             ],
             told.Lines[1..3]
         );
@@ -94,11 +94,11 @@ public class GroupLagTests(LiveCluster live)
         );
 
         Assert.Equal(
-            scene.Own("Transaction 'payments' blocks read_committed consumers of orders/0 at offset 2."),
+            scene.Own("Transaction 'payments' blocks read_committed consumers of orders-0 at offset 2."),
             seen.Problem
         );
         Assert.Contains("Its timeout of 10 min aborts it in", seen.Evidence, StringComparison.Ordinal);
-        await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "openTransaction", other =>
+        await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}-0", "openTransaction", other =>
             other.Problem == seen.Problem
         );
 
@@ -161,7 +161,7 @@ public class GroupLagTests(LiveCluster live)
             );
 
         Assert.Equal(
-            scene.Own("The group keeps retrying a record of orders/0, at or shortly after offset 2."),
+            scene.Own("The group keeps retrying a record of orders-0, at or shortly after offset 2."),
             seen.Problem
         );
         Assert.Matches(
@@ -208,17 +208,17 @@ public class GroupLagTests(LiveCluster live)
         );
 
         var idle = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "memberStuck", seen =>
-            seen.Problem.Contains($"committed in {scene.Orders}/2 for", StringComparison.Ordinal)
+            seen.Problem.Contains($"committed in {scene.Orders}-2 for", StringComparison.Ordinal)
         );
         await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 2);
         var busy = await ExplainOutput.ByAsync(
             scene.Shell,
             $"group {scene.Billing} --for 1s",
             "poisonRecord",
-            static seen => seen.Problem.EndsWith("/2.", StringComparison.Ordinal)
+            static seen => seen.Problem.EndsWith("-2.", StringComparison.Ordinal)
         );
 
-        Assert.Equal(scene.Own("The group is probably stuck on the record at offset 1 of orders/2."), busy.Problem);
+        Assert.Equal(scene.Own("The group is probably stuck on the record at offset 1 of orders-2."), busy.Problem);
         Assert.Equal(idle.Command, busy.Command);
         Assert.Contains("order 5", (await scene.Shell.DoAsync(busy.Command)).Out, StringComparison.Ordinal);
     }
@@ -325,7 +325,7 @@ public class GroupLagTests(LiveCluster live)
         );
 
         Assert.Contains(
-            scene.Own("The committed offset of orders/0 is 0, but the log start offset is 1."),
+            scene.Own("The committed offset of orders-0 is 0, but the log start offset is 1."),
             seen.Causes[1].ToString(),
             StringComparison.Ordinal
         );
@@ -344,9 +344,9 @@ public class GroupLagTests(LiveCluster live)
         var scene = await CliScenario.SetAsync(live);
 
         (await scene.RunAsync("explain group payments")).Fails(ExitCode.NotFound, "There is no group");
-        (await scene.RunAsync("explain partition payments/0")).Fails(ExitCode.NotFound, "There is no topic");
-        (await scene.RunAsync("explain partition orders/3")).Fails(ExitCode.NotFound, "The highest partition is 2");
-        (await scene.RunAsync("explain partition orders")).Fails(ExitCode.UsageError, "such as orders/0");
+        (await scene.RunAsync("explain partition payments-0")).Fails(ExitCode.NotFound, "There is no topic");
+        (await scene.RunAsync("explain partition orders-3")).Fails(ExitCode.NotFound, "The highest partition is 2");
+        (await scene.RunAsync("explain partition unnumbered")).Fails(ExitCode.UsageError, "such as orders-0");
         (await scene.RunAsync("explain slow --for 1h")).Fails(ExitCode.UsageError, "from 100ms to 2m");
     }
 }

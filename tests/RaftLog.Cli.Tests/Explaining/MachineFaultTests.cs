@@ -10,7 +10,7 @@ namespace RaftLog.Cli.Tests.Explaining;
 [Slow(SlowBecause.RealTime)]
 public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
 {
-    private const string Question = "partition orders/0";
+    private const string Question = "partition orders-0";
 
     private readonly CertificateFolder _files = new();
     private readonly Machine[] _machines = [new(1), new(2), new(3)];

@@ -31,9 +31,9 @@ public class PartitionFaultTests
         await live.Cluster[2].CrashAsync();
 
         var two = await ExplainOutput.ByAsync(scene.Shell, question, "noMajority");
-        Assert.Equal($"{scene.Orders}/0 has no leader, and cannot be written or read.", two.Answer);
+        Assert.Equal($"{scene.Orders}-0 has no leader, and cannot be written or read.", two.Answer);
         Assert.Equal(
-            $"It takes 2 of the 3 voters of {scene.Orders}/0 to elect a leader, and only 1 can vote.",
+            $"It takes 2 of the 3 voters of {scene.Orders}-0 to elect a leader, and only 1 can vote.",
             two.Problem
         );
         Assert.StartsWith("Bring back 1 of brokers 2 and 3", two.Advice, StringComparison.Ordinal);
@@ -66,7 +66,7 @@ public class PartitionFaultTests
         );
 
         Assert.Equal(
-            $"{scene.Orders}/0 rejects produce requests with acks=all: min.insync.replicas is 3, but the ISR size is 2.",
+            $"{scene.Orders}-0 rejects produce requests with acks=all: min.insync.replicas is 3, but the ISR size is 2.",
             seen.Problem
         );
         Assert.StartsWith("In sync: brokers 1 and 2. Not in sync: broker 3.", seen.Evidence, StringComparison.Ordinal);
@@ -87,7 +87,7 @@ public class PartitionFaultTests
 
         var seen = await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "refused");
 
-        Assert.Equal($"Produce requests to {scene.Orders}/0 fail with TOPIC_AUTHORIZATION_FAILED.", seen.Problem);
+        Assert.Equal($"Produce requests to {scene.Orders}-0 fail with TOPIC_AUTHORIZATION_FAILED.", seen.Problem);
         Assert.EndsWith("1 of 1 replica in sync.", seen.Answer, StringComparison.Ordinal);
     }
 

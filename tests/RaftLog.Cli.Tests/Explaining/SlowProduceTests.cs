@@ -23,11 +23,11 @@ public class SlowProduceTests
         );
 
         Assert.Equal("The disk of broker 1 is full, so the broker rejects produce requests.", seen.Problem);
-        Assert.Contains($"Largest replicas: {scene.Orders}/", seen.Evidence, StringComparison.Ordinal);
+        Assert.Contains($"Largest replicas: {scene.Orders}-", seen.Evidence, StringComparison.Ordinal);
         Assert.Single(seen.Codes, "diskFull");
         Assert.EndsWith(
             "Client requests are rejected or blocked.",
-            (await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/1", "diskFull")).Answer,
+            (await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}-1", "diskFull")).Answer,
             StringComparison.Ordinal
         );
     }
@@ -67,7 +67,7 @@ public class SlowProduceTests
             && seen.Causes[0].GetProperty("severity").GetString() == "error"
         );
         Assert.Matches(
-            $"^Records waited for the disk for the entire 300 ms.* {scene.Orders}/0 has not committed offset",
+            $"^Records waited for the disk for the entire 300 ms.* {scene.Orders}-0 has not committed offset",
             hung.Evidence
         );
         foreach (var follower in followers)

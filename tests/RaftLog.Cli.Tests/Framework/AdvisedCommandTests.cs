@@ -28,7 +28,7 @@ public class AdvisedCommandTests(LiveCluster live)
         Assert.Contains($"These commands go to {live.LoginServers}.", byEndpoint.Error, StringComparison.Ordinal);
 
         Task<Outcome> ExplainAsync(Shell shell, string words) =>
-            shell.UntilAsync($"{words} explain partition {scene.Orders}/0 --for 100ms", static outcome =>
+            shell.UntilAsync($"{words} explain partition {scene.Orders}-0 --for 100ms", static outcome =>
                 outcome.Out.Contains(" txn abort ", StringComparison.Ordinal)
             );
     }

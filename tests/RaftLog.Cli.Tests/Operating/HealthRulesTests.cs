@@ -75,7 +75,7 @@ public class HealthRulesTests
         ];
 
         var findings = Evaluate(
-            new BrokerEvidence(1, IsFenced: false, null, [new("data", 1000, 1, IsFull: true)], checks, "orders/0")
+            new BrokerEvidence(1, IsFenced: false, null, [new("data", 1000, 1, IsFull: true)], checks, "orders-0")
         );
 
         Assert.Equal(

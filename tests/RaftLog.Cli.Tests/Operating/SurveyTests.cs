@@ -76,8 +76,8 @@ public class SurveyTests
         Assert.Collection(
             new Diagnosis(survey).Findings,
             static leaderless =>
-                Assert.Matches("'topic describe'.*: raftlog explain partition t/1$", leaderless.Advice),
-            static behind => Assert.Matches("'cluster health --wait'.*: raftlog explain partition t/0$", behind.Advice)
+                Assert.Matches("'topic describe'.*: raftlog explain partition t-1$", leaderless.Advice),
+            static behind => Assert.Matches("'cluster health --wait'.*: raftlog explain partition t-0$", behind.Advice)
         );
     }
 

@@ -52,7 +52,7 @@ public class TransactionTests(LiveCluster live)
             rejection.Fails(
                 ExitCode.Conflict,
                 "Nothing was copied.",
-                scene.Own("consumers of orders/0 at offset 2."),
+                scene.Own("consumers of orders-0 at offset 2."),
                 scene.Own("raftlog txn list --topic orders")
             )
         );
@@ -85,7 +85,7 @@ public class TransactionTests(LiveCluster live)
         Assert.Equal(6, committed.Lines.Length);
         Assert.Contains(
             scene.Own(
-                "An open transaction blocks read_committed consumers of orders/0 at offset 2. See: raftlog txn list --topic orders"
+                "An open transaction blocks read_committed consumers of orders-0 at offset 2. See: raftlog txn list --topic orders"
             ),
             committed.Error,
             StringComparison.Ordinal

@@ -232,7 +232,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         await cluster.CommitAsync("planned", "planned", 4, 7);
         (await cluster.Api.SettledAsync("groups/planned/offsets", plan)).AssertProblem(
             409,
-            "planned/1 has changed since the preview"
+            "planned-1 has changed since the preview"
         );
         Assert.Equal(
             [4, 7],
@@ -258,7 +258,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     [InlineData(""" "to":"time","value":-2 """, 400, "cannot be negative")]
     [InlineData(""" "to":"end","partitions":[] """, 400, "Omit it to reset all partitions.")]
     [InlineData(""" "to":"end","partitions":[2] """, 404, "has no partition 2")]
-    [InlineData(""" "to":"shift","value":1 """, 400, "has no offset in unmoved/1 to shift")]
+    [InlineData(""" "to":"shift","value":1 """, 400, "has no offset in unmoved-1 to shift")]
     public async Task An_invalid_offset_reset_changes_nothing(string fields, int status, string said)
     {
         await FillAsync("unmoved");

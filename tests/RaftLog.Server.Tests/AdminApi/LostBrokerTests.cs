@@ -47,9 +47,9 @@ public sealed class LostBrokerTests
             isWhole: false
         );
         Assert.Equal(ClusterHealth.Critical, overview.Health);
-        Assert.Equal("1 partition has no leader, and cannot be written or read: lost/0.", overview.Problems[0].Message);
-        Assert.EndsWith("raftlog explain partition lost/0", overview.Problems[0].Advice, StringComparison.Ordinal);
-        Assert.Matches(@"raftlog explain partition \S+/\d+$", overview.Problems[2].Advice);
+        Assert.Equal("1 partition has no leader, and cannot be written or read: lost-0.", overview.Problems[0].Message);
+        Assert.EndsWith("raftlog explain partition lost-0", overview.Problems[0].Advice, StringComparison.Ordinal);
+        Assert.Matches(@"raftlog explain partition \S+-\d+$", overview.Problems[2].Advice);
         Assert.Contains(new Gap(3, "Broker 3 is down."), overview.Missing);
 
         var why = await api.UntilAsync<Explanation<ReplicaLook>>(
@@ -73,8 +73,8 @@ public sealed class LostBrokerTests
             .Partitions[0]
             .Replicas.Single(static each => each.Broker == 3);
         Assert.Equal((ReplicaCondition.Offline, null), (replica.State, replica.EndOffset));
-        (await api.SendAsync("topics/lost/records")).AssertProblem(503, "There is no leader for lost/0");
-        (await api.SendAsync("topics/lost/records", "{}")).AssertProblem(503, "There is no leader for lost/0");
+        (await api.SendAsync("topics/lost/records")).AssertProblem(503, "There is no leader for lost-0");
+        (await api.SendAsync("topics/lost/records", "{}")).AssertProblem(503, "There is no leader for lost-0");
         await api.UntilAsync<Page<ClusterEvent>>(
             "events?limit=1000",
             static page =>

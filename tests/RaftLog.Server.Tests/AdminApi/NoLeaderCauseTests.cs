@@ -44,7 +44,7 @@ public sealed class NoLeaderCauseTests
         var cause = Explain(["C", "D", "Rw"]);
 
         Assert.Equal(
-            "2 of the 3 voters of t/0 can vote, but have no quorum: too few of them are known to have every committed record.",
+            "2 of the 3 voters of t-0 can vote, but have no quorum: too few of them are known to have every committed record.",
             cause.Message
         );
         Assert.StartsWith("Broker 3 lost its log and is refilling", cause.Evidence[2], StringComparison.Ordinal);

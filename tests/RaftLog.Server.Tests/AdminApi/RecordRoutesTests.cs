@@ -181,7 +181,7 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
             $$$"""{"value":{"text":"{{{new string('x', 2 << 20)}}}"}}"""
         );
 
-        reply.AssertProblem(413, "limited/0 did not acknowledge the record");
+        reply.AssertProblem(413, "limited-0 did not acknowledge the record");
     }
 
     private static string ValuesOf(RecordPage page) =>

@@ -26,7 +26,7 @@ public sealed class WaitingReassignmentTests
         );
         var cause = waiting.Causes.Single(IsBlocked);
         Assert.Equal(
-            "The reassignment of orders/0 waits for broker 2: its next step would leave the partition without a quorum.",
+            "The reassignment of orders-0 waits for broker 2: its next step would leave the partition without a quorum.",
             cause.Message
         );
         Assert.Equal((2, "raftlog cluster moves cancel orders"), (cause.Broker, cause.Command));

@@ -100,7 +100,7 @@ export async function pages({ tab, kafka, admin, send }) {
             await tab.getByRole('img', { name: 'Lag over time' }).press('ArrowLeft');
             assert.equal(await tab.locator('rl-chart strong').innerText(), '20');
         });
-        await click(tab, 'orders/0', 'link');
+        await click(tab, 'orders-0', 'link');
         await hasColumn(
             tab,
             'Records',
@@ -117,7 +117,7 @@ export async function pages({ tab, kafka, admin, send }) {
         );
         await hasColumn(tab, 'Follower lag', 'Follower', brokers);
         await hasColumn(tab, 'Elections', 'Candidate', brokers);
-        await hasColumn(tab, 'Partitions', 'Partition', ['orders/0']);
+        await hasColumn(tab, 'Partitions', 'Partition', ['orders-0']);
         await tab.getByRole('searchbox').fill('');
         await tab.getByLabel('Only unhealthy').check();
         await sees(tab, 'No unhealthy partitions');
@@ -126,7 +126,7 @@ export async function pages({ tab, kafka, admin, send }) {
     await check('disks: free space and largest partitions', tab, async () => {
         await tab.go('disks');
         await eventually(async () => assert.equal(await tab.getByText('free of').count(), 3));
-        await sees(tab.getByRole('table', { name: 'Largest partitions of broker 3' }), 'oddities/0');
+        await sees(tab.getByRole('table', { name: 'Largest partitions of broker 3' }), 'oddities-0');
     });
 
     await check("events: a topic's creation is listed once, and routine events only if their kind is selected", tab, async () => {

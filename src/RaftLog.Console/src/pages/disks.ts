@@ -28,11 +28,11 @@ function diskCard(disk: Disk) {
     const partitions = table(
         {
             label: `Largest partitions of broker ${disk.broker}`,
-            key: (one) => `${one.topic}/${one.partition}`,
+            key: (one) => `${one.topic}-${one.partition}`,
             columns: [
                 {
                     title: 'Largest partitions',
-                    cell: (one) => link(`${one.topic}/${one.partition}`, ['topics', one.topic, 'partitions']),
+                    cell: (one) => link(`${one.topic}-${one.partition}`, ['topics', one.topic, 'partitions']),
                     classes: 'fill',
                 },
                 { title: 'Size', cell: (one) => meter(bytes(one.bytes), one.bytes, most), classes: 'number' },

@@ -54,7 +54,7 @@ export class RaftPage extends Page {
 }
 
 function partitions(): Table<Partition> {
-    const nameOf = (one: Partition) => `${one.topic}/${one.partition}`;
+    const nameOf = (one: Partition) => `${one.topic}-${one.partition}`;
     return {
         label: 'Partitions',
         key: nameOf,

@@ -28,7 +28,7 @@ const members: Table<Member> = {
         { title: 'Member', cell: (member) => clipped(member.id), classes: 'fill quiet minor' },
         {
             title: 'Assignment',
-            cell: ({ assignment }) => visible(assignment.map((one) => `${one.topic}/${one.partitions.join(', ')}`).join(' · ')) || 'None',
+            cell: ({ assignment }) => visible(assignment.map((one) => `${one.topic}: ${one.partitions.join(', ')}`).join(' · ')) || 'None',
             classes: 'prose',
         },
     ],
@@ -92,7 +92,7 @@ export class GroupPage extends Page {
 function positions(group: Group): Table<Position> {
     const most = largest(group.positions, (position) => position.lag);
     const clients = new Map(group.members.map((member) => [member.id, member.clientId]));
-    const nameOf = ({ topic, partition }: Position) => `${topic}/${partition}`;
+    const nameOf = ({ topic, partition }: Position) => `${topic}-${partition}`;
     const nextRecords = (one: Position) =>
         link(nameOf(one), ['topics', one.topic], { partition: one.partition, from: 'offset', at: one.committedOffset });
     return {

@@ -121,6 +121,6 @@ function partitionTable(partitions: readonly Partition[]): Table<Partition> {
 }
 
 function explainButton({ topic, partition }: Partition) {
-    const explain = () => new ExplainDialog(`Partition ${topic}/${partition}`, ['partitions', topic, partition]).show();
+    const explain = () => new ExplainDialog(`Partition ${topic}-${partition}`, ['partitions', topic, partition]).show();
     return html`<button class="link" aria-label="Explain partition ${partition}" @click=${explain}>Explain</button>`;
 }
