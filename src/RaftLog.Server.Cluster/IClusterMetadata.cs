@@ -37,6 +37,11 @@ internal interface IClusterMetadata
     bool IsController { get; }
 
     /// <summary>
+    /// True for this broker, and for a peer whose heartbeats arrive here. Unlike fencing, this needs no controller.
+    /// </summary>
+    bool IsReachable(NodeId broker) => true;
+
+    /// <summary>
     /// Runs a controller decision on this broker. Check <see cref="IsController"/> first, and forward the request if it
     /// is false. Completes once the decision is committed and applied locally: new partitions are open and deleted
     /// partitions are no longer found.

@@ -77,20 +77,50 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
         if (!partition.State.IsReported)
             return false;
         if (partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone)
-            return false;
-        var voters = partition.State.Voters;
-        return voters.Count(image.IsReplicaLive) < VotesNeeded(partition)
-            || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsReplicaLive(voter));
+        {
+            if (replica.Status.IsLeader)
+                return !HasLiveQuorum(image, replica);
+            if (!cluster.IsStale)
+                return false;
+        }
+
+        var (voters, leader) = (partition.State.Voters, Of(image, topic, partition).Leader);
+        return voters.Count(IsLive) < VotesNeeded(partition)
+            || voters.Any(voter => voter.Node == leader && !voter.IsWitness && !IsLive(voter));
+
+        bool IsLive(ReplicaIdentity voter) => image.IsReplicaLive(voter) && !IsDownUnfenced(voter.Node);
+    }
+
+    /// <summary>True if the broker is unreachable while no controller is available to fence it.</summary>
+    internal bool IsDownUnfenced(NodeId broker) => cluster.IsStale && !cluster.IsReachable(broker);
+
+    /// <summary>
+    /// False for a local leader whose majority is unreachable. A quiesced leader (ADR 0010) keeps its role in that
+    /// case until a request wakes it.
+    /// </summary>
+    internal bool HasLiveQuorum(MetadataImage image, Partition replica)
+    {
+        if (replica.Report is not { } report)
+            return true;
+        var reachable = 0;
+        foreach (var voter in report.Voters)
+            reachable += cluster.IsReachable(voter.Node) ? 1 : 0;
+        return reachable > report.Voters.Length / 2
+            || (
+                image.TryGetPartition(replica.Id, out var partition)
+                && reachable >= VotesNeeded(partition, report.Voters.Length)
+            );
     }
 
     /// <summary>
     /// Returns the minimum number of votes needed to elect a leader, based on the last reported voters.
     /// </summary>
-    internal static int VotesNeeded(PartitionImage partition)
+    internal static int VotesNeeded(PartitionImage partition) => VotesNeeded(partition, partition.State.Voters.Length);
+
+    private static int VotesNeeded(PartitionImage partition, int voters)
     {
         // In joint consensus, Voters lists both the outgoing and the incoming voters. Half of that list may then be
         // enough for a majority of both sets.
-        var voters = partition.State.Voters.Length;
         var isJoint = voters > Math.Max(partition.Assignment.Length, partition.Target.Length);
         return (voters / 2) + (isJoint ? 0 : 1);
     }

@@ -68,6 +68,36 @@ internal readonly record struct PartitionView(
     }
 
     /// <summary>
+    /// Describes a partition for operators. Unlike Metadata, which routes clients, the result names no leader that
+    /// has lost its majority, and no unreachable replica as in sync while the controller is missing.
+    /// </summary>
+    internal static PartitionView ForStatus(
+        Leadership leadership,
+        MetadataImage image,
+        TopicImage topic,
+        PartitionImage partition,
+        string listener
+    )
+    {
+        var view = Of(leadership, image, topic, partition, listener, short.MaxValue);
+        foreach (var replica in view.Replicas)
+        {
+            if (!leadership.IsDownUnfenced(new NodeId(replica)) || view.Offline.Contains(replica))
+                continue;
+            view.InSync.Remove(replica);
+            view.Offline.Add(replica);
+        }
+
+        return leadership.IsOffline(image, topic, partition)
+            ? view with
+            {
+                Error = ErrorCode.LeaderNotAvailable,
+                LeaderId = NodeId.None.Value,
+            }
+            : view;
+    }
+
+    /// <summary>
     /// True if the leader last reported the replica as in sync, and its broker has not lost its disk since.
     /// </summary>
     private static bool IsInSync(MetadataImage image, PartitionImage partition, NodeId replica)

@@ -97,7 +97,11 @@ public sealed class SchemaTests
     {
         public void Compare(Type type, JsonElement schemaFields, string path)
         {
-            var declared = DeclaredField.Of(type);
+            // RaftLog's own tagged fields are not in Kafka's schemas.
+            var declared = DeclaredField
+                .Of(type)
+                .Where(static field => !(field.IsTagged && field.Name.StartsWith("RaftLog", StringComparison.Ordinal)))
+                .ToList();
             var expected =
                 schemaFields.ValueKind == JsonValueKind.Undefined
                     ? []

@@ -84,7 +84,7 @@ groups() {
 
 transactions() {
   soon gives '[.items[] | .transactionalId, .state] | unique' '["Ongoing","checkout"]' txn list --topic payments &&
-    expect 'blocks? read_committed consumers of payments/0 at offset 0' eval 'raftlog consume payments --until end 2>&1' &&
+    expect 'blocks? read_committed consumers of payments-0 at offset 0' eval 'raftlog consume payments --until end 2>&1' &&
     raftlog txn abort checkout --yes &&
     soon gives '.items' '[]' txn list --topic payments &&
     gives .item.transactionalId '"checkout"' txn describe checkout

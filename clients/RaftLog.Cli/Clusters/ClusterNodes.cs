@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster nodes</c></summary>
@@ -9,10 +11,10 @@ internal sealed class ClusterNodes()
         "raftlog cluster nodes -o wide"
     )
 {
-    internal override async Task RunAsync(Invocation run) =>
-        run.Output.List(
-            "NodeList",
-            ClusterRows.Nodes(await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token)),
-            "No broker has registered yet."
-        );
+    internal override async Task RunAsync(Invocation run)
+    {
+        var snapshot = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+        snapshot.Status.WarnIfStale(run);
+        run.Output.List("NodeList", ClusterRows.Nodes(snapshot), "No broker has registered yet.");
+    }
 }

@@ -13,9 +13,15 @@ internal static class ClusterRows
         {
             { "clusterId", snapshot.Cluster.ClusterId },
             { "health", new Diagnosis(snapshot).Health },
-            { "controller", snapshot.Quorum?.Leader },
-            { "topics", snapshot.Topics.Count },
-            { "partitions", snapshot.Partitions.Count() },
+            { "controller", snapshot.Controller },
+            { "topics", snapshot.Topics.Count(static topic => !topic.IsInternal) },
+            { "partitions", snapshot.Topics.Sum(static topic => topic.IsInternal ? 0 : topic.Partitions.Count) },
+            {
+                "internalPartitions",
+                snapshot.Topics.Sum(static topic => topic.IsInternal ? topic.Partitions.Count : 0),
+                ColumnVisibility.Wide
+            },
+            { "stale", snapshot.Controller is null, ColumnVisibility.Wide },
             { "moving", snapshot.Reassignments?.Count },
             { "brokers", Cell.Table(Nodes(snapshot)) },
         };
@@ -30,7 +36,7 @@ internal static class ClusterRows
                 { "address", AddressOf(broker) },
                 {
                     "state",
-                    broker.IsFenced ? "down"
+                    snapshot.IsDown(broker) ? "down"
                     : directories is null ? "silent"
                     : "up"
                 },

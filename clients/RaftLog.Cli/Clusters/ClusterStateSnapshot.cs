@@ -1,3 +1,7 @@
+using RaftLog.Cli.Status;
+using RaftLog.Server.AdminApi.Health;
+using RaftLog.Server.AdminApi.Status;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary>
@@ -19,8 +23,12 @@ internal sealed record ClusterStateSnapshot(
     /// <summary>The timeout for each optional request. It is long enough for a leader election.</summary>
     internal static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The unfenced brokers.</summary>
-    internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(static broker => !broker.IsFenced);
+    /// <summary>The live status, already applied to the topics; null if the cluster does not report it.</summary>
+    internal StatusReport? Status { get; init; }
+
+    internal int? Controller => Quorum?.Leader ?? Status?.Controller;
+
+    internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(broker => !IsDown(broker));
 
     internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
         Topics.SelectMany(static topic =>
@@ -31,15 +39,28 @@ internal sealed record ClusterStateSnapshot(
     internal static async Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct)
     {
         var cluster = await admin.DescribeClusterAsync(ct);
-        var quorum = TryQueryAsync(admin.DescribeQuorumAsync, ct);
-        var moves = TryQueryAsync(admin.ListReassignmentsAsync, ct);
+        var query = new StatusQuery(Brokers: true);
+        var status = await LiveStatus.ReadAsync(admin, query, ct);
+
+        // Do not wait for responses that cannot come.
+        var mayHaveController = status?.HasMetadataQuorum != false;
+        var quorum = mayHaveController
+            ? TryQueryAsync(admin.DescribeQuorumAsync, ct)
+            : Task.FromResult<QuorumDescription?>(null);
+        var moves = mayHaveController
+            ? TryQueryAsync(admin.ListReassignmentsAsync, ct)
+            : Task.FromResult<IReadOnlyDictionary<TopicPartition, Reassignment>?>(null);
         var logDirs = cluster
-            .Brokers.Where(static broker => !broker.IsFenced)
+            .Brokers.Where(broker => !IsDown(status, broker))
             .ToDictionary(
                 static broker => broker.Id,
                 broker => TryQueryAsync(timeout => admin.DescribeLogDirsAsync(broker.Id, timeout), ct)
             );
         await Task.WhenAll([quorum, moves, .. logDirs.Values]);
+
+        // The controller may have been elected or lost during the wait.
+        if (status is not null && status.Controller.HasValue != (await quorum is not null))
+            status = await LiveStatus.ReadAsync(admin, query, ct);
         var answered = new Dictionary<int, IReadOnlyList<LogDirDescription>>();
         foreach (var (broker, asked) in logDirs)
         {
@@ -49,12 +70,30 @@ internal sealed record ClusterStateSnapshot(
 
         return new ClusterStateSnapshot(
             cluster,
-            await admin.DescribeTopicsAsync(ct).ToListAsync(ct),
+            await admin.DescribeTopicsAsync(ct).Select(status.Correct).ToListAsync(ct),
             await quorum,
             await moves,
             answered
-        );
+        )
+        {
+            Status = status,
+        };
     }
+
+    /// <summary>True if the broker is fenced, or the other brokers cannot reach it.</summary>
+    internal bool IsDown(BrokerDescription broker) => IsDown(Status, broker);
+
+    /// <summary>Returns the next step in case a broker that is down is permanently lost.</summary>
+    internal string AdviceIfLost(int broker) =>
+        Status.FindBroker(broker)?.AdviceIfLost
+        ?? LostBrokerAdvice.For(
+            broker,
+            Controller is not null,
+            Running.Count(),
+            Partitions
+                .Where(p => p.State.Replicas.Contains(broker))
+                .Select(p => (TargetReplicasOf(p.Name, p.State).Count, p.State.Leader >= 0))
+        );
 
     /// <summary>Returns a partition's replicas, or its target replicas during a reassignment.</summary>
     internal IReadOnlyList<int> TargetReplicasOf(TopicPartition name, PartitionDescription state) =>
@@ -86,7 +125,9 @@ internal sealed record ClusterStateSnapshot(
             : throw new CliException(
                 ExitCode.Conflict,
                 "Nothing was changed.",
-                $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.",
+                Status is { HasMetadataQuorum: false }
+                    ? "There is no controller, because a majority of the metadata voters is down."
+                    : $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.",
                 "raftlog cluster health"
             );
 
@@ -121,6 +162,9 @@ internal sealed record ClusterStateSnapshot(
             "Run the command as a user with Describe on all topics."
         );
     }
+
+    private static bool IsDown(StatusReport? status, BrokerDescription broker) =>
+        status.FindBroker(broker.Id)?.IsDown ?? broker.IsFenced;
 
     private static async Task<T?> TryQueryAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken ct)
         where T : class

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RaftLog.Cli.Status;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
 
@@ -8,7 +9,7 @@ namespace RaftLog.Cli.Clusters;
 /// The result of applying <see cref="HealthRules"/> to a <see cref="ClusterStateSnapshot"/> of a RaftLog or Apache
 /// Kafka cluster.
 /// </summary>
-/// <param name="Findings">The problems, most severe first.</param>
+/// <param name="Findings">The problems, root causes first.</param>
 internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
 {
     internal Diagnosis(ClusterStateSnapshot snapshot)
@@ -17,10 +18,11 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
     internal string Health => NameOf(HealthRules.HealthOf(Findings));
 
     /// <summary>
-    /// The most severe problem that fails <c>cluster health</c>. The early warning about disk space is excluded,
-    /// because it must not block a rolling restart.
+    /// The first problem that fails <c>cluster health</c>. The warnings about low disk space and clocks are excluded,
+    /// because they must not block a rolling restart.
     /// </summary>
-    internal Finding? Failure => Findings.FirstOrDefault(static finding => finding.Code != ProblemCodes.DiskLow);
+    internal Finding? Failure =>
+        Findings.FirstOrDefault(static finding => finding.Code is not (ProblemCodes.DiskLow or ProblemCodes.Clock));
 
     internal IEnumerable<string> Lines =>
         Findings.SelectMany(static f => (string[])[$"{NameOf(f.Severity)}: {f.Message}", $"  try: {f.Advice}"]);
@@ -44,28 +46,14 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
 
     private static HealthEvidence EvidenceOf(ClusterStateSnapshot snapshot)
     {
-        var brokers =
-            from broker in snapshot.Cluster.Brokers
-            let directories = snapshot.LogDirs.GetValueOrDefault(broker.Id)
-            select new BrokerEvidence(
-                broker.Id,
-                broker.IsFenced,
-                directories is null ? $"Broker {broker.Id} did not respond at {ClusterRows.AddressOf(broker)}." : null,
-                directories?.Select(static each => new DiskEvidence(
-                    each.Path,
-                    each.TotalBytes,
-                    each.UsableBytes,
-                    IsOffline: each.IsOffline
-                )) ?? [],
-                Checks: []
-            );
         var partitions =
             from p in snapshot.Partitions
             let replicas = p
                 .State.Replicas.Except(snapshot.Reassignments?.GetValueOrDefault(p.Name)?.Adding ?? [])
                 .ToList()
             let inSync = replicas.Intersect(p.State.InSyncReplicas).Count()
-            let condition = HealthRules.ConditionOf(p.State.Leader >= 0, inSync, replicas.Count)
+            let condition = snapshot.Status.Find(p.Name)?.State
+                ?? HealthRules.ConditionOf(p.State.Leader >= 0, inSync, replicas.Count)
             select new PartitionEvidence(
                 p.Name.Topic,
                 p.Name.Partition,
@@ -76,11 +64,36 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
             ? quorum.Voters.Where(voter => !VoterPlanner.IsCaughtUp(quorum, voter))
             : [];
         return new(
-            snapshot.Quorum is not null,
-            Voters: [],
+            snapshot.Controller is not null,
+            snapshot.Status?.Voters ?? [],
             lagging.Select(static voter => voter.Id),
-            [.. brokers],
+            [.. snapshot.Cluster.Brokers.Select(broker => EvidenceOf(snapshot, broker))],
             partitions
         );
+    }
+
+    private static BrokerEvidence EvidenceOf(ClusterStateSnapshot snapshot, BrokerDescription broker)
+    {
+        var directories = snapshot.LogDirs.GetValueOrDefault(broker.Id);
+        var evidence = snapshot.Status.FindBroker(broker.Id)
+            ?? new BrokerEvidence(
+                broker.Id,
+                broker.IsFenced,
+                RequestFailure: null,
+                directories?.Select(static each => new DiskEvidence(
+                    each.Path,
+                    each.TotalBytes,
+                    each.UsableBytes,
+                    IsOffline: each.IsOffline
+                )) ?? [],
+                Checks: [],
+                AdviceIfLost: broker.IsFenced ? snapshot.AdviceIfLost(broker.Id) : null
+            );
+        return directories is null
+            ? evidence with
+            {
+                RequestFailure = $"Broker {broker.Id} did not respond at {ClusterRows.AddressOf(broker)}.",
+            }
+            : evidence;
     }
 }

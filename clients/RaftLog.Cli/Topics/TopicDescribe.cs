@@ -1,4 +1,5 @@
 using RaftLog.Cli.Framework;
+using RaftLog.Cli.Status;
 
 namespace RaftLog.Cli.Topics;
 
@@ -18,6 +19,8 @@ internal sealed class TopicDescribe : Verb
     {
         var client = await run.ConnectAsync();
         var topic = await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
+        var status = await LiveStatus.ReadTopicsAsync(run, client.Admin, topic.Name);
+        topic = status.Correct(topic);
         var sizesTask = ReplicaSizes.ReadAsync(run, client.Admin, [topic]);
         var configsTask = BestEffortQuery.RunAsync(run, "the topic configs", ct =>
             client.Admin.DescribeTopicConfigAsync(topic.Name, ct)
@@ -46,7 +49,8 @@ internal sealed class TopicDescribe : Verb
             {
                 { "name", topic.Name },
                 { "id", topic.Id },
-                { "state", TopicList.StateOf(topic) },
+                { "state", status.StateOf(topic) },
+                { "stale", status.IsStale(topic), ColumnVisibility.Wide },
                 { "records", offsets.Records },
                 { "sizeBytes", Cell.Bytes(sizes.Of(topic)) },
                 { "partitions", Cell.Table(partitions) },

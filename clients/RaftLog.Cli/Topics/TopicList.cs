@@ -1,3 +1,6 @@
+using RaftLog.Cli.Status;
+using RaftLog.Server.AdminApi.Status;
+
 namespace RaftLog.Cli.Topics;
 
 /// <summary><c>raftlog topic list</c></summary>
@@ -27,35 +30,30 @@ internal sealed class TopicList : Verb
             .DescribeTopicsAsync(run.Token)
             .Where(topic => !topic.IsInternal || run.Get(_internal))
             .ToListAsync(run.Token);
-        var sizes =
-            run.Terminal.IsQuiet && run.Output.IsHumanReadable
-                ? ReplicaSizes.Unknown
-                : await ReplicaSizes.ReadAsync(run, admin, topics);
+        var namesOnly = run.Terminal.IsQuiet && run.Output.IsHumanReadable;
+        var status = namesOnly ? null : await LiveStatus.ReadTopicsAsync(run, admin);
+        var sizes = namesOnly
+            ? ReplicaSizes.Unknown
+            : await ReplicaSizes.ReadAsync(run, admin, topics.Select(status.Correct));
         run.Output.List(
             "TopicList",
-            topics.Select(topic => RowOf(topic, sizes)),
+            topics.Select(topic => RowOf(topic, sizes, status)),
             run.WithConnectionFlags(
                 "There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"
             )
         );
     }
 
-    /// <summary>Returns the worst state among the topic's partitions.</summary>
-    internal static string StateOf(TopicDescription topic) =>
-        topic.Partitions.Any(static partition => partition.Leader < 0) ? "offline"
-        : topic.Partitions.Any(static partition => partition.InSyncReplicas.Count < partition.Replicas.Count)
-            ? "under-replicated"
-        : "ok";
-
-    private static Row RowOf(TopicDescription topic, ReplicaSizes sizes) =>
+    private static Row RowOf(TopicDescription topic, ReplicaSizes sizes, StatusReport? status) =>
         new()
         {
             { "name", topic.Name },
             { "partitions", topic.Partitions.Count },
             { "replicas", topic.Partitions.Min(static partition => (int?)partition.Replicas.Count) },
             { "sizeBytes", Cell.Bytes(sizes.Of(topic)) },
-            { "state", StateOf(topic) },
+            { "state", status.StateOf(topic) },
             { "internal", topic.IsInternal, ColumnVisibility.Wide },
             { "id", topic.Id, ColumnVisibility.Wide },
+            { "stale", status.IsStale(topic), ColumnVisibility.Wide },
         };
 }

@@ -27,6 +27,9 @@ public sealed class AdminClient : IRaftLogAdminClient
         (_acls, _users, _quotas) = (new AclAdmin(calls), new UserAdmin(calls), new QuotaAdmin(calls));
     }
 
+    /// <summary>The owning client, for the CLI's RaftLog-specific requests.</summary>
+    internal RaftLogClient Client => _client;
+
     /// <inheritdoc/>
     public async IAsyncEnumerable<TopicListing> ListTopicsAsync([EnumeratorCancellation] CancellationToken ct = default)
     {

@@ -14,6 +14,10 @@ public sealed partial class DescribeClusterRequest
 
     [Field("2+")]
     public partial bool IncludeFencedBrokers { get; set; }
+
+    /// <summary>RaftLog's extension (ADR 0032): a JSON query for the live status. Other brokers skip the tag.</summary>
+    [Field("0+", Tag = 21068)]
+    public partial string RaftLogStatusQuery { get; set; }
 }
 
 /// <summary>DescribeCluster (key 60), response, versions 0-2. The responding broker's view of the cluster.</summary>
@@ -43,6 +47,10 @@ public sealed partial class DescribeClusterResponse
 
     [Field("0+", Default = int.MinValue)]
     public partial int ClusterAuthorizedOperations { get; set; }
+
+    /// <summary>RaftLog's extension: the live status as UTF-8 JSON. Sent only if the request has a query.</summary>
+    [Field("0+", Tag = 21068)]
+    public partial ReadOnlyMemory<byte> RaftLogStatus { get; set; }
 
     public sealed partial class DescribeClusterBroker
     {

@@ -1,5 +1,7 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Controller;
 using static RaftLog.Server.AdminApi.Health.Phrases;
 using static RaftLog.Server.DisplayFormat;
@@ -105,7 +107,9 @@ internal static class BrokerCauses
         if (links.Exists(static each => each.Link.IsCertificateRefused))
             return CertificateRejected(broker, evidence);
         if (broker != snapshot.Self && !links.Exists(static each => each.Link.IsUp))
-            return HealthRules.BrokerDown(broker).ToCause(evidence, "raftlog cluster nodes");
+            return HealthRules
+                .BrokerDown(broker, AdviceIfLost(snapshot, broker))
+                .ToCause(evidence, "raftlog cluster nodes");
 
         return HealthRules
             .BrokerUnresponsive(broker, $"Broker {broker} is running but did not respond.")
@@ -143,6 +147,20 @@ internal static class BrokerCauses
                     "Check the network and firewalls between the two brokers, and the addresses in cluster.listener."
                 );
         }
+    }
+
+    private static string AdviceIfLost(DiagnosticSnapshot snapshot, int broker)
+    {
+        var image = snapshot.Image;
+        var running = image.Brokers.Keys.Where(snapshot.IsReachable).ToHashSet();
+        var hosted =
+            from topic in image.TopicsById.Values
+            from partition in topic.Partitions
+            where partition.Replicas.Any(replica => replica.Value == broker)
+            let votes = partition.State.Voters.Count(voter => running.Contains(voter.Node.Value))
+            select (partition.Assignment.CopyCount(), votes >= Leadership.VotesNeeded(partition));
+        var hasQuorum = image.MetadataVoters.Count(running.Contains) > image.MetadataVoters.Count / 2;
+        return LostBrokerAdvice.For(broker, hasQuorum, running.Count, hosted);
     }
 
     private static Cause CertificateRejected(int broker, IReadOnlyList<string> evidence) =>

@@ -19,15 +19,21 @@ internal static class PartitionCauses
             .. Disks(partition),
             .. Replicas(partition),
         ];
+
+        // A full disk that blocks the partition is the root cause, so it comes first.
+        var fullDisks = underlying.FindAll(static cause =>
+            cause is { Code: ProblemCodes.DiskFull, Severity: Severity.Error }
+        );
         if (partition.Leader is null)
-            return [NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying];
+            return [.. fullDisks, NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying.Except(fullDisks)];
         if (partition.LeaderState is not { } led)
             return underlying;
         List<Cause> causes =
         [
+            .. fullDisks,
             .. TooFewInSync(partition, led),
             .. ReassignmentCauses.Of(partition),
-            .. underlying,
+            .. underlying.Except(fullDisks),
             .. LaggingFollowers(partition, underlying),
         ];
         if (TransactionCause.Of(partition) is { } transaction)
@@ -46,6 +52,12 @@ internal static class PartitionCauses
             .Image.State.Voters.Copies()
             .Select(static voter => voter.Node.Value)
             .Except(led.InSync);
+        var full = partition.Members.FindAll(broker =>
+            partition.Snapshot.Observations.GetValueOrDefault(broker)?.Disk.IsFull == true
+        );
+        var repair = outOfSync.Any(partition.Snapshot.IsReachable)
+            ? $"Get {Brokers(outOfSync)} back in sync"
+            : $"Bring back {Brokers(outOfSync)}";
         yield return new Cause(
             Severity.Error,
             ProblemCodes.UnderMinInSync,
@@ -54,9 +66,11 @@ internal static class PartitionCauses
                 $"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(outOfSync)}.",
                 .. ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.NotEnoughReplicas),
             ],
-            $"Bring back {Brokers(outOfSync)}. If producers cannot wait, lower min.insync.replicas temporarily: "
-                + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and is lost if that disk fails")}.",
-            led.InSync.Count > 1
+            full.Count > 0
+                ? $"Free disk space on {Brokers(full)} first."
+                : $"{repair}. If producers cannot wait, lower min.insync.replicas temporarily: "
+                    + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and is lost if that disk fails")}.",
+            full.Count == 0 && led.InSync.Count > 1
                 ? $"raftlog topic config set {ShellArgument(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}"
                 : null
         );
@@ -71,10 +85,18 @@ internal static class PartitionCauses
             if (observation.Disk.IsFull)
             {
                 var leads = broker == partition.Leader;
+                var blocks =
+                    leads
+                    || (partition.Leader is null && partition.Members.TrueForAll(partition.Snapshot.IsReachable))
+                    || (
+                        partition.LeaderState is { } led
+                        && led.InSync.Count < led.InSyncMin
+                        && !led.InSync.Contains(broker)
+                    );
                 yield return BrokerCauses.DiskFull(
                     broker,
                     observation.Disk,
-                    leads ? Severity.Error : Severity.Warning,
+                    blocks ? Severity.Error : Severity.Warning,
                     leads ? ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.KafkaStorageError) : []
                 );
             }

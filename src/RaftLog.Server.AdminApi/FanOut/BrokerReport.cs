@@ -12,7 +12,8 @@ internal sealed record BrokerReport(
     IReadOnlyList<ReplicaStats>? Replicas = null,
     PartialGroupPage? Groups = null,
     Page<ClusterEvent>? Events = null,
-    BrokerObservation? Watch = null
+    BrokerObservation? Watch = null,
+    LeadershipReport? Leadership = null
 );
 
 /// <summary>A broker's self-reported status.</summary>

@@ -17,6 +17,7 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// <param name="Groups">The query for groups that the broker coordinates.</param>
 /// <param name="Events">The query for recent events.</param>
 /// <param name="Watch">The observation to run before responding.</param>
+/// <param name="Leadership">The query for the partitions that the broker leads.</param>
 internal sealed record BrokerReportRequest(
     string Principal = "",
     string Address = "",
@@ -24,7 +25,8 @@ internal sealed record BrokerReportRequest(
     IReadOnlyList<Guid>? Topics = null,
     GroupListQuery? Groups = null,
     EventListQuery? Events = null,
-    ObservationRequest? Watch = null
+    ObservationRequest? Watch = null,
+    LeadershipQuery? Leadership = null
 );
 
 /// <summary>Filters and paging for consumer groups.</summary>

@@ -4,6 +4,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 
@@ -33,12 +34,19 @@ internal sealed class BrokerReports
     }
 
     /// <returns>The reports in broker id order, and the brokers that returned none.</returns>
-    internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(
+    internal Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(
         ApiRequest request,
         BrokerReportRequest query
+    ) => GatherAsync(request.Caller.Client, request.Image.Brokers.Values, query, request.Aborted);
+
+    /// <summary>Queries the given brokers on behalf of <paramref name="client"/>.</summary>
+    internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(
+        ClientIdentity client,
+        IEnumerable<BrokerImage> brokers,
+        BrokerReportRequest query,
+        CancellationToken cancellationToken
     )
     {
-        var client = request.Caller.Client;
         var bytes = JsonSerializer.SerializeToUtf8Bytes(
             query with
             {
@@ -48,9 +56,7 @@ internal sealed class BrokerReports
             ApiJson.Default.BrokerReportRequest
         );
         var responses = await Task.WhenAll(
-            request.Image.Brokers.Values.Select(broker =>
-                RequestReportAsync(broker, bytes, query.Watch?.Duration, request.Aborted)
-            )
+            brokers.Select(broker => RequestReportAsync(broker, bytes, query.Watch?.Duration, cancellationToken))
         );
         return ([.. responses.OfType<BrokerReport>()], [.. responses.OfType<Gap>()]);
     }

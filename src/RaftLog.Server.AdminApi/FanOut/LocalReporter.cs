@@ -52,7 +52,10 @@ internal sealed class LocalReporter(
                 ).ListAsync(groups)
                 : null,
             query.Events is { } events ? new LocalEvents(member.Metadata, metrics.History, caller).List(events) : null,
-            watch
+            watch,
+            query.Leadership is { } leadership
+                ? LeadershipReport.Of(member.Metadata, node.Partitions, leadership.IsComplete)
+                : null
         );
     }
 

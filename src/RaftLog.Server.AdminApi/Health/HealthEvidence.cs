@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Health;
@@ -21,22 +22,24 @@ internal sealed record HealthEvidence(
 
 /// <summary>A broker's state.</summary>
 /// <param name="Id">The broker id.</param>
-/// <param name="IsFenced">True if the controller has fenced the broker.</param>
+/// <param name="IsDown">True if the broker is fenced, or unreachable from the other brokers.</param>
 /// <param name="RequestFailure">
 /// A sentence that describes the failed request to the broker, or null if the broker responded.
 /// </param>
 /// <param name="Disks">The data directories.</param>
-/// <param name="Checks">The broker's own health checks, which the Kafka protocol does not expose.</param>
+/// <param name="Checks">The broker's own health checks; empty for Apache Kafka.</param>
 /// <param name="UnderMinInSync">
 /// The names of the partitions that the broker leads and whose ISR is known to be below <c>min.insync.replicas</c>.
 /// </param>
+/// <param name="AdviceIfLost">The result of <see cref="LostBrokerAdvice"/> for a broker that is down.</param>
 internal sealed record BrokerEvidence(
     int Id,
-    bool IsFenced,
+    bool IsDown,
     string? RequestFailure,
     IEnumerable<DiskEvidence> Disks,
     IEnumerable<BrokerCheck> Checks,
-    string? UnderMinInSync = null
+    string? UnderMinInSync = null,
+    string? AdviceIfLost = null
 );
 
 /// <summary>A data directory. Unknown sizes are null.</summary>
@@ -58,5 +61,5 @@ internal sealed record PartitionEvidence(
     IEnumerable<int> OutOfSync
 )
 {
-    internal string Name => $"{Topic}-{Index}";
+    internal TopicPartition Name => new(Topic, Index);
 }

@@ -1,4 +1,6 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Server.AdminApi.Health;
 
@@ -17,15 +19,21 @@ internal static class HealthRules
     private const int DiskLowPercent = 15,
         DiskNearlyFullPercent = 5;
     private const string DiskAdvice =
-        "Free disk space: enlarge the volume, shorten a large topic's retention or trim it, or reassign partitions to other brokers.";
+        "Free disk space: enlarge the volume, shorten a large topic's retention or trim it, or reassign partitions to other brokers. Retention and trimming free only whole segments.";
 
-    /// <returns>The findings, errors first. Within each severity, causes come before their effects.</returns>
+    /// <returns>
+    /// The findings, root causes first: broker faults, then their effects on the controller and on partitions, then
+    /// notices that have no effect yet.
+    /// </returns>
     internal static List<Finding> Evaluate(HealthEvidence cluster) =>
         [
-            .. OfQuorum(cluster)
-                .Concat(cluster.Brokers.SelectMany(OfBroker))
+            .. cluster
+                .Brokers.SelectMany(OfBroker)
+                .Concat(OfQuorum(cluster))
                 .Concat(OfPartitions(cluster))
-                .OrderByDescending(static each => each.Severity),
+                .GroupBy(static each => each.Code)
+                .OrderBy(static same => ProblemKinds.RankOf(same.Key))
+                .SelectMany(ProblemKinds.WithSummary),
         ];
 
     internal static ClusterHealth HealthOf(IReadOnlyList<Finding> findings) =>
@@ -41,19 +49,19 @@ internal static class HealthRules
         : isrSize < replicationFactor ? PartitionCondition.UnderReplicated
         : PartitionCondition.Healthy;
 
-    internal static Finding BrokerDown(int broker) =>
+    internal static Finding BrokerDown(int broker, string? adviceIfLost) =>
         new(
             Severity.Warning,
-            "brokerDown",
+            ProblemCodes.BrokerDown,
             $"Broker {broker} is down or unreachable.",
-            $"Start the broker. If it is running, check its log and the inter-broker network. If it is permanently lost: raftlog cluster node drain {broker}",
+            $"Start the broker. If it is running, check its log and the inter-broker network. {adviceIfLost}",
             broker
         );
 
     internal static Finding BrokerUnresponsive(int broker, string message) =>
         new(
             Severity.Warning,
-            "brokerSilent",
+            ProblemCodes.BrokerSilent,
             message,
             "The broker may be starting, hung, or out of CPU or memory, and may have problems that are not listed here. Check its host and, for RaftLog, "
                 + "its /readyz?verbose. To test the connection: raftlog debug ping",
@@ -86,23 +94,29 @@ internal static class HealthRules
         if (!cluster.HasController)
         {
             var voters = cluster.Voters.Count > 0 ? Phrases.Brokers(cluster.Voters) : "the metadata voters";
+            var down = cluster
+                .Voters.Except(cluster.Brokers.Where(static each => !each.IsDown).Select(static each => each.Id))
+                .ToList();
+            var needed = (cluster.Voters.Count / 2) + 1 - (cluster.Voters.Count - down.Count);
             yield return new(
                 Severity.Error,
-                "noController",
+                ProblemCodes.NoController,
                 "No controller is available: topics, users and brokers cannot be changed, and the metadata may be stale.",
-                $"An election may be in progress. If this persists, check that a majority of {voters} are running and can reach each other.",
+                down.Count > 0 && needed > 0
+                    ? $"The metadata quorum lacks {down.Count} of its {cluster.Voters.Count} voters. Start or reconnect {(needed < down.Count ? $"{needed} of " : "")}{Phrases.Brokers(down)}."
+                    : $"An election may be in progress. If this persists, check that a majority of {voters} are running and can reach each other.",
                 null
             );
         }
 
         foreach (
             var voter in cluster.LaggingVoters.Except(
-                cluster.Brokers.Where(static each => each.IsFenced).Select(static each => each.Id)
+                cluster.Brokers.Where(static each => each.IsDown).Select(static each => each.Id)
             )
         )
             yield return new(
                 Severity.Warning,
-                "voterBehind",
+                ProblemCodes.VoterBehind,
                 $"Voter {voter} is lagging behind the metadata log.",
                 "raftlog cluster raft",
                 voter
@@ -112,8 +126,8 @@ internal static class HealthRules
     private static IEnumerable<Finding> OfBroker(BrokerEvidence broker)
     {
         var id = broker.Id;
-        if (broker.IsFenced)
-            yield return BrokerDown(id);
+        if (broker.IsDown)
+            yield return BrokerDown(id, broker.AdviceIfLost);
         else if (broker.RequestFailure is { } failure)
             yield return BrokerUnresponsive(id, failure);
 
@@ -124,7 +138,7 @@ internal static class HealthRules
             if (name == "storage")
                 yield return new(
                     Severity.Warning,
-                    "replicasUnsound",
+                    ProblemCodes.ReplicasUnsound,
                     $"Broker {id} has unhealthy replicas; {detail}.",
                     "Check the broker's disk. Its log gives the next step for each replica.",
                     id
@@ -132,7 +146,7 @@ internal static class HealthRules
             if (name == "metadata")
                 yield return new(
                     Severity.Warning,
-                    "metadataUnsound",
+                    ProblemCodes.MetadataUnsound,
                     $"Broker {id} cannot use its metadata replica: {detail}.",
                     "Check the broker's disk and log.",
                     id
@@ -147,7 +161,7 @@ internal static class HealthRules
             Severity.Error,
             ProblemCodes.UnderMinInSync,
             $"Broker {id} rejects produce requests with acks=all, because the ISR is smaller than min.insync.replicas: {names}.",
-            "Bring back the brokers of the other replicas. To list them, and see the risk of lowering min.insync.replicas: raftlog explain slow",
+            "Fix the brokers of the other replicas. To list them, and see the risk of lowering min.insync.replicas: raftlog explain slow",
             id
         );
     }
@@ -157,7 +171,7 @@ internal static class HealthRules
         {
             { IsOffline: true } => new(
                 Severity.Error,
-                "diskOffline",
+                ProblemCodes.DiskOffline,
                 $"Log directory {disk.Path} of broker {broker} is offline.",
                 "Check the broker's log.",
                 broker
@@ -178,14 +192,21 @@ internal static class HealthRules
     {
         var unhealthy = cluster
             .Partitions.Where(static each => each.Condition != PartitionCondition.Healthy)
-            .OrderBy(static each => each.Name, StringComparer.Ordinal);
+            .UserTopicsFirst(static each => each.Name);
         foreach (var same in unhealthy.GroupBy(static each => each.Condition))
         {
-            var (count, names) = (
+            var (total, names) = (
                 DisplayFormat.Count(same.Count(), "partition has", "partitions have"),
-                Phrases.List(same.Select(static each => each.Name))
+                Phrases.List(same.Select(static each => $"{each.Name}"))
             );
             var brokers = same.SelectMany(static each => each.OutOfSync).Distinct().ToList();
+            var down = brokers.FindAll(id => cluster.Brokers.Any(broker => broker.Id == id && broker.IsDown));
+            var internals = same.Count(static each => TopicNames.IsInternal(each.Topic));
+            var count =
+                internals == 0 ? total
+                : internals == same.Count()
+                    ? DisplayFormat.Count(internals, "internal partition has", "internal partitions have")
+                : $"{DisplayFormat.Count(same.Count() - internals, "partition")} and {DisplayFormat.Count(internals, "internal partition")} have";
 
             // Without a controller, the CLI cannot distinguish RaftLog from Apache Kafka.
             var explain =
@@ -193,17 +214,21 @@ internal static class HealthRules
             yield return same.Key == PartitionCondition.Leaderless
                 ? new(
                     Severity.Error,
-                    "leaderless",
+                    ProblemCodes.Leaderless,
                     $"{count} no leader, and cannot be written or read: {names}.",
-                    $"An election may be in progress. If this persists, bring back the replicas' brokers, which 'topic describe' lists. {explain}",
-                    null
+                    down.Count > 0
+                        ? $"Start or reconnect {Phrases.Brokers(down)}. {explain}"
+                        : $"An election may be in progress. If this persists, check the replicas' brokers, which 'topic describe' lists. {explain}",
+                    null,
+                    $"{count} no leader"
                 )
                 : new(
                     Severity.Warning,
-                    "underReplicated",
+                    ProblemCodes.UnderReplicated,
                     $"{count} a replica that is not in sync (under-replicated): {names}.",
                     $"Check {Phrases.Brokers(brokers)}. Do not stop another broker until the replicas rejoin the ISR; 'cluster health --wait' waits for that. {explain}",
-                    brokers is [var only] ? only : null
+                    brokers is [var only] ? only : null,
+                    $"{count} a replica that is not in sync"
                 );
         }
     }

@@ -6,14 +6,23 @@ namespace RaftLog.Server.AdminApi.Health;
 /// </summary>
 internal static class ProblemCodes
 {
+    internal const string BrokerDown = "brokerDown";
+    internal const string BrokerSilent = "brokerSilent";
     internal const string Clock = "clock";
     internal const string DiskFull = "diskFull";
     internal const string DiskLow = "diskLow";
     internal const string DiskNearlyFull = "diskNearlyFull";
+    internal const string DiskOffline = "diskOffline";
+    internal const string Leaderless = "leaderless";
+    internal const string MetadataUnsound = "metadataUnsound";
+    internal const string NoController = "noController";
     internal const string NoElection = "noElection";
     internal const string NoMajority = "noMajority";
+    internal const string ReplicasUnsound = "replicasUnsound";
     internal const string SlowDisk = "slowDisk";
     internal const string SlowNetwork = "slowNetwork";
     internal const string Stalled = "stalled";
     internal const string UnderMinInSync = "underMinInSync";
+    internal const string UnderReplicated = "underReplicated";
+    internal const string VoterBehind = "voterBehind";
 }

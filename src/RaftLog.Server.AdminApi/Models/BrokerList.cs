@@ -10,7 +10,7 @@ internal sealed record BrokerList(IReadOnlyList<BrokerSummary> Items, IReadOnlyL
 
 /// <summary>A broker. Self-reported fields are null or empty unless the broker is up.</summary>
 /// <param name="Id">The broker's node.id.</param>
-/// <param name="State">Silent if the broker is unfenced but did not respond; down if it is fenced.</param>
+/// <param name="State">Down if the broker is fenced or unreachable; silent if it runs but did not respond.</param>
 /// <param name="IsController">Whether the broker leads the metadata group.</param>
 /// <param name="Rack">The broker's node.rack.</param>
 /// <param name="Listeners">The advertised listeners.</param>

@@ -13,7 +13,7 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Controller">The leader of the metadata group.</param>
 /// <param name="User">The caller's principal.</param>
 /// <param name="Health">Critical if any problem is an error; degraded if there are only warnings.</param>
-/// <param name="Problems">The current problems, errors first.</param>
+/// <param name="Problems">The current problems, root causes first.</param>
 /// <param name="Counts">The broker, topic and partition counts.</param>
 /// <param name="Traffic">The counters of each broker that responded.</param>
 /// <param name="Missing">The data missing from this response.</param>
@@ -46,24 +46,38 @@ internal enum ClusterHealth
 /// <param name="Message">A description of the problem.</param>
 /// <param name="Advice">The next step.</param>
 /// <param name="Broker">The affected broker, if any.</param>
-internal sealed record Finding(Severity Severity, string Code, string Message, string Advice, int? Broker);
+/// <param name="Summary">One line that all problems with the same cause share.</param>
+internal sealed record Finding(
+    Severity Severity,
+    string Code,
+    string Message,
+    string Advice,
+    int? Broker,
+    string? Summary = null
+);
 
 /// <summary>The broker, topic and partition counts of a cluster.</summary>
 /// <param name="Brokers">Registered brokers.</param>
-/// <param name="BrokersUp">Unfenced brokers.</param>
+/// <param name="BrokersUp">Brokers that are unfenced and reachable.</param>
 /// <param name="Topics">Topics, excluding internal topics.</param>
 /// <param name="Partitions">Partitions, excluding internal topics.</param>
 /// <param name="Leaderless">Partitions without a leader, including internal topics.</param>
 /// <param name="UnderReplicated">
 /// Partitions with a leader and an out-of-sync replica, including internal topics.
 /// </param>
+/// <param name="InternalPartitions">Partitions of internal topics.</param>
+/// <param name="InternalLeaderless">The leaderless partitions that belong to internal topics.</param>
+/// <param name="InternalUnderReplicated">The under-replicated partitions that belong to internal topics.</param>
 internal sealed record ClusterCounts(
     int Brokers,
     int BrokersUp,
     int Topics,
     int Partitions,
     int Leaderless,
-    int UnderReplicated
+    int UnderReplicated,
+    int InternalPartitions = 0,
+    int InternalLeaderless = 0,
+    int InternalUnderReplicated = 0
 );
 
 /// <summary>

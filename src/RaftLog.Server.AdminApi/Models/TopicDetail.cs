@@ -24,6 +24,7 @@ internal sealed record TopicDetail(
 /// </param>
 /// <param name="Leaderless">Partitions without a leader.</param>
 /// <param name="UnderReplicated">Partitions with a leader and a replica that is not in sync.</param>
+/// <param name="IsStale">True if the state of any partition is stale.</param>
 internal sealed record TopicSummary(
     string Name,
     bool IsInternal,
@@ -33,5 +34,6 @@ internal sealed record TopicSummary(
     long? Bytes,
     long? Records,
     int Leaderless,
-    int UnderReplicated
+    int UnderReplicated,
+    bool IsStale = false
 );

@@ -1,5 +1,6 @@
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -8,21 +9,17 @@ internal static class BrokerResource
 {
     internal static async Task<BrokerList> ListAsync(ApiRequest request)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
-            request,
-            new BrokerReportRequest(Vitals: true)
-        );
-        var partitions = PartitionSummary.Of(request, request.Image.TopicsByName.Values);
+        var cluster = await LiveClusterState.CollectAsync(request, new BrokerReportRequest(Vitals: true));
+        var partitions = cluster.PartitionsOf(request.Image.TopicsByName.Values);
         List<BrokerSummary> brokers = [];
         foreach (var (id, broker) in request.Image.Brokers)
         {
-            var status = reports.Find(report => report.Broker == id)?.Vitals;
-            var availability = status is null ? BrokerAvailability.Silent : BrokerAvailability.Up;
+            var status = cluster.ReportOf(id)?.Vitals;
             brokers.Add(
                 new BrokerSummary(
                     id,
-                    broker.IsFenced ? BrokerAvailability.Down : availability,
-                    broker.Id == request.Services.Cluster.Controller,
+                    cluster.AvailabilityOf(id),
+                    id == cluster.Controller,
                     broker.Rack,
                     [
                         .. broker.Endpoints.Select(static each => new AdvertisedListener(
@@ -43,7 +40,7 @@ internal static class BrokerResource
             );
         }
 
-        return new BrokerList(brokers, missing);
+        return new BrokerList(brokers, cluster.Missing);
     }
 
     internal static async Task<DiskList> ListDisksAsync(ApiRequest request)

@@ -2,6 +2,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 
@@ -16,29 +17,23 @@ internal static class OverviewResource
     internal static async Task<Overview> GetAsync(ApiRequest request)
     {
         var (image, cluster) = (request.Image, request.Services.Cluster);
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
-            request,
-            new BrokerReportRequest(Vitals: true)
-        );
-        List<BrokerStatusReport> statuses =
-        [
-            .. reports.Select(static report => report.Vitals).OfType<BrokerStatusReport>(),
-        ];
-        var partitions = PartitionSummary
-            .Of(request, image.TopicsByName.Values)
-            .ToLookup(static summary => summary.Condition);
-        var controller = cluster.Controller;
-        var problems = Diagnosis.Of(image, controller, partitions, statuses, missing);
+        var live = await LiveClusterState.CollectAsync(request, new BrokerReportRequest(Vitals: true));
+        var partitions = live.PartitionsOf(image.TopicsByName.Values);
+        var internals = partitions.FindAll(static each => each.Topic.IsInternal);
+        var problems = Diagnosis.Of(live, partitions);
         var topics = image
             .TopicsByName.Values.Where(topic => !topic.IsInternal && request.Caller.CanDescribeTopic(topic.Name))
             .ToList();
         var counts = new ClusterCounts(
             image.Brokers.Count,
-            image.Brokers.Values.Count(static broker => !broker.IsFenced),
+            image.Brokers.Keys.Count(broker => !live.IsDown(broker)),
             topics.Count,
             topics.Sum(static topic => topic.Partitions.Length),
-            partitions[PartitionCondition.Leaderless].Count(),
-            partitions[PartitionCondition.UnderReplicated].Count()
+            partitions.Count(static each => each.Condition == PartitionCondition.Leaderless),
+            partitions.Count(static each => each.Condition == PartitionCondition.UnderReplicated),
+            internals.Count,
+            internals.Count(static each => each.Condition == PartitionCondition.Leaderless),
+            internals.Count(static each => each.Condition == PartitionCondition.UnderReplicated)
         );
         var health = HealthRules.HealthOf(problems);
         var address = image.TryGetBroker(cluster.SelfId, out var self)
@@ -49,13 +44,13 @@ internal static class OverviewResource
             BuildIdentity.Version,
             cluster.SelfId.Value,
             address,
-            controller.IsNone ? null : controller.Value,
+            live.Controller,
             request.Caller.Client.Principal,
             health,
             problems,
             counts,
-            statuses.ConvertAll(static each => each.Traffic),
-            missing
+            [.. live.Reports.Select(static report => report.Vitals?.Traffic).OfType<Traffic>()],
+            live.Missing
         );
     }
 

@@ -1,19 +1,19 @@
-using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
+using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>Combines partition metadata with the replicas' reports.</summary>
 internal sealed class PartitionDetailBuilder
 {
-    private readonly MetadataImage _image;
+    private readonly LiveClusterState _cluster;
     private readonly Dictionary<(Guid Topic, int Partition, int Broker), ReplicaStats> _stats = [];
 
-    internal PartitionDetailBuilder(MetadataImage image, IEnumerable<BrokerReport> reports)
+    internal PartitionDetailBuilder(LiveClusterState cluster, IEnumerable<BrokerReport> reports)
     {
-        _image = image;
+        _cluster = cluster;
         foreach (var report in reports)
         {
             foreach (var replica in report.Replicas ?? [])
@@ -23,7 +23,7 @@ internal sealed class PartitionDetailBuilder
 
     internal PartitionDetail Describe(PartitionSummary summary)
     {
-        var (topic, partition, leader, view) = summary;
+        var (topic, partition, leader, view, isStale) = summary;
         var leaderStats = leader is { } id ? Usable(summary, id) : null;
         var best = leaderStats
             ?? view.Replicas.Select(broker => Usable(summary, broker))
@@ -37,7 +37,9 @@ internal sealed class PartitionDetailBuilder
                 .Select(witness => new ReplicaDetail(
                     witness.Node.Value,
                     MemberRole.Witness,
-                    _image.IsReplicaLive(witness) ? ReplicaCondition.InSync : ReplicaCondition.Offline,
+                    _cluster.Image.IsReplicaLive(witness) && !_cluster.IsDown(witness.Node.Value)
+                        ? ReplicaCondition.InSync
+                        : ReplicaCondition.Offline,
                     null,
                     null,
                     null,
@@ -56,7 +58,8 @@ internal sealed class PartitionDetailBuilder
             best?.Bytes,
             replicas.Max(static replica => replica.Lag),
             partition.IsReassigning,
-            replicas
+            replicas,
+            isStale
         );
     }
 

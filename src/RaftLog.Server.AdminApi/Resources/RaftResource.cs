@@ -1,5 +1,6 @@
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -21,8 +22,9 @@ internal static class RaftResource
         // request.Text(Sort) is not null: the Sort parameter has a default.
         var paging = Paging.Of(request, request.Text(Sort)!);
         var (search, onlyUnhealthy) = (request.Text(Paging.Search)?.Replace('/', '-'), request.Flag(UnhealthyOnly));
-        var partitions = PartitionSummary
-            .Of(request, request.Image.TopicsByName.Values.Where(topic => request.Caller.CanDescribeTopic(topic.Name)))
+        var cluster = await LiveClusterState.CollectAsync(request, new BrokerReportRequest());
+        var partitions = cluster
+            .PartitionsOf(request.Image.TopicsByName.Values.Where(topic => request.Caller.CanDescribeTopic(topic.Name)))
             .FindAll(each =>
                 (!onlyUnhealthy || each.Condition != PartitionCondition.Healthy)
                 && (search is null || Paging.MatchesSearch(search, each.ToString()))
@@ -38,7 +40,8 @@ internal static class RaftResource
             Topics: [.. partitions.Select(static each => each.Topic.Id).Distinct()]
         );
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, query);
-        var details = new PartitionDetailBuilder(request.Image, reports);
+        missing = [.. cluster.Missing.UnionBy(missing, static gap => gap.Broker)];
+        var details = new PartitionDetailBuilder(cluster, reports);
         var page = paging.PageOf(
             partitions.Select(details.Describe),
             each => SortPositionOf(paging, each.Topic, each.Partition, each.Term, each.Lag),
@@ -46,7 +49,7 @@ internal static class RaftResource
             missing
         );
         return new RaftOverview(
-            MetadataOf(request, reports),
+            MetadataOf(request, cluster.Controller, reports),
             [.. reports.Select(static report => report.Vitals?.Elections).OfType<ElectionCounts>()],
             page.Items,
             total,
@@ -72,14 +75,14 @@ internal static class RaftResource
             $"{topic} {partition:D10}"
         );
 
-    private static MetadataGroup MetadataOf(ApiRequest request, List<BrokerReport> reports)
+    private static MetadataGroup MetadataOf(ApiRequest request, int? controller, List<BrokerReport> reports)
     {
         var status = request.Services.Quorum.Status;
         var voters = status
             .Configuration.Voters.Concat(status.Configuration.OutgoingVoters)
             .Select(static voter => voter.Node.Value)
             .ToHashSet();
-        var end = StatusOf(status.Leader.Value)?.MetadataLastIndex;
+        var end = StatusOf(controller)?.MetadataLastIndex;
         var members = voters
             .Union(status.Configuration.Learners.Select(static learner => learner.Node.Value))
             .Order()
@@ -89,19 +92,14 @@ internal static class RaftResource
                 var memberStatus = StatusOf(broker);
                 return new MetadataMember(
                     broker,
-                    broker == status.Leader.Value ? MemberRole.Leader : role,
+                    broker == controller ? MemberRole.Leader : role,
                     memberStatus?.MetadataTerm,
                     memberStatus?.MetadataLastIndex,
                     NullableMath.Lag(memberStatus?.MetadataLastIndex, end)
                 );
             });
-        return new MetadataGroup(
-            status.Leader.IsNone ? null : status.Leader.Value,
-            status.Term.Value,
-            status.CommitIndex.Value,
-            [.. members]
-        );
+        return new MetadataGroup(controller, status.Term.Value, status.CommitIndex.Value, [.. members]);
 
-        BrokerStatusReport? StatusOf(int broker) => reports.Find(report => report.Broker == broker)?.Vitals;
+        BrokerStatusReport? StatusOf(int? broker) => reports.Find(report => report.Broker == broker)?.Vitals;
     }
 }

@@ -5,6 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -41,10 +42,8 @@ internal static class TopicResource
             topics = paging.SelectPageItems(topics, topic =>
                 SortPositionOf(paging, topic.Name, topic.Partitions.Length, null, null)
             );
-        var (details, missing) = await CollectDetailsAsync(request, topics);
-        var summaries = topics.Select(topic =>
-            Summarize(topic, PartitionSummary.Of(request, [topic]).ConvertAll(details.Describe))
-        );
+        var (partitionsOf, missing) = await CollectDetailsAsync(request, topics);
+        var summaries = topics.Select(topic => Summarize(topic, partitionsOf(topic)));
         var page = paging.PageOf(
             summaries,
             each => SortPositionOf(paging, each.Name, each.Partitions, each.Bytes, each.Records),
@@ -57,8 +56,8 @@ internal static class TopicResource
     internal static async Task<TopicDetail> GetAsync(ApiRequest request)
     {
         var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
-        var (details, missing) = await CollectDetailsAsync(request, [topic]);
-        var partitions = PartitionSummary.Of(request, [topic]).ConvertAll(details.Describe);
+        var (partitionsOf, missing) = await CollectDetailsAsync(request, [topic]);
+        var partitions = partitionsOf(topic);
         return new TopicDetail(
             topic.Id.ToKafkaString(),
             WithCleanupPolicy(request, Summarize(topic, partitions)),
@@ -134,16 +133,17 @@ internal static class TopicResource
             name
         );
 
-    private static async Task<(PartitionDetailBuilder Survey, List<Gap> Missing)> CollectDetailsAsync(
-        ApiRequest request,
-        List<TopicImage> topics
-    )
+    private static async Task<(
+        Func<TopicImage, List<PartitionDetail>> PartitionsOf,
+        List<Gap> Missing
+    )> CollectDetailsAsync(ApiRequest request, List<TopicImage> topics)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
+        var cluster = await LiveClusterState.CollectAsync(
             request,
             new BrokerReportRequest(Topics: topics.ConvertAll(static topic => topic.Id))
         );
-        return (new PartitionDetailBuilder(request.Image, reports), missing);
+        var details = new PartitionDetailBuilder(cluster, cluster.Reports);
+        return (topic => cluster.PartitionsOf([topic]).ConvertAll(details.Describe), cluster.Missing);
     }
 
     private static TopicSummary Summarize(TopicImage topic, List<PartitionDetail> partitions) =>
@@ -156,7 +156,8 @@ internal static class TopicResource
             NullableMath.Sum(partitions.Select(static each => each.Bytes)),
             NullableMath.Sum(partitions.Select(static each => each.EndOffset?.Value - each.StartOffset?.Value)),
             partitions.Count(static each => each.State == PartitionCondition.Leaderless),
-            partitions.Count(static each => each.State == PartitionCondition.UnderReplicated)
+            partitions.Count(static each => each.State == PartitionCondition.UnderReplicated),
+            partitions.Exists(static each => each.IsStale)
         );
 
     private static TopicSummary WithCleanupPolicy(ApiRequest request, TopicSummary summary) =>

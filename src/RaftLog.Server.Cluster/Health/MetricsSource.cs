@@ -16,16 +16,18 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         foreach (var partition in node.Host.Partitions)
         {
             var status = partition.Status;
+            var leader = replicaHealth.LeaderOf(partition, status);
+            var isLeader = status.IsLeader && !leader.IsNone;
             yield return new PartitionSample(
                 partition.Name.Topic,
                 partition.Name.Partition,
-                RoleOf(status.Health, status.IsLeader),
-                replicaHealth.LeaderOf(partition, status).Value,
+                RoleOf(status.Health, isLeader),
+                leader.Value,
                 status.LogStartOffset.Value,
                 status.HighWatermark.Value,
                 status.LogEndOffset.Value,
                 ReplicasOf(partition),
-                InSyncReplicas: status.IsLeader ? partition.InSyncCount : 0,
+                InSyncReplicas: isLeader ? partition.InSyncCount : 0,
                 partition.InSyncReplicasMin,
                 partition.SizeInBytes,
                 partition.SegmentCount

@@ -17,6 +17,7 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     private const int NamesMax = 5;
 
     private readonly MetadataImage _image = member.Metadata.Image;
+    private readonly Leadership _leadership = new(member.Metadata, node.Partitions);
 
     private enum ReplicaProblem
     {
@@ -38,17 +39,22 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
 
     /// <summary>
     /// Returns the leader known to the local replica. If that replica has failed, falls back to the last reported
-    /// leader, unless that is this broker or a fenced broker.
+    /// leader, unless that is this broker or a fenced broker. A leader without a reachable majority does not count.
     /// </summary>
     internal NodeId LeaderOf(Partition partition, in PartitionStatus status) =>
-        status.Health < ReplicaHealth.Failed ? status.Leader : ReportedLeaderOf(partition.Id);
+        status.Health >= ReplicaHealth.Failed ? ReportedLeaderOf(partition.Id)
+        : status.IsLeader && !_leadership.HasLiveQuorum(_image, partition) ? NodeId.None
+        : status.Leader;
 
     /// <summary>Returns the last reported leader, unless that is this broker or a fenced broker.</summary>
     internal NodeId ReportedLeaderOf(RaftGroupId group)
     {
         if (!_image.TryGetPartition(group, out var partition) || partition.Leader == member.Metadata.SelfId)
             return NodeId.None;
-        return _image.TryGetBroker(partition.Leader, out var broker) && !broker.IsFenced
+        return
+            _image.TryGetBroker(partition.Leader, out var broker)
+            && !broker.IsFenced
+            && !_leadership.IsDownUnfenced(broker.Id)
             ? partition.Leader
             : NodeId.None;
     }
@@ -63,7 +69,14 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
             .. Clause("online with corrupt records", Names(ReplicaProblem.CorruptRecords)),
             .. Clause("stopped by a failure", Names(ReplicaProblem.Failed)),
             .. Clause("stalled by too many open files (EMFILE) or a lack of kernel memory", OutOfFiles()),
-            .. Clause("cannot be opened", [.. member.Unopened.Select(static each => $"{each.Name} ({each.Reason})")]),
+            .. Clause(
+                "cannot be opened",
+                [
+                    .. member
+                        .Unopened.UserTopicsFirst(static each => each.Name)
+                        .Select(static each => $"{each.Name} ({each.Reason})"),
+                ]
+            ),
             .. Clause("recovering, may lack records until resynchronized by a leader", Names(ReplicaProblem.Refilling)),
         ];
 
@@ -87,10 +100,10 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     /// <summary>Formats the first few names and a count of the rest.</summary>
     internal static string FormatNames(IReadOnlyCollection<string> names) =>
         names.Count <= NamesMax
-            ? string.Join(", ", names.Order(StringComparer.Ordinal))
+            ? string.Join(", ", names)
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"{string.Join(", ", names.Order(StringComparer.Ordinal).Take(NamesMax))} and {names.Count - NamesMax} more"
+                $"{string.Join(", ", names.Take(NamesMax))} and {names.Count - NamesMax} more"
             );
 
     private static IEnumerable<string> Clause(string what, List<string> names)
@@ -100,7 +113,12 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     }
 
     private List<string> Names(ReplicaProblem problem) =>
-        [.. Problems.Where(each => each.Trouble == problem).Select(static each => $"{each.Name}")];
+        [
+            .. Problems
+                .Where(each => each.Trouble == problem)
+                .UserTopicsFirst(static each => each.Name)
+                .Select(static each => $"{each.Name}"),
+        ];
 
     private List<(TopicPartition Name, ReplicaProblem Trouble)> FindProblems()
     {
@@ -128,7 +146,7 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
                 found.Add((partition.Name, ReplicaProblem.Refilling));
             if (LeaderOf(partition, status).IsNone)
                 found.Add((partition.Name, ReplicaProblem.Leaderless));
-            if (partition.LacksInSyncReplicas)
+            else if (partition.LacksInSyncReplicas)
                 found.Add((partition.Name, ReplicaProblem.UnderMinInSync));
         }
 

@@ -67,10 +67,10 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
                 : Array.Empty<string>(),
             .. Metadata(),
             .. node
-                .Host.Partitions.Select(ExplainCopy)
-                .Concat(node.Host.WitnessedPartitions.Select(ExplainWitness))
-                .OfType<string>()
-                .Order(StringComparer.Ordinal),
+                .Host.Partitions.UserTopicsFirst(static each => each.Name)
+                .Select(ExplainCopy)
+                .Concat(node.Host.WitnessedPartitions.Select(ExplainWitness).Order(StringComparer.Ordinal))
+                .OfType<string>(),
         ];
     }
 
@@ -198,5 +198,5 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     /// <summary>True if the voter is registered, unfenced and reachable from this broker.</summary>
     private bool IsAvailable(Member voter) =>
         _image.IsReplicaLive(new ReplicaIdentity(voter.Node, voter.ReplicaUuid))
-        && (voter.Node == member.Metadata.SelfId || node.Host.AlivePeers.Contains(voter.Node));
+        && member.Metadata.IsReachable(voter.Node);
 }

@@ -117,7 +117,10 @@ internal sealed class ClusterMember : IAsyncDisposable
         _applier.Deleted += _reports.Deleted;
         if (node.Peers is { } peers)
             _applier.Applying += peers.ApplyMetadata;
-        Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger);
+        Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger)
+        {
+            Host = node.Host,
+        };
     }
 
     internal ClusterMetadata Metadata { get; }

@@ -86,6 +86,12 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// <inheritdoc/>
     public StateMachineReplicaStatus Status => _group.Status;
 
+    /// <summary>The host that tracks the peers' heartbeats.</summary>
+    internal required ReplicationHost Host { private get; init; }
+
+    /// <inheritdoc/>
+    public bool IsReachable(NodeId broker) => broker == SelfId || Host.AlivePeers.Contains(broker);
+
     /// <inheritdoc/>
     public async Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() =>
         await _group.ConfirmLeadingAsync() ? await _group.DescribeMembersAsync() : [];

@@ -62,6 +62,9 @@ internal sealed record HandlerServices
 
     public required FetchOptions Fetch { get; init; }
 
+    /// <summary>Serves the CLI's status queries; null to ignore them.</summary>
+    public ClusterStatusSource? ClusterStatus { get; init; }
+
     /// <summary>The audit log, for auto-created topics; null if disabled.</summary>
     public AuditTrail? Audit { get; init; }
 

@@ -4,6 +4,7 @@ using RaftLog.Replication.Time;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Sampling;
+using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
@@ -197,6 +198,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Transactions = transactions,
             LogDirectories = node.Partitions,
             Transfers = transfers,
+            // _apiServices is not null: it is set before any client is served.
+            ClusterStatus = (client, query) => StatusQueries.ServeAsync(_apiServices!, client, query),
             UncleanElections = elections,
             Time = time,
             Calendar = node.Calendar,

@@ -4,16 +4,11 @@ using RaftLog.Server.Observability.KafkaNames;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// Provides the cluster layout for a metrics scrape, as Metadata would return it on <paramref name="listener"/>.
-/// kafka_exporter uses the same source.
+/// Provides the cluster layout for a metrics scrape, as DescribeTopicPartitions would return it on
+/// <paramref name="listener"/>.
 /// </summary>
 internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadership, string listener) : ILayoutSource
 {
-    /// <summary>
-    /// The Metadata API version whose rules apply. Any version works except 0, which omits unreachable replicas.
-    /// </summary>
-    private const short MetadataVersion = 1;
-
     /// <inheritdoc/>
     public IEnumerable<(int Id, string Address)> Brokers()
     {
@@ -32,12 +27,11 @@ internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadersh
         {
             foreach (var partition in topic.Partitions)
             {
-                var view = PartitionView.Of(leadership, image, topic, partition, listener, MetadataVersion);
-                var leader = leadership.IsOffline(image, topic, partition) ? -1 : view.LeaderId;
+                var view = PartitionView.ForStatus(leadership, image, topic, partition, listener);
                 yield return new PartitionLayout(
                     topic.Name,
                     partition.Index,
-                    leader,
+                    view.LeaderId,
                     view.Replicas[0],
                     view.Replicas.Count,
                     view.InSync.Count

@@ -19,7 +19,7 @@ public class HealthRulesTests
         bool fails
     )
     {
-        var shared = Evaluate(new BrokerEvidence(1, IsFenced: false, null, [new("data", 1000, free)], []));
+        var shared = Evaluate(new BrokerEvidence(1, IsDown: false, null, [new("data", 1000, free)], []));
         var cli = new Diagnosis(
             new ClusterStateSnapshot(
                 new ClusterDescription { Brokers = [new() { Id = 1 }] },
@@ -61,11 +61,11 @@ public class HealthRulesTests
     public void A_fenced_broker_is_not_also_reported_as_unresponsive_or_lagging() =>
         Assert.Equal(
             "brokerDown",
-            Assert.Single(Evaluate(new BrokerEvidence(1, IsFenced: true, "Timed out.", [], []), 1)).Code
+            Assert.Single(Evaluate(new BrokerEvidence(1, IsDown: true, "Timed out.", [], []), 1)).Code
         );
 
     [Fact]
-    public void Errors_in_a_broker_report_precede_its_warnings()
+    public void Causes_in_a_broker_report_precede_their_effects()
     {
         BrokerCheck[] checks =
         [
@@ -75,11 +75,11 @@ public class HealthRulesTests
         ];
 
         var findings = Evaluate(
-            new BrokerEvidence(1, IsFenced: false, null, [new("data", 1000, 1, IsFull: true)], checks, "orders-0")
+            new BrokerEvidence(1, IsDown: false, null, [new("data", 1000, 1, IsFull: true)], checks, "orders-0")
         );
 
         Assert.Equal(
-            ["diskFull", "underMinInSync", "replicasUnsound", "clock"],
+            ["diskFull", "replicasUnsound", "underMinInSync", "clock"],
             findings.Select(static each => each.Code)
         );
     }

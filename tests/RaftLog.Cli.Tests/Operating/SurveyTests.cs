@@ -9,7 +9,7 @@ public class SurveyTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
 
     [Fact]
-    public void The_most_severe_problem_is_reported_first()
+    public void Root_causes_are_reported_first()
     {
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = -1, Replicas = [1] }) with
         {
@@ -25,7 +25,7 @@ public class SurveyTests
 
         Assert.Equal("critical", diagnosis.Health);
         Assert.Equal(
-            ["noController", "diskOffline", "leaderless", "diskNearlyFull", "brokerSilent", "brokerSilent"],
+            ["diskOffline", "brokerSilent", "brokerSilent", "noController", "leaderless", "diskNearlyFull"],
             diagnosis.Findings.Select(static f => f.Code)
         );
     }

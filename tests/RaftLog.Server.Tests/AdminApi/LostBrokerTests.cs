@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
+using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.FanOut;
@@ -42,15 +43,19 @@ public sealed class LostBrokerTests
         var overview = await api.UntilAsync<Overview>(
             "overview",
             static o =>
-                o.Problems.Select(static p => p.Code).SequenceEqual(["leaderless", "brokerDown", "underReplicated"])
+                o.Problems.Select(static p => p.Code).SequenceEqual(["brokerDown", "leaderless", "underReplicated"])
                 && o.Counts is { Leaderless: 1, BrokersUp: 2 },
             isWhole: false
         );
         Assert.Equal(ClusterHealth.Critical, overview.Health);
-        Assert.Equal("1 partition has no leader, and cannot be written or read: lost-0.", overview.Problems[0].Message);
-        Assert.EndsWith("raftlog explain partition lost-0", overview.Problems[0].Advice, StringComparison.Ordinal);
+        Assert.Equal("1 partition has no leader, and cannot be written or read: lost-0.", overview.Problems[1].Message);
+        Assert.EndsWith("raftlog explain partition lost-0", overview.Problems[1].Advice, StringComparison.Ordinal);
         Assert.Matches(@"raftlog explain partition \S+-\d+$", overview.Problems[2].Advice);
-        Assert.Contains(new Gap(3, "Broker 3 is down."), overview.Missing);
+        await api.UntilAsync<Overview>(
+            "overview",
+            static o => o.Missing.Contains(new(3, "Broker 3 is down.")),
+            isWhole: false
+        );
 
         var why = await api.UntilAsync<Explanation<ReplicaLook>>(
             "explain/partitions/lost/0?watchMs=100",
@@ -58,7 +63,7 @@ public sealed class LostBrokerTests
             isWhole: false
         );
         Assert.Contains(
-            (overview.Problems[1].Message, overview.Problems[1].Advice),
+            (overview.Problems[0].Message, overview.Problems[0].Advice),
             why.Causes.Select(static cause => (cause.Message, cause.Advice))
         );
 
@@ -82,6 +87,50 @@ public sealed class LostBrokerTests
                 && page.Items.Any(static e => e.Message.StartsWith("Broker 3 is fenced", StringComparison.Ordinal)),
             isWhole: false
         );
+    }
+
+    [Fact]
+    public async Task DescribeTopicPartitions_shows_a_lost_majority_without_a_controller()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var kafka = new TransactionCluster(cluster);
+        await cluster.CreateAsync("led-here", 1, 2, 3);
+        await cluster.CreateAsync("led-there", 2, 3, 1);
+
+        await Task.WhenAll(cluster.KillAsync(2), cluster.KillAsync(3));
+
+        await TestCluster.EventuallyAsync(async () =>
+            (
+                await kafka.RoundTripAsync<DescribeTopicPartitionsResponse>(
+                    new DescribeTopicPartitionsRequest(),
+                    0,
+                    static _ => true
+                )
+            ).Topics.Count(static topic => topic.Partitions is [{ LeaderId: -1, IsrNodes: [1] }]) == 2
+        );
+    }
+
+    [Theory]
+    [InlineData("", ErrorCode.None, false)]
+    [InlineData("{\"later\":1}", ErrorCode.None, true)]
+    [InlineData("null", ErrorCode.InvalidRequest, false)]
+    [InlineData("{", ErrorCode.InvalidRequest, false)]
+    public async Task DescribeCluster_adds_the_status_only_for_a_valid_query(
+        string query,
+        ErrorCode error,
+        bool hasStatus
+    )
+    {
+        await using var cluster = await TestCluster.FormedAsync(1);
+        await using var kafka = new TransactionCluster(cluster);
+
+        var response = await kafka.RoundTripAsync<DescribeClusterResponse>(
+            new DescribeClusterRequest { RaftLogStatusQuery = query },
+            0,
+            static _ => true
+        );
+
+        Assert.Equal((error, hasStatus), (response.ErrorCode, !response.RaftLogStatus.IsEmpty));
     }
 
     [Fact]

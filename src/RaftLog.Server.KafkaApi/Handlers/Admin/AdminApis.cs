@@ -139,7 +139,11 @@ internal static class AdminApis
                 OnCluster(Describe)
             ),
             Controlled(ApiKey.UpdateFeatures, new UpdateFeaturesHandler(authorizer, writer, logger), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeCluster, new DescribeClusterHandler(authorizer, cluster), OnCluster(Describe)),
+            Exclusive(
+                ApiKey.DescribeCluster,
+                new DescribeClusterHandler(authorizer, cluster, services.ClusterStatus, logger),
+                OnCluster(Describe)
+            ),
             Concurrent(
                 ApiKey.ListConfigResources,
                 new ListConfigResourcesHandler(authorizer, cluster),

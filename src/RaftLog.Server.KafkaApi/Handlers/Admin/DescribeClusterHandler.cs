@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
@@ -9,10 +10,14 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>DescribeCluster (key 60), versions 0-2.</summary>
 /// <remarks>
 /// v1 adds the endpoint type; v2 adds fenced brokers. Only brokers are described: there are no separate controllers.
-/// Divergences from Kafka: none.
+/// Divergences from Kafka: a tagged field carries the live status for the CLI (ADR 0032).
 /// </remarks>
-internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMetadata cluster)
-    : SyncRequestHandler<DescribeClusterRequest, DescribeClusterResponse>
+internal sealed class DescribeClusterHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    ClusterStatusSource? status,
+    ILogger logger
+) : AsyncRequestHandler<DescribeClusterRequest, DescribeClusterResponse>(logger)
 {
     private const sbyte Brokers = 1;
     private const sbyte Controllers = 2;
@@ -20,7 +25,21 @@ internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMet
         "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER";
 
     /// <inheritdoc/>
-    protected override DescribeClusterResponse Process(RequestContext context, DescribeClusterRequest request)
+    protected override async Task<DescribeClusterResponse> ProcessAsync(
+        RequestContext context,
+        DescribeClusterRequest request
+    )
+    {
+        var response = Describe(context, request);
+        if (status is null || request.RaftLogStatusQuery.Length == 0 || response.ErrorCode != ErrorCode.None)
+            return response;
+        if (await status(context.Client, request.RaftLogStatusQuery) is not { } json)
+            return Failed(context, ErrorCode.InvalidRequest, "RaftLogStatusQuery is not a valid JSON status query.");
+        response.RaftLogStatus = json;
+        return response;
+    }
+
+    private DescribeClusterResponse Describe(RequestContext context, DescribeClusterRequest request)
     {
         if (request.EndpointType == Controllers)
             return Failed(context, ErrorCode.MismatchedEndpointType, WrongEndpoint);

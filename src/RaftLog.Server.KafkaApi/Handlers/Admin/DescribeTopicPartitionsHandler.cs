@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
@@ -161,9 +160,7 @@ internal sealed class DescribeTopicPartitionsHandler(
         PartitionImage partition
     )
     {
-        var view = PartitionView.Of(leadership, image, topic, partition, context.Client.Listener, short.MaxValue);
-        if (leadership.IsOffline(image, topic, partition))
-            view = view with { Error = ErrorCode.LeaderNotAvailable, LeaderId = NodeId.None.Value };
+        var view = PartitionView.ForStatus(leadership, image, topic, partition, context.Client.Listener);
         return new DescribeTopicPartitionsResponse.Partition
         {
             ErrorCode = view.Error,

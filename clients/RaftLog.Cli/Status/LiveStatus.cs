@@ -1,0 +1,160 @@
+using System.Text.Json;
+using RaftLog.Client.Admin;
+using RaftLog.Client.Connections;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Health;
+using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Status;
+
+namespace RaftLog.Cli.Status;
+
+/// <summary>
+/// Reads the live status that the admin API shows too, and corrects Metadata responses with it. Metadata keeps
+/// naming dead leaders, because clients then find the successors sooner.
+/// </summary>
+internal static class LiveStatus
+{
+    /// <summary>Long enough for a broker that waits for a hung peer.</summary>
+    private static readonly TimeSpan OtherBrokerTimeout = TimeSpan.FromSeconds(5);
+
+    /// <returns>Null for Apache Kafka and for RaftLog releases that report no live status.</returns>
+    internal static async Task<StatusReport?> ReadAsync(AdminClient admin, StatusQuery query, CancellationToken ct)
+    {
+        var calls = new AdminCalls(admin.Client);
+        var request = new DescribeClusterRequest
+        {
+            RaftLogStatusQuery = JsonSerializer.Serialize(query, StatusJson.Default.StatusQuery),
+        };
+        StatusReport? status = null;
+        DescribeClusterResponse response;
+        try
+        {
+            response = await calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
+                calls.NewDeadline("Reading the cluster status"),
+                request,
+                body =>
+                {
+                    status = Parse(body);
+                    return AdminCalls.ProblemOf(body.ErrorCode, body.ErrorMessage);
+                },
+                ct
+            );
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnsupportedVersion)
+        {
+            return null;
+        }
+
+        if (status is not { Controller: null })
+            return status;
+
+        // The responding broker may be the one that is cut off, so prefer the view of a broker with a controller.
+        var others = await Task.WhenAll(
+            response.Brokers.Select(broker => TryReadAsync(admin.Client, new(broker.Host, broker.Port), request, ct))
+        );
+        return Array.Find(others, static other => other?.Controller is not null) ?? status;
+    }
+
+    /// <summary>Reads the status of one or all topics, and warns if it rests on stale metadata.</summary>
+    internal static async Task<StatusReport?> ReadTopicsAsync(Invocation run, AdminClient admin, string? topic = null)
+    {
+        var status = await ReadAsync(admin, new StatusQuery(topic), run.Token);
+        status.WarnIfStale(run);
+        return status;
+    }
+
+    internal static void WarnIfStale(this StatusReport? status, Invocation run)
+    {
+        if (status?.StaleNotice is { } notice)
+            run.Terminal.WriteInfo($"warning: {notice}");
+    }
+
+    /// <summary>Replaces a topic's leaders and ISRs with the live values.</summary>
+    internal static TopicDescription Correct(this StatusReport? status, TopicDescription topic) =>
+        topic with
+        {
+            Partitions =
+            [
+                .. topic.Partitions.Select(
+                    (partition, index) =>
+                        status.Find(new(topic.Name, index)) is { } live
+                            ? partition with
+                            {
+                                Leader = live.Leader ?? -1,
+                                InSyncReplicas = live.InSync,
+                            }
+                            : partition
+                ),
+            ],
+        };
+
+    internal static PartitionStatusReport? Find(this StatusReport? status, TopicPartition name) =>
+        status?.Topics.GetValueOrDefault(name.Topic)?.ElementAtOrDefault(name.Partition);
+
+    internal static BrokerEvidence? FindBroker(this StatusReport? status, int id) =>
+        status?.Brokers.FirstOrDefault(broker => broker.Id == id);
+
+    /// <summary>True if any partition's state rests on stale metadata; null if the cluster does not report that.</summary>
+    internal static bool? IsStale(this StatusReport? status, TopicDescription topic) =>
+        status?.Topics.GetValueOrDefault(topic.Name)?.Exists(static partition => partition.IsStale);
+
+    /// <summary>Returns the worst state among the topic's partitions. A stale state is never "ok".</summary>
+    internal static string StateOf(this StatusReport? status, TopicDescription topic)
+    {
+        var conditions = topic
+            .Partitions.Select(
+                (partition, index) =>
+                    status.Find(new(topic.Name, index))?.State
+                    ?? HealthRules.ConditionOf(
+                        partition.Leader >= 0,
+                        partition.InSyncReplicas.Count,
+                        partition.Replicas.Count
+                    )
+            )
+            .ToHashSet();
+        return conditions.Contains(PartitionCondition.Leaderless) ? "offline"
+            : conditions.Contains(PartitionCondition.UnderReplicated) ? "under-replicated"
+            : status.IsStale(topic) == true ? "unknown"
+            : "ok";
+    }
+
+    private static async Task<StatusReport?> TryReadAsync(
+        RaftLogClient client,
+        BrokerAddress broker,
+        DescribeClusterRequest request,
+        CancellationToken ct
+    )
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(OtherBrokerTimeout);
+        try
+        {
+            using var response = await client.Calls.RequestAsync<DescribeClusterRequest, DescribeClusterResponse>(
+                broker,
+                request,
+                OtherBrokerTimeout,
+                timeout.Token
+            );
+            return Parse(response.Body);
+        }
+        catch (Exception e) when (e is CallFailedException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private static StatusReport? Parse(DescribeClusterResponse response)
+    {
+        try
+        {
+            return response.RaftLogStatus.IsEmpty
+                ? null
+                : JsonSerializer.Deserialize(response.RaftLogStatus.Span, StatusJson.Default.StatusReport);
+        }
+        catch (JsonException)
+        {
+            // Another broker implementation may use the same tag.
+            return null;
+        }
+    }
+}

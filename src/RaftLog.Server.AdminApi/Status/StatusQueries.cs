@@ -1,0 +1,68 @@
+using System.Text.Json;
+using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
+
+namespace RaftLog.Server.AdminApi.Status;
+
+/// <summary>Serves the live status on the Kafka listeners, so that the CLI needs no admin endpoint for it.</summary>
+internal static class StatusQueries
+{
+    /// <returns>A serialized <see cref="StatusReport"/>, or null if the query is malformed.</returns>
+    internal static async Task<byte[]?> ServeAsync(ApiServices services, ClientIdentity client, string json)
+    {
+        if (Parse(json) is not { } query)
+            return null;
+
+        // A client without Describe on the cluster gets this broker's own view, and causes no inter-broker calls.
+        var (image, caller) = (services.Image, services.Callers.Create(client));
+        var isOperator = caller.IsAuthorized(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
+        var withBrokers = isOperator && query.Brokers;
+        var cluster = await LiveClusterState.CollectAsync(
+            services,
+            client,
+            image,
+            image.Brokers.Values.Where(broker => isOperator || broker.Id == services.Cluster.SelfId),
+            new BrokerReportRequest(Vitals: withBrokers),
+            CancellationToken.None
+        );
+        var topics = image
+            .TopicsByName.Values.Where(topic =>
+                (query.Topic ?? topic.Name) == topic.Name && caller.CanDescribeTopic(topic.Name)
+            )
+            .ToDictionary(
+                static topic => topic.Name,
+                topic =>
+                    cluster
+                        .PartitionsOf([topic])
+                        .ConvertAll(static each => new PartitionStatusReport(
+                            each.Condition,
+                            each.Leader,
+                            each.View.InSync,
+                            each.IsStale
+                        ))
+            );
+        var report = new StatusReport(
+            cluster.Controller,
+            cluster.HasMetadataQuorum,
+            withBrokers ? image.MetadataVoters : [],
+            cluster.StaleNotice,
+            withBrokers ? Diagnosis.BrokersOf(cluster, cluster.PartitionsOf(image.TopicsByName.Values)) : [],
+            topics
+        );
+        return JsonSerializer.SerializeToUtf8Bytes(report, StatusJson.Default.StatusReport);
+    }
+
+    private static StatusQuery? Parse(string json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, StatusJson.Default.StatusQuery);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using System.Text.Json.Serialization;
+using RaftLog.Server.AdminApi.Health;
+using RaftLog.Server.AdminApi.Models;
+
+namespace RaftLog.Server.AdminApi.Status;
+
+/// <summary>
+/// The CLI's query for a <see cref="StatusReport"/>. Both are JSON that crosses releases: add only fields with
+/// defaults, here and in the types that they contain.
+/// </summary>
+/// <param name="Topic">The only topic to report; null for all topics.</param>
+/// <param name="Brokers">True to report the brokers, which requires Describe on the cluster.</param>
+internal sealed record StatusQuery(string? Topic = null, bool Brokers = false);
+
+/// <summary>A <see cref="LiveClusterState"/>, as sent to the CLI.</summary>
+/// <param name="Controller">The controller, or null if the responding broker has none.</param>
+/// <param name="HasMetadataQuorum">True if enough voters are reachable to elect a controller.</param>
+/// <param name="Voters">The metadata voters; empty unless the brokers are reported.</param>
+/// <param name="StaleNotice">The warning to show if the metadata is stale.</param>
+/// <param name="Brokers">The brokers, if requested.</param>
+/// <param name="Topics">The partitions of each topic that the client may describe, in order.</param>
+internal sealed record StatusReport(
+    int? Controller,
+    bool HasMetadataQuorum,
+    IReadOnlyList<int> Voters,
+    string? StaleNotice,
+    IReadOnlyList<BrokerEvidence> Brokers,
+    IReadOnlyDictionary<string, List<PartitionStatusReport>> Topics
+);
+
+/// <summary>A <see cref="PartitionSummary"/>, as sent to the CLI.</summary>
+internal sealed record PartitionStatusReport(
+    PartitionCondition State,
+    int? Leader,
+    IReadOnlyList<int> InSync,
+    bool IsStale
+);
+
+/// <summary>Source-generated JSON serialization for status queries.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true
+)]
+[JsonSerializable(typeof(StatusQuery))]
+[JsonSerializable(typeof(StatusReport))]
+internal sealed partial class StatusJson : JsonSerializerContext;

@@ -1,0 +1,209 @@
+using RaftLog.Testing;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>In each outage, the CLI, the admin API, the metrics and <c>explain</c> must report the same facts.</summary>
+[Slow(SlowBecause.RealTime)]
+public class OutageStatusTests
+{
+    private static readonly Outage OneDown = new(
+        cluster => cluster[3].CrashAsync(),
+        "degraded",
+        "brokerDown underReplicated"
+    )
+    {
+        Down = 1,
+        UnderReplicated = 3,
+        InSync = 6,
+    };
+
+    private static readonly Outage TwoDown = new(
+        cluster => Task.WhenAll(cluster[2].CrashAsync(), cluster[3].CrashAsync()),
+        "critical",
+        "brokerDown noController leaderless"
+    )
+    {
+        Down = 2,
+        Leaderless = 3,
+        InSync = 3,
+    };
+
+    private static readonly Dictionary<string, Outage> Outages = new()
+    {
+        ["no outage"] = new(static _ => Task.CompletedTask, "healthy", ""),
+        ["one of three crashes"] = OneDown,
+        ["one of three stops"] = OneDown with { Begin = static cluster => cluster[3].StopAsync() },
+        ["one of three is cut off"] = OneDown with { Begin = static cluster => Task.Run(() => cluster.Isolate(3)) },
+        ["two of three crash"] = TwoDown,
+        ["two of three crash in turn"] = TwoDown with { Begin = CrashInTurnAsync },
+        ["an only replica is lost"] = OneDown with
+        {
+            Health = "critical",
+            Problems = "brokerDown leaderless",
+            Replicas = 1,
+            Leaderless = 1,
+            UnderReplicated = 0,
+            InSync = 2,
+        },
+        ["a partition outlives the controller"] = TwoDown with { Replicas = 1, Leaderless = 2, InSync = 1 },
+        ["every disk is full"] = new(
+            static cluster => Task.WhenAll(cluster.Brokers.Select(static each => each.Faults.FillDiskAsync())),
+            "critical",
+            "diskFull"
+        )
+        {
+            FullDisks = 3,
+        },
+    };
+
+    public static TheoryData<string> Names => [.. Outages.Keys];
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task Every_surface_reports_the_true_status(string name)
+    {
+        var outage = Outages[name];
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        await scene.DoAsync($"topic create orders -p 3 -r {outage.Replicas}");
+        await scene.DoAsync("cluster health --wait");
+        using var surfaces = new StatusSurfaces(scene);
+
+        // A quiesced leader does not notice by itself that its followers are gone.
+        await Waiting.UntilAsync(() => outage.Replicas == 1 || live.Cluster[1].Server!.Node.Host.QuiescedCount >= 3);
+        await outage.Begin(live.Cluster);
+
+        List<string> wrong = [];
+        var failure = await Xunit.Record.ExceptionAsync(() =>
+            Waiting.UntilAsync(async () =>
+            {
+                wrong =
+                [
+                    .. from seen in await surfaces.ReadAsync()
+                    where $"{seen.Value}" != $"{outage.Expect(seen.Fact)}"
+                    select $"{seen.Surface}: {seen.Fact} is {seen.Value}, not {outage.Expect(seen.Fact)}",
+                ];
+                return wrong.Count == 0;
+            })
+        );
+        Assert.True(failure is null, $"{string.Join('\n', wrong)}\n{failure}");
+
+        foreach (
+            var problem in (await scene.RunAsync("cluster health -o json"))
+                .Item.GetProperty("problems")
+                .EnumerateArray()
+        )
+        {
+            if (problem.GetProperty("try").GetString()!.Split("raftlog ") is [_, var advised])
+                await scene.Shell.DoAsync($"{advised} --dry-run");
+        }
+    }
+
+    [Fact]
+    public async Task A_broker_that_is_cut_off_marks_its_view_as_stale_and_the_CLI_asks_another()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        using var surfaces = new StatusSurfaces(scene);
+        scene.Shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = live.LoginServers.Split(',')[0];
+
+        live.Cluster.Isolate(1);
+
+        await Waiting.UntilAsync(async () =>
+            (await surfaces.GetAsync("topics")).GetProperty("items")[0].GetProperty("isStale").GetBoolean()
+        );
+        await scene.Shell.UntilAsync("topic list", static list =>
+            list.Out.Contains("under-replicated", StringComparison.Ordinal) && list.Error.Length == 0
+        );
+    }
+
+    [Fact]
+    public async Task A_user_without_access_to_the_cluster_sees_the_true_state_of_only_their_topics()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.CreateAsync(scene.Payments);
+        var alice = await OperatorScenario.AliceAsync(scene, "secret");
+        await scene.DoAsync("acl add --user alice --operation describe --topic orders");
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = live.LoginServers,
+                Sasl = new SaslOptions { Username = scene.Own("alice"), Password = "secret" },
+            }
+        );
+
+        await TwoDown.Begin(live.Cluster);
+
+        await alice.UntilAsync("topic list", static list => list.Out.Contains("offline", StringComparison.Ordinal));
+        var status = await Status.LiveStatus.ReadAsync(
+            client.Admin,
+            new(Brokers: true),
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal([scene.Orders], status!.Topics.Keys);
+        Assert.Empty(status.Brokers);
+    }
+
+    [Fact]
+    public async Task Following_the_advice_for_a_lost_broker_makes_the_cluster_healthy()
+    {
+        await using var live = await LiveCluster.StartAsync(4);
+        var scene = await CliScenario.SetAsync(live);
+        await OperatorScenario.ChangeAsync(scene, "cluster rebalance --topic orders --yes");
+        await OperatorScenario.StopAsync(scene, 4);
+
+        // __consumer_offsets sorts before the user's topic, and is under-replicated too.
+        await scene.Shell.UntilAsync("cluster health", health =>
+            health.Out.Contains($"(under-replicated): {scene.Orders}-", StringComparison.Ordinal)
+        );
+        foreach (var step in (string[])["cluster node drain 4", "cluster node remove 4"])
+        {
+            await scene.Shell.UntilAsync("cluster health", health =>
+                health.Out.Contains($"raftlog {step}\n", StringComparison.Ordinal)
+            );
+            await OperatorScenario.ChangeAsync(scene, $"{step} --yes");
+        }
+
+        await scene.DoAsync("cluster health --wait");
+    }
+
+    private static async Task CrashInTurnAsync(TestCluster cluster)
+    {
+        await cluster[3].CrashAsync();
+        await Waiting.UntilAsync(() => cluster[1].Server!.Member.Metadata.Image.Brokers[3].IsFenced);
+        await cluster[2].CrashAsync();
+    }
+
+    /// <summary>A fault of three brokers with one topic of three partitions, and the facts that follow from it.</summary>
+    private sealed record Outage(Func<TestCluster, Task> Begin, string Health, string Problems)
+    {
+        internal int Replicas { get; init; } = 3;
+        internal int Down { get; init; }
+        internal int Leaderless { get; init; }
+        internal int UnderReplicated { get; init; }
+        internal int InSync { get; init; } = 9;
+        internal int FullDisks { get; init; }
+
+        internal object Expect(string fact) =>
+            fact switch
+            {
+                "health" => Health,
+                "problems" => Problems,
+                "passes" => Problems.Length == 0,
+                "partitions" => 3,
+                "up" => 3 - Down,
+                "down" => Down,
+                "stale" => Down == 2,
+                "state" => Leaderless > 0 ? "offline"
+                : UnderReplicated > 0 ? "under-replicated"
+                : "ok",
+                "leaderless" => Leaderless,
+                "localLeaderless" => Replicas == 3 ? Leaderless : 0,
+                "underReplicated" => UnderReplicated,
+                "inSync" => InSync,
+                "fullDisks" => FullDisks,
+                _ => throw new ArgumentOutOfRangeException(nameof(fact), fact, "Unknown fact."),
+            };
+    }
+}
