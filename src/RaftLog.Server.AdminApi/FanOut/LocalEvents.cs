@@ -18,8 +18,8 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
     /// <returns>The candidate events for the page, and the number that match the filters.</returns>
     internal Page<ClusterEvent> List(EventListQuery query)
     {
-        var events = history
-            .List()
+        var stored = history.List();
+        var events = stored
             .Where(brokerEvent =>
                 (query.Kind is null ? !brokerEvent.IsRoutine : brokerEvent.Kind == query.Kind)
                 && SeverityOf(brokerEvent.Level) >= query.Level
@@ -28,6 +28,11 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
             .OfType<ClusterEvent>()
             .Where(each => Paging.MatchesSearch(query.Search, each.Message))
             .ToList();
+        if (query.Kind is null)
+            events = ElectionBursts.Merge(
+                events,
+                isTruncated: stored.Count(static each => each.Election is not null) == RecentHistory.PerKindMax
+            );
         return new Page<ClusterEvent>(
             query.Paging.SelectPageItems(events, EventListQuery.SortPositionOf),
             events.Count,

@@ -13,7 +13,7 @@ internal static class EventResource
     };
     private static readonly ApiParameter Kind = ApiParameter.OneOf<BrokerEventKind>(
         "kind",
-        "Only events of this kind. Routine events, such as connections and authentications, are listed only when their kind is selected."
+        "Only events of this kind. Routine events, such as connections and authentications, are listed only when their kind is selected. Without a kind, a broker's consecutive leader elections are merged into one event."
     );
     private static readonly ApiParameter Level = ApiParameter.OneOf<Severity>("level", "The minimum severity.");
 

@@ -238,7 +238,10 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
         );
         Log.Audited(
             _logger,
-            outcome == ErrorCode.None ? LogLevel.Information : LogLevel.Warning,
+            // Kafka Connect and Kafka Streams try to create their topics at every start.
+            outcome is ErrorCode.None or ErrorCode.TopicAlreadyExists
+                ? LogLevel.Information
+                : LogLevel.Warning,
             told.Principal,
             told.Address,
             told.Listener,
