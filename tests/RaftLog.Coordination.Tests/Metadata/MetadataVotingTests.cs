@@ -12,6 +12,19 @@ public class MetadataVotingTests
     private const string Offsets = TopicNames.ConsumerOffsets;
 
     [Fact]
+    public void A_replaced_seed_that_is_unregistered_and_started_again_does_not_vote()
+    {
+        var controller = new Controller(4);
+        controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2, 3]));
+        controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2, 4]));
+
+        controller.Run(controller.Machine.DecideUnregisterBroker(new(3)));
+        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(3)));
+
+        Assert.Empty(MetadataMachine.FindAutoJoinVoters(controller.Image, [1, 2, 3]));
+    }
+
+    [Fact]
     public void Two_seeds_become_voters_together_once_both_are_active()
     {
         var controller = GrownFromOne(brokers: 2);

@@ -104,6 +104,7 @@ internal static class ClusterDecisions
             ? new(
                 [
                     new UnregisterBrokerRecord(node),
+                    .. MetadataVoting.KeepAutoJoinDisabled(image, node),
                     .. RaiseFormatLevel(image, image.Brokers.Remove(node.Value).Values, formatLevelMax),
                 ],
                 MetadataResult.Done

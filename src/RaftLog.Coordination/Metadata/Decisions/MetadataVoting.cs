@@ -12,8 +12,8 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// </summary>
 /// <remarks>
 /// Removing a voter sets a dynamic config that disables auto-join for that broker; adding the voter manually deletes
-/// the config. A config is used because operators can see it and it lasts as long as the broker's registration. A
-/// config also needs no new record type, which an adjacent release could not read.
+/// the config. A config is used because operators can see it. A config also needs no new record type, which an
+/// adjacent release could not read.
 /// </remarks>
 internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
 {
@@ -58,6 +58,17 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
         var isEven = (image.MetadataVoters.Count + present.Count) % 2 == 0;
         return isEven && present.Count < wanted.Count && !present.IsEmpty ? present.Remove(present.Max) : present;
     }
+
+    /// <summary>
+    /// Restores a removed voter's config, which unregistering deletes, if the quorum is complete without that broker.
+    /// Otherwise a removed seed that is started by mistake would make the voter count even.
+    /// </summary>
+    public static ImmutableArray<MetadataRecord> KeepAutoJoinDisabled(MetadataImage image, NodeId node) =>
+        image.FindBrokerConfig(node, BrokerConfigs.ControllerQuorumAutoJoinEnable) == "false"
+        && image.MetadataVoters.Count >= 3
+        && image.MetadataVoters.Count % 2 == 1
+            ? [Join(node.Value, "false")]
+            : [];
 
     private static bool IsAutoJoinEnabled(MetadataImage image, int node)
     {
