@@ -104,6 +104,8 @@ public sealed partial class ReplicationHost
         return drain.Completion.Task;
     }
 
+    internal ReplicationServices Services => _services;
+
     /// <summary>Runs on the tick timer. Skips the tick if the previous tick is still running.</summary>
     private void Tick()
     {

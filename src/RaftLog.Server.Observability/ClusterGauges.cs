@@ -50,6 +50,10 @@ internal sealed class ClusterGauges(MetricFactory factory)
         "raftlog_partitions_moving",
         "Partitions led by this broker with a reassignment in progress."
     );
+    private readonly Gauge _maintenance = factory.CreateGauge(
+        "raftlog_cluster_maintenance_mode",
+        "1 while this broker is in maintenance mode."
+    );
     private readonly Counter _dropped = factory.CreateCounter(
         "raftlog_peer_messages_dropped_total",
         "Messages to other brokers that were dropped because the connection was down or too slow. Raft resends them as needed."
@@ -65,6 +69,7 @@ internal sealed class ClusterGauges(MetricFactory factory)
         _clock.Set(sample.IsClockTrusted ? 1 : 0);
         _clockSkew.Set(sample.ClockDifference.TotalSeconds);
         _reassignments.Set(sample.Moves);
+        _maintenance.Set(sample.IsInMaintenance ? 1 : 0);
         _dropped.IncTo(sample.MessagesDropped);
         foreach (var (peer, entries) in sample.FollowerLags ?? [])
             _lag.WithLabels(peer.ToString(CultureInfo.InvariantCulture)).Set(entries);

@@ -101,6 +101,9 @@ public readonly record struct ClusterSample(
     /// <summary>The number of partitions led by this broker that are being reassigned.</summary>
     public int Moves { get; init; }
 
+    /// <summary>True while this broker is in maintenance mode.</summary>
+    internal bool IsInMaintenance { get; init; }
+
     /// <summary>False for a while after a wall-clock jump. Time-based deletion is suspended meanwhile.</summary>
     public bool IsClockTrusted { get; init; } = true;
 

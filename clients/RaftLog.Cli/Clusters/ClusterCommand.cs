@@ -1,3 +1,5 @@
+using RaftLog.Cli.Clusters.Maintenance;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster</c></summary>
@@ -16,6 +18,15 @@ internal sealed class ClusterCommand : Command
                 new NodeDrain(),
                 new NodeRemove(),
                 new NodePromote(),
+            }
+        );
+        Add(new ClusterRestartCheck());
+        Add(
+            new Command("maintenance", "Prepare a broker for a restart or other planned work (RaftLog only).")
+            {
+                new MaintenanceEnable(),
+                new MaintenanceDisable(),
+                new MaintenanceStatus(),
             }
         );
         Add(new ClusterRebalance());

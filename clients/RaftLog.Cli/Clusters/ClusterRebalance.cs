@@ -46,6 +46,13 @@ internal sealed class ClusterRebalance : Verb
             await admin.DescribeTopicAsync(topic, run.Token);
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
         snapshot.RequireController();
+        if (snapshot.BrokerInMaintenance is { } inMaintenance)
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Broker {inMaintenance} is in maintenance mode, and accepts no leaderships.",
+                $"When its work is done: raftlog cluster maintenance disable {inMaintenance}"
+            );
 
         // With a broker down, the plan could remove live replicas and rely on offline ones.
         if (snapshot.Cluster.Brokers.FirstOrDefault(static broker => broker.IsFenced) is { } down)

@@ -1,3 +1,4 @@
+using RaftLog.Cli.Status;
 using RaftLog.Client.Connections;
 
 namespace RaftLog.Cli.Clusters;
@@ -53,6 +54,7 @@ internal static class ClusterRows
                 },
                 { "freeBytes", Cell.Bytes(directories?.Min(static directory => directory.UsableBytes)) },
                 { "rack", broker.Rack, ColumnVisibility.Wide },
+                { "maintenance", snapshot.Status.FindBroker(broker.Id)?.IsInMaintenance, ColumnVisibility.Wide },
                 {
                     "directories",
                     Cell.List(directories?.Select(static directory => directory.Path) ?? []),

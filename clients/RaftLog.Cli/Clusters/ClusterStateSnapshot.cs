@@ -28,6 +28,8 @@ internal sealed record ClusterStateSnapshot(
 
     internal int? Controller => Quorum?.Leader ?? Status?.Controller;
 
+    internal int? BrokerInMaintenance => Status?.Brokers.FirstOrDefault(static broker => broker.IsInMaintenance)?.Id;
+
     internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(broker => !IsDown(broker));
 
     internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
@@ -36,10 +38,18 @@ internal sealed record ClusterStateSnapshot(
         );
 
     /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
-    internal static async Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct)
+    internal static Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct) =>
+        TakeAsync(admin, withRestartCheck: false, ct);
+
+    /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
+    internal static async Task<ClusterStateSnapshot> TakeAsync(
+        AdminClient admin,
+        bool withRestartCheck,
+        CancellationToken ct
+    )
     {
         var cluster = await admin.DescribeClusterAsync(ct);
-        var query = new StatusQuery(Brokers: true);
+        var query = new StatusQuery(Brokers: true, RestartCheck: withRestartCheck);
         var status = await LiveStatus.ReadAsync(admin, query, ct);
 
         // Do not wait for responses that cannot come.
@@ -130,6 +140,16 @@ internal sealed record ClusterStateSnapshot(
                     : $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.",
                 "raftlog cluster health"
             );
+
+    /// <exception cref="CliException">The cluster is Apache Kafka, or an earlier RaftLog release.</exception>
+    internal StatusReport RequireStatus() =>
+        Status
+        ?? throw new CliException(
+            ExitCode.Conflict,
+            "This cluster does not support the command.",
+            "The responding broker is Apache Kafka, or an earlier RaftLog release.",
+            "Upgrade all brokers if they run RaftLog. Until then, check the cluster with: raftlog cluster health"
+        );
 
     /// <summary>
     /// Checks that all topics are visible. Metadata silently omits topics that the user may not describe, but the log

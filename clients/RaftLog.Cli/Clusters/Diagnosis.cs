@@ -22,7 +22,9 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
     /// because they must not block a rolling restart.
     /// </summary>
     internal Finding? Failure =>
-        Findings.FirstOrDefault(static finding => finding.Code is not (ProblemCodes.DiskLow or ProblemCodes.Clock));
+        Findings.FirstOrDefault(static finding =>
+            finding.Severity > Severity.Info && finding.Code is not (ProblemCodes.DiskLow or ProblemCodes.Clock)
+        );
 
     internal IEnumerable<string> Lines =>
         Findings.SelectMany(static f => (string[])[$"{NameOf(f.Severity)}: {f.Message}", $"  try: {f.Advice}"]);

@@ -6,7 +6,7 @@ namespace RaftLog.Client.Admin;
 internal sealed class ConfigAdmin(AdminCalls calls)
 {
     private const sbyte TopicResource = 2;
-    private const sbyte BrokerResource = 4;
+    internal const sbyte BrokerResource = 4;
     private const sbyte SetOperation = 0;
     private const sbyte DeleteOperation = 1;
 
@@ -66,7 +66,7 @@ internal sealed class ConfigAdmin(AdminCalls calls)
             );
     }
 
-    private static IncrementalAlterConfigsRequest RequestFor(
+    internal static IncrementalAlterConfigsRequest RequestFor(
         sbyte type,
         string resourceName,
         IReadOnlyDictionary<string, string?> changes
@@ -92,7 +92,7 @@ internal sealed class ConfigAdmin(AdminCalls calls)
         return new IncrementalAlterConfigsRequest { Resources = [resource] };
     }
 
-    private static Problem? ProblemOf(IncrementalAlterConfigsResponse response) =>
+    internal static Problem? ProblemOf(IncrementalAlterConfigsResponse response) =>
         AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage);
 
     private static DescribeConfigsRequest RequestFor(sbyte resource, string name) =>

@@ -224,6 +224,7 @@ public static class BrokerConfigs
             .. Replication(),
             .. Cleaner(),
             .. TuningConfigs.Definitions(),
+            .. OperationsConfigs.Definitions(),
         ]);
 
     /// <summary>

@@ -26,4 +26,7 @@ internal enum HandoverReason : byte
 
     /// <summary>The broker is about to stop.</summary>
     Draining,
+
+    /// <summary>The broker is in maintenance mode.</summary>
+    Maintenance,
 }

@@ -5,7 +5,7 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Transfers leadership to an in-sync replica when the leader is draining, has a full disk or a corrupt log, is being
-/// removed, or is not the preferred leader. Used only on the pump unless noted.
+/// removed, is in maintenance mode, or is not the preferred leader. Used only on the pump unless noted.
 /// </summary>
 internal sealed class LeadershipHandover(RaftReplica replica, ReplicationServices services)
 {
@@ -55,9 +55,13 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
                 return Willingness.Willing;
             if (services.IsDraining)
                 return Willingness.Unwilling;
-            return IsDiskFull || replica.Corruption.Detected is not null ? Willingness.Reluctant : Willingness.Willing;
+            return IsDiskFull || IsInMaintenance || replica.Corruption.Detected is not null
+                ? Willingness.Reluctant
+                : Willingness.Willing;
         }
     }
+
+    private bool IsInMaintenance => services.BrokerInMaintenance == _node.SelfId;
 
     private bool IsDiskFull => services.RejectsWrites || replica.Health == ReplicaHealth.DiskFull;
 
@@ -176,6 +180,8 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
             return HandoverReason.Leaving;
         if (replica.Corruption.Detected is not null)
             return HandoverReason.Corrupt;
+        if (IsInMaintenance)
+            return FindSuccessor(HandoverReason.Maintenance) is null ? HandoverReason.None : HandoverReason.Maintenance;
         return Preferred != _node.SelfId && !Preferred.IsNone && FindSuccessor(HandoverReason.Preferred) is not null
             ? HandoverReason.Preferred
             : HandoverReason.None;
@@ -189,15 +195,16 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         {
             if (
                 peer.Member.Node == _node.SelfId
+                || peer.Member.Node == services.BrokerInMaintenance
                 || !replica.Members.IsInSync(peer)
                 || !IsEligibleSuccessor(reason, peer.Member)
             )
                 continue;
 
             // For a full disk or corrupt log, pick the successor at random, because a replica with the same problem
-            // declines the transfer.
+            // declines the transfer. In maintenance mode, a random choice spreads the load.
             candidates++;
-            var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Corrupt
+            var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Corrupt or HandoverReason.Maintenance
                 ? services.Random.Next(candidates) == 0
                 : best is not { } known || peer.AckableIndex > known.AckableIndex;
             if (isBetter)

@@ -13,6 +13,7 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     private volatile bool _rejectsWrites;
     private volatile bool _isClockUntrusted;
     private volatile bool _isDraining;
+    private volatile int _brokerInMaintenance = NodeId.None.Value;
     private long _catchUpBytesPerTick = long.MaxValue;
     private int _handovers;
     private int _reassignments;
@@ -107,6 +108,13 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     {
         get => _isDraining;
         set => _isDraining = value;
+    }
+
+    /// <summary>The broker in maintenance mode, which may be this broker; none by default.</summary>
+    internal NodeId BrokerInMaintenance
+    {
+        get => new(_brokerInMaintenance);
+        set => _brokerInMaintenance = value.Value;
     }
 
     /// <summary>One group's share of the learner bandwidth, in bytes per tick; at least 1.</summary>

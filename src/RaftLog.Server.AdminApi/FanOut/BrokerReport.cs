@@ -13,7 +13,8 @@ internal sealed record BrokerReport(
     PartialGroupPage? Groups = null,
     Page<ClusterEvent>? Events = null,
     BrokerObservation? Watch = null,
-    LeadershipReport? Leadership = null
+    LeadershipReport? Leadership = null,
+    IReadOnlyList<string>? RestartBlockers = null
 );
 
 /// <summary>A broker's self-reported status.</summary>

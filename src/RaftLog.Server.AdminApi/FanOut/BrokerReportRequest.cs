@@ -18,6 +18,7 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// <param name="Events">The query for recent events.</param>
 /// <param name="Watch">The observation to run before responding.</param>
 /// <param name="Leadership">The query for the partitions that the broker leads.</param>
+/// <param name="RestartCheck">True to include the first reasons against restarting the broker.</param>
 internal sealed record BrokerReportRequest(
     string Principal = "",
     string Address = "",
@@ -26,7 +27,8 @@ internal sealed record BrokerReportRequest(
     GroupListQuery? Groups = null,
     EventListQuery? Events = null,
     ObservationRequest? Watch = null,
-    LeadershipQuery? Leadership = null
+    LeadershipQuery? Leadership = null,
+    bool RestartCheck = false
 );
 
 /// <summary>Filters and paging for consumer groups.</summary>

@@ -25,6 +25,7 @@ internal sealed class LocalReporter(
 )
 {
     private const int LargestCount = 10;
+    private const int RestartBlockersMax = 5;
 
     private int Self => member.Metadata.SelfId.Value;
 
@@ -55,7 +56,8 @@ internal sealed class LocalReporter(
             watch,
             query.Leadership is { } leadership
                 ? LeadershipReport.Of(member.Metadata, node.Partitions, leadership.IsComplete)
-                : null
+                : null,
+            query.RestartCheck ? [.. new RestartCheck(node, member).Reasons().Take(RestartBlockersMax)] : null
         );
     }
 

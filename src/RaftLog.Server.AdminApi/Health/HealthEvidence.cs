@@ -32,6 +32,7 @@ internal sealed record HealthEvidence(
 /// The names of the partitions that the broker leads and whose ISR is known to be below <c>min.insync.replicas</c>.
 /// </param>
 /// <param name="AdviceIfLost">The result of <see cref="LostBrokerAdvice"/> for a broker that is down.</param>
+/// <param name="IsInMaintenance">True if the broker is in maintenance mode.</param>
 internal sealed record BrokerEvidence(
     int Id,
     bool IsDown,
@@ -39,7 +40,8 @@ internal sealed record BrokerEvidence(
     IEnumerable<DiskEvidence> Disks,
     IEnumerable<BrokerCheck> Checks,
     string? UnderMinInSync = null,
-    string? AdviceIfLost = null
+    string? AdviceIfLost = null,
+    bool IsInMaintenance = false
 );
 
 /// <summary>A data directory. Unknown sizes are null.</summary>

@@ -38,7 +38,7 @@ internal static class HealthRules
 
     internal static ClusterHealth HealthOf(IReadOnlyList<Finding> findings) =>
         findings.Any(static each => each.Severity == Severity.Error) ? ClusterHealth.Critical
-        : findings.Count > 0 ? ClusterHealth.Degraded
+        : findings.Any(static each => each.Severity == Severity.Warning) ? ClusterHealth.Degraded
         : ClusterHealth.Healthy;
 
     /// <summary>
@@ -126,6 +126,14 @@ internal static class HealthRules
     private static IEnumerable<Finding> OfBroker(BrokerEvidence broker)
     {
         var id = broker.Id;
+        if (broker.IsInMaintenance)
+            yield return new(
+                Severity.Info,
+                ProblemCodes.Maintenance,
+                $"Broker {id} is in maintenance mode.",
+                $"When the work is done: raftlog cluster maintenance disable {id}",
+                id
+            );
         if (broker.IsDown)
             yield return BrokerDown(id, broker.AdviceIfLost);
         else if (broker.RequestFailure is { } failure)

@@ -14,6 +14,7 @@ internal static class ProblemCodes
     internal const string DiskNearlyFull = "diskNearlyFull";
     internal const string DiskOffline = "diskOffline";
     internal const string Leaderless = "leaderless";
+    internal const string Maintenance = "maintenance";
     internal const string MetadataUnsound = "metadataUnsound";
     internal const string NoController = "noController";
     internal const string NoElection = "noElection";

@@ -22,6 +22,7 @@ internal static class ProblemKinds
         (ProblemCodes.DiskNearlyFull, "Disk nearly full"),
         (ProblemCodes.DiskLow, "Low on disk space"),
         (ProblemCodes.Clock, "Unreliable clock"),
+        (ProblemCodes.Maintenance, "In maintenance mode"),
     ];
 
     internal static int RankOf(string code) => Array.FindIndex(Kinds, kind => kind.Code == code);

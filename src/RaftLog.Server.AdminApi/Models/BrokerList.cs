@@ -21,6 +21,7 @@ internal sealed record BrokerList(IReadOnlyList<BrokerSummary> Items, IReadOnlyL
 /// <param name="LogBytes">The total size of the broker's replicas.</param>
 /// <param name="Checks">The health check results.</param>
 /// <param name="Followers">The lag of other brokers in the partitions that this broker leads.</param>
+/// <param name="IsInMaintenance">Whether the broker is in maintenance mode.</param>
 internal sealed record BrokerSummary(
     int Id,
     BrokerAvailability State,
@@ -33,7 +34,8 @@ internal sealed record BrokerSummary(
     long? StartedAt,
     long? LogBytes,
     IReadOnlyList<BrokerCheck> Checks,
-    IReadOnlyList<FollowerLag> Followers
+    IReadOnlyList<FollowerLag> Followers,
+    bool IsInMaintenance = false
 );
 
 /// <summary>A broker's availability.</summary>

@@ -41,7 +41,7 @@ internal enum ClusterHealth
 }
 
 /// <summary>A cluster health problem.</summary>
-/// <param name="Severity">An error if client requests are rejected, otherwise a warning.</param>
+/// <param name="Severity">An error if client requests are rejected, info for a planned state, else a warning.</param>
 /// <param name="Code">A stable identifier for the kind of problem.</param>
 /// <param name="Message">A description of the problem.</param>
 /// <param name="Advice">The next step.</param>

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Status;
@@ -35,7 +36,8 @@ internal static class BrokerResource
                     status?.Traffic.StartedAt,
                     status?.Disk.LogBytes,
                     status?.Checks ?? [],
-                    status?.Followers ?? []
+                    status?.Followers ?? [],
+                    broker.Id == request.Image.BrokerInMaintenance()
                 )
             );
         }

@@ -52,7 +52,8 @@ internal static class Diagnosis
                 report?.Disk is { } disk ? [new(disk.Path, disk.TotalBytes, disk.FreeBytes, disk.IsFull)] : [],
                 report?.Checks ?? [],
                 report?.UnderMinInSync,
-                cluster.IsDown(id) ? LostBrokerAdvice.For(id, cluster.Controller is not null, running, hosted) : null
+                cluster.IsDown(id) ? LostBrokerAdvice.For(id, cluster.Controller is not null, running, hosted) : null,
+                cluster.Image.BrokerInMaintenance().Value == id
             );
         }
     }

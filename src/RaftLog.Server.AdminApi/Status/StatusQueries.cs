@@ -24,7 +24,7 @@ internal static class StatusQueries
             client,
             image,
             image.Brokers.Values.Where(broker => isOperator || broker.Id == services.Cluster.SelfId),
-            new BrokerReportRequest(Vitals: withBrokers),
+            new BrokerReportRequest(Vitals: withBrokers, RestartCheck: withBrokers && query.RestartCheck),
             CancellationToken.None
         );
         var topics = image
@@ -50,7 +50,12 @@ internal static class StatusQueries
             cluster.StaleNotice,
             withBrokers ? Diagnosis.BrokersOf(cluster, cluster.PartitionsOf(image.TopicsByName.Values)) : [],
             topics
-        );
+        )
+        {
+            RestartBlockers = cluster
+                .Reports.Where(static each => each.RestartBlockers is not null)
+                .ToDictionary(static each => each.Broker, static each => each.RestartBlockers ?? []),
+        };
         return JsonSerializer.SerializeToUtf8Bytes(report, StatusJson.Default.StatusReport);
     }
 

@@ -10,7 +10,8 @@ namespace RaftLog.Server.AdminApi.Status;
 /// </summary>
 /// <param name="Topic">The only topic to report; null for all topics.</param>
 /// <param name="Brokers">True to report the brokers, which requires Describe on the cluster.</param>
-internal sealed record StatusQuery(string? Topic = null, bool Brokers = false);
+/// <param name="RestartCheck">True to also run the restart check on the reported brokers.</param>
+internal sealed record StatusQuery(string? Topic = null, bool Brokers = false, bool RestartCheck = false);
 
 /// <summary>A <see cref="LiveClusterState"/>, as sent to the CLI.</summary>
 /// <param name="Controller">The controller, or null if the responding broker has none.</param>
@@ -26,7 +27,11 @@ internal sealed record StatusReport(
     string? StaleNotice,
     IReadOnlyList<BrokerEvidence> Brokers,
     IReadOnlyDictionary<string, List<PartitionStatusReport>> Topics
-);
+)
+{
+    /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
+    public IReadOnlyDictionary<int, IReadOnlyList<string>>? RestartBlockers { get; init; }
+}
 
 /// <summary>A <see cref="PartitionSummary"/>, as sent to the CLI.</summary>
 internal sealed record PartitionStatusReport(

@@ -92,6 +92,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         )
         {
             Moves = node.Host.ReassignmentsInProgress,
+            IsInMaintenance = image.BrokerInMaintenance() == member.Metadata.SelfId,
             IsClockTrusted = node.Host.IsClockTrusted,
             ClockDifference = member.ClockSkew,
             MessagesDropped = node.Network?.MessagesDropped ?? 0,

@@ -77,6 +77,8 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     private IEnumerable<string> Metadata()
     {
         var status = member.Metadata.Status;
+        if (_image.BrokerInMaintenance() is { IsNone: false } other && other != member.Metadata.SelfId)
+            yield return $"broker {other} is in maintenance mode, and may stop at any time";
         if (status.Leader.IsNone)
             yield return "the metadata quorum has no leader";
         if (status.ChangesVoters)

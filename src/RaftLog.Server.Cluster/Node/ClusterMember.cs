@@ -115,6 +115,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             );
         _reports = new LeaderReports(node.IsStandalone ? null : node.Host, _state, calls, node.Time, _logger);
         _applier.Deleted += _reports.Deleted;
+        _applier.Applying += image => node.Host.SetBrokerInMaintenance(image.BrokerInMaintenance());
         if (node.Peers is { } peers)
             _applier.Applying += peers.ApplyMetadata;
         Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger)

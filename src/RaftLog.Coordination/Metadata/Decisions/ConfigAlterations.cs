@@ -159,6 +159,8 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
 
         if (Check(target, after, changes) is { } rejected)
             return rejected;
+        if (CheckOperations(target, changes) is { } conflict)
+            return conflict;
         if (changes.Count > 0)
             _records.Add(target.RecordOf(changes.ToImmutable()));
         return new(target.Resource);
@@ -200,6 +202,29 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         {
             if (value is not null && target.Registry.Find(name)?.CheckDynamic(value) is { } tooLow)
                 return Reject(target, ErrorCode.InvalidConfig, tooLow);
+        }
+
+        return null;
+    }
+
+    /// <summary>Allows one broker in maintenance mode, so that concurrent rolling restarts exclude each other.</summary>
+    private AlterConfigsResult? CheckOperations(Target target, IEnumerable<ConfigChange> changes)
+    {
+        foreach (var (name, value) in changes.Where(static change => change.Value is not null))
+        {
+            if (OperationsConfigs.CheckLevel(name, target.Node.IsNone) is { } wrong)
+                return Reject(target, ErrorCode.InvalidRequest, wrong);
+            if (
+                name == OperationsConfigs.MaintenanceMode
+                && BrokerModes.IsTrue(value)
+                && MetadataReplay.Apply(image, _records).BrokerInMaintenance() is { IsNone: false } other
+                && other != target.Node
+            )
+                return Reject(
+                    target,
+                    ErrorCode.PolicyViolation,
+                    $"Broker {other} is already in maintenance mode. End its maintenance first."
+                );
         }
 
         return null;

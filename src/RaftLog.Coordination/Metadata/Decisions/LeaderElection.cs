@@ -70,6 +70,7 @@ internal sealed class LeaderElection(MetadataImage image, Func<RaftGroupId, (Nod
         var canLead =
             hasLeader
             && IsLive(preferred)
+            && preferred != image.BrokerInMaintenance()
             && partition.State.InSync.Contains(preferred)
             && partition.State.Voters.Any(voter => voter.Node == preferred);
         return canLead

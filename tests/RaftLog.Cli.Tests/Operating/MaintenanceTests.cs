@@ -1,0 +1,69 @@
+namespace RaftLog.Cli.Tests.Operating;
+
+[Slow(SlowBecause.RealTime)]
+public class MaintenanceTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_broker_in_maintenance_leads_nothing_across_a_restart_until_the_mode_ends()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var id = (await live.Client.Admin.DescribeQuorumAsync(Ct)).Leader;
+        var next = (id % 3) + 1;
+
+        await OperatorScenario.ChangeAsync(scene, $"cluster maintenance enable {id} --wait");
+
+        await ShowsAsync(scene, $"{id} yes 0 yes");
+        Assert.Contains(
+            $"info: Broker {id} is in maintenance mode.",
+            (await scene.DoAsync("cluster health --wait")).Lines
+        );
+        (await scene.RunAsync($"cluster maintenance enable {next}")).Fails(ExitCode.Conflict, "Nothing was changed.");
+        (await scene.RunAsync($"cluster restart-check {next}")).Expect(ExitCode.Failed);
+
+        await live.Cluster[id].CrashAsync();
+        await live.Cluster[id].StartAgainAsync(Ct);
+        await ShowsAsync(scene, $"{id} yes 0 yes");
+
+        await OperatorScenario.ChangeAsync(scene, $"cluster maintenance disable {id}");
+        await ShowsAsync(scene, $"{id} no 1 yes");
+        await scene.DoAsync("cluster restart-check --wait");
+    }
+
+    [Fact]
+    public async Task No_broker_is_safe_to_stop_while_another_is_down()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await OperatorScenario.StopAsync(scene, 3);
+
+        var check = (await scene.RunAsync("cluster restart-check -o json")).Expect(ExitCode.Failed);
+
+        Assert.Equal([false, false, false], check.Items.Select(static each => each.GetProperty("safe").GetBoolean()));
+        (await scene.RunAsync("cluster maintenance enable 2")).Fails(ExitCode.Conflict, "raftlog cluster health");
+        (await scene.RunAsync("cluster restart-check 9")).Fails(ExitCode.NotFound, "no broker 9");
+        await OperatorScenario.ChangeAsync(scene, "cluster maintenance enable 3");
+        await ShowsAsync(scene, "3 yes 0 no");
+    }
+
+    [Fact]
+    public async Task A_broker_in_maintenance_leads_when_no_other_replica_can()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders -p 1 -r 2");
+        await scene.DoAsync("topic create payments -p 3 -r 1");
+        var replicas = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions[0].Replicas;
+        var enabled = await OperatorScenario.ChangeAsync(scene, $"cluster maintenance enable {replicas[0]} --wait");
+        Assert.Contains($"offline: {scene.Payments}-", enabled.Error, StringComparison.Ordinal);
+
+        await live.Cluster[replicas[1]].CrashAsync();
+
+        await ShowsAsync(scene, $"{replicas[0]} yes 2 no");
+    }
+
+    private static Task<Outcome> ShowsAsync(CliScenario scene, string row) =>
+        scene.Shell.UntilAsync("cluster maintenance status", status => status.Rows.Contains(row));
+}
