@@ -54,28 +54,40 @@ internal sealed class ClusterRebalance : Verb
                 $"When its work is done: raftlog cluster maintenance disable {inMaintenance}"
             );
 
-        // With a broker down, the plan could remove live replicas and rely on offline ones.
-        if (snapshot.Cluster.Brokers.FirstOrDefault(static broker => broker.IsFenced) is { } down)
+        var partitions = snapshot.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
+        var placement = snapshot.NewPlacement(topics);
+        if (replicas is { } count && !placement.TrySetReplicationFactor(count))
             throw new CliException(
                 ExitCode.Conflict,
                 "Nothing was changed.",
-                $"Broker {down.Id} is down.",
-                $"Start the broker, or drain it: raftlog cluster node drain {down.Id}"
+                $"A replication factor of {count} needs {count} running brokers, and the cluster has {snapshot.Running.Count()}.",
+                "Start another broker, or choose a lower --replicas."
             );
-
-        var partitions = snapshot.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
-        var placement = new Placement(
-            snapshot.Running,
-            partitions.Select(p => (p.Name, snapshot.TargetReplicasOf(p.Name, p.State)))
-        );
-        if (replicas is { } count)
-            placement.SetReplicationFactor(count);
         if (!run.Get(_leadersOnly))
             placement.BalanceReplicas();
         placement.BalanceLeaders();
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
 
         var planned = runner.Planned;
+
+        // With a broker down, the plan could remove live replicas and rely on offline ones. A lower replication factor
+        // that drops all the offline replicas is safe.
+        var used = partitions.SelectMany(p =>
+            planned.GetValueOrDefault(p.Name) ?? snapshot.TargetReplicasOf(p.Name, p.State)
+        );
+        if (
+            snapshot.Cluster.Brokers.FirstOrDefault(broker =>
+                snapshot.IsDown(broker) && (replicas is null || used.Contains(broker.Id))
+            ) is
+            { } down
+        )
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Broker {down.Id} is down.",
+                $"Start the broker. {snapshot.AdviceIfLost(down.Id)}"
+            );
+
         var moving = partitions
             .Select(static p => p.Name)
             .Where(name => snapshot.Reassignments?.ContainsKey(name) == true)

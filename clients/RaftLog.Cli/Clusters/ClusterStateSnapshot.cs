@@ -1,6 +1,7 @@
 using RaftLog.Cli.Status;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Status;
+using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Cli.Clusters;
 
@@ -108,6 +109,15 @@ internal sealed record ClusterStateSnapshot(
     /// <summary>Returns a partition's replicas, or its target replicas during a reassignment.</summary>
     internal IReadOnlyList<int> TargetReplicasOf(TopicPartition name, PartitionDescription state) =>
         Reassignments?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
+
+    /// <summary>Starts a plan for the given topics, or for all. It balances replica counts, and ignores sizes.</summary>
+    internal Placement NewPlacement(params string[] topics) =>
+        new(
+            Running.Select(static broker => new PlacementBroker(broker.Id, broker.Rack)),
+            Partitions
+                .Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic))
+                .Select(p => new PlacementPartition(p.Name, TargetReplicasOf(p.Name, p.State)))
+        );
 
     /// <summary>Returns the size of a partition's largest replica, or null if no broker reported it.</summary>
     internal long? BytesOf(TopicPartition name) =>

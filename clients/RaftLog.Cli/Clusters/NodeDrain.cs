@@ -1,10 +1,12 @@
+using RaftLog.Server.Cluster.Health;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster node drain</c></summary>
 internal sealed class NodeDrain()
     : NodeVerb(
         "drain",
-        "Reassign a broker's replicas and remove it from the metadata voters.\nWaits for completion. The broker may be down. A restart does not require draining.",
+        "Reassign a broker's replicas and remove it from the metadata voters.\nWaits for completion. The broker may be down. For a restart, use maintenance mode instead.",
         "raftlog cluster node drain 4"
     )
 {
@@ -18,11 +20,17 @@ internal sealed class NodeDrain()
         var id = broker.Id;
         var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
         snapshot.RequireAllTopics();
-        var placement = new Placement(
-            snapshot.Running,
-            snapshot.Partitions.Select(p => (p.Name, snapshot.TargetReplicasOf(p.Name, p.State)))
-        );
-        placement.Drain(id);
+        var placement = snapshot.NewPlacement();
+        if (placement.Drain(id).UserTopicsFirst(static p => p.Name).FirstOrDefault() is { } stuck)
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Partition {stuck.Name} needs {DisplayFormat.Count(stuck.Replicas.Count, "replica")}, but too few running brokers are available.",
+                snapshot.IsDown(broker)
+                        ? $"Start another broker first. Or start broker {id} again, with an empty data directory if its data is lost."
+                    : snapshot.Status is null ? "Start another broker first. A restart does not require draining."
+                    : $"To remove the broker, start another broker first. To only restart it: raftlog cluster maintenance enable {id} --wait"
+            );
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
         var leaving = snapshot.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 

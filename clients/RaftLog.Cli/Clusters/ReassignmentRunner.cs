@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Cli.Clusters;
 

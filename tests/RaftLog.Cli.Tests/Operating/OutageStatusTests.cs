@@ -169,6 +169,38 @@ public class OutageStatusTests
         await scene.DoAsync("cluster health --wait");
     }
 
+    [Fact]
+    public async Task A_rejected_drain_advises_only_steps_that_work()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+
+        var running = await RejectedAsync("cluster node drain 3", "too few running brokers");
+        await OperatorScenario.ChangeAsync(scene, running.Split("raftlog ")[1]);
+        await OperatorScenario.ChangeAsync(scene, "cluster maintenance disable 3");
+        await OperatorScenario.StopAsync(scene, 3);
+
+        Assert.DoesNotContain(
+            "raftlog",
+            await RejectedAsync("cluster node drain 3", "too few running brokers"),
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain(
+            "raftlog",
+            await RejectedAsync("cluster rebalance", "Broker 3 is down"),
+            StringComparison.Ordinal
+        );
+        await OperatorScenario.ChangeAsync(scene, "cluster rebalance --topic orders --replicas 2 --yes");
+        await OperatorScenario.ChangeAsync(scene, "cluster node drain 3 --yes");
+
+        async Task<string> RejectedAsync(string line, string reason) =>
+            (
+                await scene.Shell.UntilAsync($"{line} --dry-run", outcome =>
+                    outcome.Error.Contains(reason, StringComparison.Ordinal)
+                )
+            ).Error.Trim();
+    }
+
     private static async Task CrashInTurnAsync(TestCluster cluster)
     {
         await cluster[3].CrashAsync();

@@ -1,7 +1,7 @@
-using RaftLog.Cli.Clusters;
 using RaftLog.Primitives;
+using RaftLog.Server.Cluster.Balancing;
 
-namespace RaftLog.Cli.Tests.Operating;
+namespace RaftLog.Server.Tests.Cluster;
 
 public class PlacementTests
 {
@@ -35,13 +35,7 @@ public class PlacementTests
     [Fact]
     public void A_replica_goes_to_a_rack_that_has_none_before_it_goes_to_an_empty_broker()
     {
-        BrokerDescription[] brokers =
-        [
-            new() { Id = 1, Rack = "a" },
-            new() { Id = 2, Rack = "b" },
-            new() { Id = 3, Rack = "a" },
-            new() { Id = 4, Rack = "b" },
-        ];
+        PlacementBroker[] brokers = [new(1, "a"), new(2, "b"), new(3, "a"), new(4, "b")];
         var placement = new Placement(brokers, Topic("t", 1, [1, 2]).Concat(Topic("other", 5, [4])));
 
         placement.Drain(2);
@@ -52,14 +46,10 @@ public class PlacementTests
     [Fact]
     public void Draining_a_broker_never_reduces_the_replication_factor()
     {
-        var failure = Assert.Throws<CliException>(() => new Placement(Brokers(3), Topic("t", 1, [1, 2, 3])).Drain(3));
+        var placement = new Placement(Brokers(3), Topic("t", 1, [1, 2, 3]));
 
-        Assert.Equal(ExitCode.Conflict, failure.ExitCode);
-        Assert.EndsWith("raftlog cluster rebalance --topic t --replicas 2", failure.Advice, StringComparison.Ordinal);
-        Assert.Equal(
-            "Start another broker.",
-            Assert.Throws<CliException>(() => new Placement(Brokers(1), Topic("t", 1, [1])).Drain(1)).Advice
-        );
+        Assert.Single(placement.Drain(3));
+        Assert.Empty(placement.Reassignments);
     }
 
     [Theory]
@@ -69,7 +59,7 @@ public class PlacementTests
     {
         var placement = new Placement(Brokers(4), Topic("t", 4, [2, 1]));
 
-        placement.SetReplicationFactor(replicas);
+        Assert.True(placement.TrySetReplicationFactor(replicas));
 
         Assert.Equal(
             Enumerable.Repeat((2, replicas), 4),
@@ -85,7 +75,7 @@ public class PlacementTests
         for (var seed = 0; seed < 200; seed++)
         {
             var random = new Random(seed);
-            List<BrokerDescription> brokers =
+            List<PlacementBroker> brokers =
             [
                 .. Brokers(random.Next(1, 8))
                     .Select(broker => broker with { Rack = hasRacks ? $"{random.Next(3)}" : null }),
@@ -93,12 +83,10 @@ public class PlacementTests
             var used = brokers.Take(random.Next(1, brokers.Count + 1)).Select(static broker => broker.Id).ToList();
             var before = Enumerable
                 .Range(0, random.Next(40))
-                .Select(i =>
-                    (
-                        Name: new TopicPartition($"t{i % 3}", i),
-                        Replicas: (IReadOnlyList<int>)[.. used.OrderBy(_ => random.Next()).Take(1 + (i % 3))]
-                    )
-                )
+                .Select(i => new PlacementPartition(
+                    Name: new TopicPartition($"t{i % 3}", i),
+                    Replicas: [.. used.OrderBy(_ => random.Next()).Take(1 + (i % 3))]
+                ))
                 .ToList();
 
             var plan = Balance(before);
@@ -116,7 +104,7 @@ public class PlacementTests
 
             int RacksOf(IReadOnlyList<int> replicas) => replicas.DistinctBy(id => brokers[id - 1].Rack).Count();
 
-            Placement Balance(List<(TopicPartition, IReadOnlyList<int>)> partitions)
+            Placement Balance(List<PlacementPartition> partitions)
             {
                 var placement = new Placement(brokers, partitions);
                 placement.BalanceReplicas();
@@ -126,20 +114,17 @@ public class PlacementTests
         }
     }
 
-    private static IEnumerable<BrokerDescription> Brokers(int count) =>
-        Enumerable.Range(1, count).Select(static id => new BrokerDescription { Id = id });
+    private static IEnumerable<PlacementBroker> Brokers(int count) =>
+        Enumerable.Range(1, count).Select(static id => new PlacementBroker(id));
 
-    private static IEnumerable<(TopicPartition Name, IReadOnlyList<int> Replicas)> Topic(
-        string name,
-        int partitions,
-        IReadOnlyList<int> replicas
-    ) => Enumerable.Range(0, partitions).Select(index => (new TopicPartition(name, index), replicas));
+    private static IEnumerable<PlacementPartition> Topic(string name, int partitions, IReadOnlyList<int> replicas) =>
+        Enumerable
+            .Range(0, partitions)
+            .Select(index => new PlacementPartition(new TopicPartition(name, index), replicas));
 
-    private static List<(TopicPartition Name, IReadOnlyList<int> Replicas)> After(
-        Placement placement,
-        List<(TopicPartition Name, IReadOnlyList<int> Replicas)> before
-    ) =>
-        before.ConvertAll(p =>
-            (p.Name, placement.Reassignments.FirstOrDefault(move => move.Partition == p.Name)?.To ?? p.Replicas)
-        );
+    private static List<PlacementPartition> After(Placement placement, List<PlacementPartition> before) =>
+        before.ConvertAll(p => new PlacementPartition(
+            p.Name,
+            placement.Reassignments.FirstOrDefault(move => move.Partition == p.Name)?.To ?? p.Replicas
+        ));
 }
