@@ -86,9 +86,9 @@ export function withhold(tab, address, { cause, first }) {
 /** Waits until the overview knows of no problem. Only the machine's disk may be low, which the tests cannot help. */
 export function seesHealth(tab) {
     return eventually(async () => {
-        const [title, ...problems] = await tab.locator('.health :is(h2, li)').allInnerTexts();
+        const [title, ...problems] = await tab.locator('.health :is(h2, summary)').allInnerTexts();
         assert.deepEqual(
-            problems.filter((problem) => !/disk .* % left/.test(problem)),
+            problems.filter((problem) => !/^(Low on disk space|Disk nearly full)/.test(problem)),
             [],
         );
         assert.equal(title, problems.length === 0 ? 'The cluster is healthy' : 'The cluster is degraded');

@@ -58,7 +58,10 @@ export async function trouble({ tab, cluster }) {
         await seesHealth(tab);
         await cluster.crash(3);
         await sees(tab, /The cluster is (degraded|in a critical state)/);
-        await sees(tab.locator('.health'), /Broker 3 is down.*: raftlog -b \S+ cluster node drain 3/s);
+        await tab.getByText('Down or unreachable: broker 3').click();
+        await sees(tab.locator('.health details[open]'), /Broker 3 is down.*Start the broker/s);
+        await tab.locator('.health summary', { hasText: 'not in sync' }).click();
+        await sees(tab.locator('.health'), /: raftlog -b \S+ explain partition [a-z]/);
         await isPresentable(tab);
         await tab.go('disks');
         await sees(tab, /Incomplete data.*Broker 3/s);
@@ -70,6 +73,24 @@ export async function trouble({ tab, cluster }) {
         await tab.go('raft');
         await sees(tab.locator('.timeline'), /Broker [12] leads/);
     });
+
+    const noMajority = async () => {
+        await cluster.crash(2);
+        await tab.go('');
+        await eventually(async () =>
+            assert.match(
+                (await tab.locator('.health summary').allInnerTexts()).join('|'),
+                /^Down or unreachable: brokers 2 and 3\|No controller is available\|\d+ partitions .*no leader/,
+            ),
+        );
+        await sees(tab, /Brokers up\s*1\s*of 3/);
+        await isPresentable(tab);
+        await tab.go('topics');
+        await sees(tab, 'No leader: 6');
+        await sees(tab, 'its metadata may be stale');
+        await cluster.startBroker(2);
+    };
+    await check('a second broker dies: the banner has one line for each cause, and topics have no leader', tab, noMajority);
 
     const stale = async () => {
         await tab.go('brokers/2/configs?q=log.retention.ms');

@@ -27,9 +27,26 @@ export interface Overview extends PartialResponse {
     controller: number | null;
     user: string;
     health: 'healthy' | 'degraded' | 'critical';
-    problems: { severity: 'warning' | 'error'; message: string; advice: string | null }[];
-    counts: { brokers: number; brokersUp: number; topics: number; partitions: number; leaderless: number; underReplicated: number };
+    problems: Finding[];
+    counts: {
+        brokers: number;
+        brokersUp: number;
+        topics: number;
+        partitions: number;
+        leaderless: number;
+        underReplicated: number;
+        internalLeaderless: number;
+        internalUnderReplicated: number;
+    };
     traffic: Traffic[];
+}
+
+export interface Finding {
+    severity: Severity;
+    code: string;
+    summary: string | null;
+    message: string;
+    advice: string | null;
 }
 
 /** Counters since the start of one broker. */
@@ -53,6 +70,7 @@ export interface Broker {
     id: number;
     state: 'up' | 'silent' | 'down';
     isController: boolean;
+    isInMaintenance: boolean;
     rack: string | null;
     listeners: { name: string; host: string; port: number; security: string }[];
     leaders: number;
@@ -85,6 +103,7 @@ export interface TopicSummary {
     records: number | null;
     leaderless: number;
     underReplicated: number;
+    isStale: boolean;
 }
 
 export interface Topic extends PartialResponse {
@@ -104,6 +123,7 @@ export interface Partition {
     bytes: number | null;
     lag: number | null;
     isMoving: boolean;
+    isStale: boolean;
     replicas: Replica[];
 }
 

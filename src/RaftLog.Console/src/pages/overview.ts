@@ -1,9 +1,10 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
+import { repeat } from 'lit/directives/repeat.js';
 import type { Cluster } from '../api/cluster';
 import { pollInterval } from '../api/intervals';
 import { Poll } from '../api/poll';
-import type { Broker, ClusterEvent, GroupSummary, Items, Overview, Paged, TopicSummary } from '../api/shapes';
+import type { Broker, ClusterEvent, Finding, GroupSummary, Items, Overview, Paged, TopicSummary } from '../api/shapes';
 import { renderResponse, dataWarnings } from '../parts/response';
 import { card, figures } from '../parts/blocks';
 import { withBootstrapServer } from '../parts/command';
@@ -75,15 +76,20 @@ export class OverviewPage extends Page {
     }
 
     private figures({ counts }: Overview) {
-        const trouble = (partitions: number, tone: string) =>
-            partitions > 0 ? html`<a class=${tone} href=${href(['raft'], { troubled: 1 })}>${count(partitions)}</a>` : '0';
+        // Like the partition count beside them, these figures are for user topics.
+        const trouble = (all: number, internal: number, tone: string) =>
+            [
+                all > 0 ? html`<a class=${tone} href=${href(['raft'], { troubled: 1 })}>${count(all - internal)}</a>` : '0',
+                internal > 0 ? `+ ${count(internal)} internal` : undefined,
+            ] as const;
         return figures(
             ['Brokers up', count(counts.brokersUp), `of ${count(counts.brokers)}`],
             ['Topics', count(counts.topics)],
-            ['Groups', count(this.#groups.value?.total)],
+            // A gap without a broker means that some groups have no coordinator, and so were not counted.
+            ['Groups', count(this.#groups.value?.missing.some((gap) => gap.broker === null) ? undefined : this.#groups.value?.total)],
             ['Partitions', count(counts.partitions)],
-            ['Under-replicated', trouble(counts.underReplicated, 'warn')],
-            ['Leaderless', trouble(counts.leaderless, 'bad')],
+            ['Under-replicated', ...trouble(counts.underReplicated, counts.internalUnderReplicated, 'warn')],
+            ['Leaderless', ...trouble(counts.leaderless, counts.internalLeaderless, 'bad')],
         );
     }
 
@@ -117,6 +123,23 @@ function explainLatency() {
     return html` · <button class="link" aria-label="Explain the latency" @click=${explain}>Explain</button>`;
 }
 
+/** Renders one line for each cause. The key keeps a line open while other causes come and go. */
+function causes(problems: readonly Finding[]) {
+    const firsts = problems.filter((one, i) => one.code !== problems[i - 1]?.code);
+    const detail = ({ message, advice }: Finding) =>
+        html`<li>${visible(message)} <span class="quiet">${visible(withBootstrapServer(advice ?? ''))}</span></li>`;
+    return repeat(
+        firsts,
+        ({ code }) => code,
+        ({ code, summary, message }) => html`
+<details>
+<summary>${visible(summary ?? message)}</summary>
+<ul>${problems.filter((one) => one.code === code).map(detail)}</ul>
+</details>
+`,
+    );
+}
+
 function health({ health, problems, counts, controller }: Overview, isCurrent: boolean) {
     const [tone, title] = verdicts[health];
     const brokers =
@@ -133,12 +156,7 @@ function health({ health, problems, counts, controller }: Overview, isCurrent: b
                         ? html`<p class="quiet">${brokers}, and every partition has a leader and its replicas in sync.</p>`
                         : nothing
                 }
-                <ul>
-                    ${problems.map(
-                        ({ message, advice }) =>
-                            html`<li>${visible(message)} <span class="quiet">${visible(withBootstrapServer(advice ?? ''))}</span></li>`,
-                    )}
-                </ul>
+                ${causes(problems)}
             </div>
         </section>
     `;

@@ -15,7 +15,7 @@ export const raftColumns: readonly Column<Partition>[] = [
     {
         title: 'State',
         cell: (one) =>
-            html`<span class="beside">${partitionStatus(one.state)}${one.isMoving ? tag('Reassigning', 'accent') : nothing}</span>`,
+            html`<span class="beside">${partitionStatus(one.state, one.isStale)}${one.isMoving ? tag('Reassigning', 'accent') : nothing}</span>`,
     },
     {
         title: 'Replicas',
@@ -29,7 +29,8 @@ export const raftColumns: readonly Column<Partition>[] = [
     numbers('Follower lag', (one) => one.lag, { sort: 'lag' }),
 ];
 
-export function partitionStatus(state: Partition['state'], partitions?: number) {
+export function partitionStatus(state: Partition['state'], isStale: boolean, partitions?: number) {
+    if (isStale && state === 'healthy') return status('warn', 'Unknown');
     const [tone, text] = states[state];
     return status(tone, partitions === undefined ? text : `${text}: ${count(partitions)}`);
 }

@@ -66,8 +66,9 @@ export function brokerTable(brokers: readonly Broker[], traffic: TrafficHistory)
     };
 }
 
-export function brokerStatus({ state, checks }: Broker) {
+export function brokerStatus({ state, checks, isInMaintenance }: Broker) {
     if (state !== 'up') return state === 'down' ? status('bad', 'Down') : status('warn', 'No response');
+    if (isInMaintenance) return status('warn', 'Maintenance');
     return checks.every((check) => check.isPassed) ? status('good', 'Up') : status('warn', 'Not ready');
 }
 

@@ -58,9 +58,9 @@ export function topicTable(topics: readonly TopicSummary[]): Table<TopicSummary>
     };
 }
 
-export function topicStatus({ leaderless, underReplicated }: TopicSummary) {
-    if (leaderless > 0) return partitionStatus('leaderless', leaderless);
-    return underReplicated > 0 ? partitionStatus('underReplicated', underReplicated) : partitionStatus('healthy');
+export function topicStatus({ leaderless, underReplicated, isStale }: TopicSummary) {
+    if (leaderless > 0) return partitionStatus('leaderless', isStale, leaderless);
+    return underReplicated > 0 ? partitionStatus('underReplicated', isStale, underReplicated) : partitionStatus('healthy', isStale);
 }
 
 export function noTopics() {
