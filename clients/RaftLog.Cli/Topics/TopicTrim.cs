@@ -65,5 +65,11 @@ internal sealed class TopicTrim : Verb
                 admin.DeleteRecordsAsync(topic, Position.AtOffsets(offsets), run.Token)
             )
         );
+        if (
+            !run.IsDryRun
+            && run.Output.IsHumanReadable
+            && cuts.Exists(cut => cut.Before > cut.Start && cut.Before < ends.GetValueOrDefault(cut.Partition))
+        )
+            run.Terminal.WriteInfo("Disk space is freed only for segments whose records are all deleted.");
     }
 }
