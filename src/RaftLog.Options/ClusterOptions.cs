@@ -25,6 +25,9 @@ public sealed class ClusterOptions
     /// </summary>
     public TimeSpan PreferredLeaderDelay { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Continuous balancing, which is off by default.</summary>
+    public BalancerOptions Balancer { get; set; } = new();
+
     /// <summary>The inter-broker listener. A standalone broker does not open it.</summary>
     public PeerListenerOptions Listener { get; set; } = new();
 

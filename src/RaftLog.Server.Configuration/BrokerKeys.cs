@@ -208,6 +208,7 @@ internal static class BrokerKeys
                 (o, v) => o.PreferredLeaderDelay = v,
                 "How long a broker must run without a restart or missed heartbeats before this broker returns its preferred leaderships to it. ElectLeaders and reassignments do not wait for this."
             ),
+            BalancerKeys.Section(),
             new SectionKey<ClusterOptions, PeerListenerOptions>(
                 "listener",
                 o => o.Listener,

@@ -54,6 +54,10 @@ internal sealed class ClusterGauges(MetricFactory factory)
         "raftlog_cluster_maintenance_mode",
         "1 while this broker is in maintenance mode."
     );
+    private readonly Gauge _balancerBlocked = factory.CreateGauge(
+        "raftlog_cluster_balancer_blocked",
+        "1 on the controller while the balancer cannot recreate the replicas of a lost broker. Should be 0."
+    );
     private readonly Counter _dropped = factory.CreateCounter(
         "raftlog_peer_messages_dropped_total",
         "Messages to other brokers that were dropped because the connection was down or too slow. Raft resends them as needed."
@@ -70,6 +74,7 @@ internal sealed class ClusterGauges(MetricFactory factory)
         _clockSkew.Set(sample.ClockDifference.TotalSeconds);
         _reassignments.Set(sample.Moves);
         _maintenance.Set(sample.IsInMaintenance ? 1 : 0);
+        _balancerBlocked.Set(sample.IsBalancerBlocked ? 1 : 0);
         _dropped.IncTo(sample.MessagesDropped);
         foreach (var (peer, entries) in sample.FollowerLags ?? [])
             _lag.WithLabels(peer.ToString(CultureInfo.InvariantCulture)).Set(entries);

@@ -33,7 +33,7 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
         eventId switch
         {
             >= 2000 and < 3000 => BrokerEventKind.Storage,
-            >= 3000 and < 4100 => BrokerEventKind.Cluster,
+            (>= 3000 and < 4100) or (>= 6100 and < 6200) => BrokerEventKind.Cluster,
             >= 4200 and < 4250 => BrokerEventKind.Group,
             >= 4300 and < 4400 => BrokerEventKind.Topic,
             >= 5150 and < 5200 => BrokerEventKind.Audit,
@@ -55,6 +55,9 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
 
             // Compaction passes, startup steps, coordinator changes after an election, and JWKS reloads.
             2100 or 4002 or 4010 or 4011 or 4021 or 4041 or 4200 or 4201 or 5100 => true,
+
+            // The balancer's individual reassignments.
+            6102 => true,
 
             // Audit events. The controller already logs topic creation, expansion and deletion. A Metadata request is
             // audited when it auto-creates a topic.

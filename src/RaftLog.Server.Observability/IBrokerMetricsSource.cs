@@ -104,6 +104,9 @@ public readonly record struct ClusterSample(
     /// <summary>True while this broker is in maintenance mode.</summary>
     internal bool IsInMaintenance { get; init; }
 
+    /// <summary>True on the controller while the balancer cannot recreate lost replicas.</summary>
+    internal bool IsBalancerBlocked { get; init; }
+
     /// <summary>False for a while after a wall-clock jump. Time-based deletion is suspended meanwhile.</summary>
     public bool IsClockTrusted { get; init; } = true;
 

@@ -8,7 +8,7 @@ using RaftLog.Chaos.Replicas;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|balancer|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -198,6 +198,9 @@ try
                 Number(4, Environment.TickCount),
                 verdict
             ).RunAsync();
+            break;
+        case "balancer":
+            await new BalancerSuite(broker, Number(2, 48), Number(3, 1500), verdict).RunAsync();
             break;
         case "growth":
             await new GrowthSuite(broker, verdict).RunAsync();

@@ -1,3 +1,4 @@
+using RaftLog.Cli.Clusters.Balancing;
 using RaftLog.Cli.Clusters.Maintenance;
 
 namespace RaftLog.Cli.Clusters;
@@ -30,6 +31,16 @@ internal sealed class ClusterCommand : Command
             }
         );
         Add(new ClusterRebalance());
+        Add(
+            new Command("balancer", "Control continuous balancing (RaftLog only).")
+            {
+                new BalancerShow(),
+                new BalancerSwitch(enables: true),
+                new BalancerSwitch(enables: false),
+                new BalancerExclusion(excludes: true),
+                new BalancerExclusion(excludes: false),
+            }
+        );
         var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.")
         {
             new ReassignmentsList(),

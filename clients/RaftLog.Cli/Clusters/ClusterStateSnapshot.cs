@@ -110,10 +110,15 @@ internal sealed record ClusterStateSnapshot(
     internal IReadOnlyList<int> TargetReplicasOf(TopicPartition name, PartitionDescription state) =>
         Reassignments?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
 
-    /// <summary>Starts a plan for the given topics, or for all. It balances replica counts, and ignores sizes.</summary>
+    /// <summary>
+    /// Starts a plan for the given topics, or for all. It balances replica counts, and ignores sizes.
+    /// </summary>
     internal Placement NewPlacement(params string[] topics) =>
         new(
-            Running.Select(static broker => new PlacementBroker(broker.Id, broker.Rack)),
+            Running.Select(broker => new PlacementBroker(broker.Id, broker.Rack)
+            {
+                IsEligible = Status?.Excluded?.Contains(broker.Id) != true,
+            }),
             Partitions
                 .Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic))
                 .Select(p => new PlacementPartition(p.Name, TargetReplicasOf(p.Name, p.State)))

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Configs;
 using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Cli.Clusters;
@@ -59,6 +60,9 @@ internal sealed class NodeDrain()
             },
             async () =>
             {
+                // Otherwise the balancer would refill the broker.
+                if (snapshot.Status?.BalancerSettings is { IsEnabled: true })
+                    await BrokerSwitches.SetAsync(admin, id, OperationsConfigs.BalancerExclude, isOn: true, run.Token);
                 await runner.RunAsync(run, admin, leaving);
 
                 // Plan again: the reassignments may have taken hours, and the voters may have changed.

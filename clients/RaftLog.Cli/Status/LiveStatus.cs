@@ -94,7 +94,9 @@ internal static class LiveStatus
     internal static BrokerEvidence? FindBroker(this StatusReport? status, int id) =>
         status?.Brokers.FirstOrDefault(broker => broker.Id == id);
 
-    /// <summary>True if any partition's state rests on stale metadata; null if the cluster does not report that.</summary>
+    /// <summary>
+    /// True if any partition's state rests on stale metadata; null if the cluster does not report that.
+    /// </summary>
     internal static bool? IsStale(this StatusReport? status, TopicDescription topic) =>
         status?.Topics.GetValueOrDefault(topic.Name)?.Exists(static partition => partition.IsStale);
 

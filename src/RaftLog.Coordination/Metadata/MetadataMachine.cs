@@ -210,6 +210,34 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     ) => new Reassignment(Image).Decide(rows, allowReplicationFactorChange);
 
     /// <summary>
+    /// Starts the balancer's reassignments, and replaces witnesses on lost brokers in the same partitions. Skips
+    /// every row whose plan is outdated, so that the balancer never overrides an operator's concurrent change.
+    /// </summary>
+    /// <param name="planned">The image that the rows were planned from.</param>
+    /// <param name="rows">The reassignments.</param>
+    /// <param name="lost">The brokers that have been down for too long.</param>
+    public Decision<ImmutableArray<ReassignmentResult>> DecideBalance(
+        MetadataImage planned,
+        IEnumerable<PartitionReassignment> rows,
+        IEnumerable<int> lost
+    )
+    {
+        if (
+            planned.Brokers != Image.Brokers
+            || planned.BrokerConfigs != Image.BrokerConfigs
+            || planned.DefaultBrokerConfigs != Image.DefaultBrokerConfigs
+        )
+            return new([], []);
+        var current = rows.Where(row =>
+            planned.TryGetGroup(new(row.Topic, row.Partition), out var group)
+            && planned.TryGetPartition(group, out var before)
+            && Image.TryGetPartition(group, out var now)
+            && before == now
+        );
+        return new Reassignment(Image) { LostBrokers = [.. lost] }.Decide([.. current], allowFactorChange: true);
+    }
+
+    /// <summary>
     /// Adds missing witnesses, in batches, to partitions with an even replication factor (ADR 0012). A witness is
     /// missing if an earlier release created the partition, no broker was available, or the witness's broker was
     /// unregistered. Also restores partitions whose voters differ from their assignment.

@@ -1,5 +1,6 @@
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
+using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 
@@ -30,6 +31,7 @@ internal sealed record BrokerReport(
 /// </param>
 /// <param name="MetadataTerm">The broker's term in the metadata group.</param>
 /// <param name="MetadataLastIndex">The last index of the broker's metadata log.</param>
+/// <param name="Balancer">The state of the balancer; null except on the controller.</param>
 internal sealed record BrokerStatusReport(
     string Version,
     Traffic Traffic,
@@ -39,7 +41,8 @@ internal sealed record BrokerStatusReport(
     IReadOnlyList<FollowerLag> Followers,
     string? UnderMinInSync,
     int MetadataTerm,
-    long MetadataLastIndex
+    long MetadataLastIndex,
+    BalancerStatus? Balancer = null
 );
 
 /// <summary>One broker's contribution to a page of consumer groups.</summary>

@@ -93,7 +93,8 @@ internal sealed class LocalReporter(
             [.. node.Host.FollowerLags.Select(static lag => new FollowerLag(lag.Follower.Value, lag.Entries))],
             replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.FormatNames(names) : null,
             metadata.Term.Value,
-            metadata.LastIndex.Value
+            metadata.LastIndex.Value,
+            member.Balancer.Status
         );
     }
 

@@ -1,6 +1,8 @@
 namespace RaftLog.Server.AdminApi.Health;
 
-/// <summary>Chooses the next step for a permanently lost broker. It names a command only if that command can succeed.</summary>
+/// <summary>
+/// Chooses the next step for a permanently lost broker. It names a command only if that command can succeed.
+/// </summary>
 internal static class LostBrokerAdvice
 {
     /// <param name="broker">The broker that is down.</param>

@@ -70,7 +70,9 @@ internal sealed class LiveClusterState
     /// <summary>The warning to show with this state, or null if the metadata is current.</summary>
     internal string? StaleNotice { get; }
 
-    /// <summary>Queries all brokers for their leaderships, and for the other parts of <paramref name="query"/>.</summary>
+    /// <summary>
+    /// Queries all brokers for their leaderships, and for the other parts of <paramref name="query"/>.
+    /// </summary>
     internal static Task<LiveClusterState> CollectAsync(ApiRequest request, BrokerReportRequest query) =>
         CollectAsync(
             request.Services,

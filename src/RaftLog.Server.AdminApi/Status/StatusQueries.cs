@@ -1,6 +1,8 @@
 using System.Text.Json;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authorization;
 
@@ -52,6 +54,9 @@ internal static class StatusQueries
             topics
         )
         {
+            Balancer = cluster.Controller is { } controller ? cluster.ReportOf(controller)?.Vitals?.Balancer : null,
+            BalancerSettings = withBrokers ? BalancerSettings.Of(services.Cluster.Configs, image) : null,
+            Excluded = withBrokers ? [.. image.Brokers.Keys.Where(id => image.IsExcludedFromBalancing(new(id)))] : null,
             RestartBlockers = cluster
                 .Reports.Where(static each => each.RestartBlockers is not null)
                 .ToDictionary(static each => each.Broker, static each => each.RestartBlockers ?? []),

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Server.AdminApi.Status;
 
@@ -31,6 +32,15 @@ internal sealed record StatusReport(
 {
     /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
     public IReadOnlyDictionary<int, IReadOnlyList<string>>? RestartBlockers { get; init; }
+
+    /// <summary>The state of the balancer, if the brokers are reported and the controller responded.</summary>
+    public BalancerStatus? Balancer { get; init; }
+
+    /// <summary>The balancer's configs, if the brokers are reported.</summary>
+    public BalancerSettings? BalancerSettings { get; init; }
+
+    /// <summary>The brokers that are excluded from balancing, if the brokers are reported.</summary>
+    public IReadOnlyList<int>? Excluded { get; init; }
 }
 
 /// <summary>A <see cref="PartitionSummary"/>, as sent to the CLI.</summary>

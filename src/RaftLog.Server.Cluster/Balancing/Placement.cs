@@ -22,7 +22,9 @@ internal sealed class Placement
     /// <summary>The disk usage up to which a broker receives a replica that a partition lacks.</summary>
     private const double RepairUsageMax = 0.9;
 
-    /// <summary>The tolerated difference in disk usage, so that growth and retention cause no constant copying.</summary>
+    /// <summary>
+    /// The tolerated difference in disk usage, so that growth and retention cause no constant copying.
+    /// </summary>
     private const double UsageTolerance = 0.1;
 
     private readonly Dictionary<int, PlacementBroker> _brokers;
@@ -269,7 +271,9 @@ internal sealed class Placement
         return null;
     }
 
-    /// <summary>Lists the partitions whose replica can move between the brokers without harming the rack spread.</summary>
+    /// <summary>
+    /// Lists the partitions whose replica can move between the brokers without harming the rack spread.
+    /// </summary>
     private IEnumerable<Slot> Candidates(int from, int to, double usageMax = BalancingUsageMax) =>
         Changeable.Where(slot =>
             slot.Replicas.Contains(from)
@@ -291,7 +295,9 @@ internal sealed class Placement
         && LoadOf(broker) < _brokers[broker].ReplicasMax
         && _peakBytes.GetValueOrDefault(broker) + slot.Before.Bytes < usageMax * _brokers[broker].CapacityBytes;
 
-    /// <summary>Counts the partition's replicas in a broker's rack, except the replica on <paramref name="leaving"/>.</summary>
+    /// <summary>
+    /// Counts the partition's replicas in a broker's rack, except the replica on <paramref name="leaving"/>.
+    /// </summary>
     private int RackMates(Slot slot, int broker, int? leaving) =>
         _brokers.GetValueOrDefault(broker)?.Rack is { } rack
             ? slot.Replicas.Count(other => other != leaving && _brokers.GetValueOrDefault(other)?.Rack == rack)

@@ -5,7 +5,9 @@ namespace RaftLog.Server.Cluster.Balancing;
 /// <summary>A running broker, as <see cref="Placement"/> sees it.</summary>
 internal sealed record PlacementBroker(int Id, string? Rack = null)
 {
-    /// <summary>False if the broker keeps its replicas, but takes no part in balancing and gets no new replicas.</summary>
+    /// <summary>
+    /// False if the broker keeps its replicas, but takes no part in balancing and gets no new replicas.
+    /// </summary>
     internal bool IsEligible { get; init; } = true;
 
     /// <summary>The disk space that replicas use or could still use.</summary>

@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Observability;
 
@@ -93,6 +94,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         {
             Moves = node.Host.ReassignmentsInProgress,
             IsInMaintenance = image.BrokerInMaintenance() == member.Metadata.SelfId,
+            IsBalancerBlocked = member.Balancer.Status?.State == BalancerStatus.Blocked,
             IsClockTrusted = node.Host.IsClockTrusted,
             ClockDifference = member.ClockSkew,
             MessagesDropped = node.Network?.MessagesDropped ?? 0,

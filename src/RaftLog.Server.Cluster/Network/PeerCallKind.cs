@@ -110,4 +110,10 @@ internal enum PeerCallKind : byte
     /// returns 503.
     /// </summary>
     CorruptRanges = 48,
+
+    /// <summary>
+    /// Returns the receiver's free disk space and replica sizes. Earlier releases reject this call, and the balancer
+    /// gives them no replicas.
+    /// </summary>
+    DescribeLoad = 50,
 }

@@ -7,6 +7,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Replicas;
+using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Partitions;
 using RaftLog.Storage.Log;
@@ -122,9 +123,20 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             Host = node.Host,
         };
+        Balancer = new Balancer(
+            Metadata,
+            node.PeerCalls,
+            () => BrokerLoad.Of(node.Host, node.Limits.Memory.Replicas),
+            node.Options.Cluster.PreferredLeaderDelay,
+            node.Time,
+            _logger
+        );
+        Balancer.Register(node.Calls);
     }
 
     internal ClusterMetadata Metadata { get; }
+
+    internal Balancer Balancer { get; }
 
     /// <summary>The metadata state, for in-process tests.</summary>
     internal MetadataState State => _state;
@@ -188,6 +200,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         if (!_node.IsStandalone)
             _registration.StartHeartbeats(_stopping.Token);
         _reports.Start(_stopping.Token);
+        Balancer.Start(_state, _stopping.Token);
         await WaitUntilUnfencedAsync(cancellationToken);
         NodeLog.Recovered(
             _logger,
@@ -226,6 +239,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             _registration.StoppedAsync(),
             _periodicTasks?.StoppedAsync() ?? Task.CompletedTask,
             _reports.StoppedAsync(),
+            Balancer.StoppedAsync(),
             _applier.StopAsync()
         );
         _reports.Dispose();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using RaftLog.Coordination.Configs;
+using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
@@ -61,6 +62,8 @@ internal static class EffectiveBrokerConfigs
             pairs[BrokerConfigs.MaxConnectionsPerIp] = Text(perIp);
         if (options.Security.Authorizer != AuthorizerKind.None)
             pairs[BrokerConfigs.AuthorizerClassName] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+        foreach (var (name, value) in BalancerSettings.StaticConfigsOf(options.Cluster.Balancer))
+            pairs[name] = value;
         if (!options.DeleteTopics)
             pairs[BrokerConfigs.DeleteTopicEnable] = "false";
         if (options.Node.Rack is { } rack)

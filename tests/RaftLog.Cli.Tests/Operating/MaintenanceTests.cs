@@ -64,6 +64,25 @@ public class MaintenanceTests
         await ShowsAsync(scene, $"{replicas[0]} yes 2 no");
     }
 
+    [Fact]
+    public async Task The_balancer_refills_a_drained_broker_only_after_it_is_included()
+    {
+        await using var live = await LiveCluster.StartAsync(4);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await OperatorScenario.ChangeAsync(scene, "cluster balancer enable --reassignments-max 2");
+
+        await OperatorScenario.ChangeAsync(scene, "cluster node drain 4 --yes");
+        await scene.Shell.UntilAsync("cluster balancer status", static status =>
+            status.Rows.Contains("STATE balanced") && status.Rows.Contains("EXCLUDED 4")
+        );
+        Assert.Equal(0, ReplicasOfFourth(await scene.DoAsync("cluster nodes -o json")));
+
+        await OperatorScenario.ChangeAsync(scene, "cluster balancer include 4");
+        await scene.Shell.UntilAsync("cluster nodes -o json", static nodes => ReplicasOfFourth(nodes) == 2);
+
+        static int ReplicasOfFourth(Outcome nodes) => nodes.Items[3].GetProperty("replicas").GetInt32();
+    }
+
     private static Task<Outcome> ShowsAsync(CliScenario scene, string row) =>
         scene.Shell.UntilAsync("cluster maintenance status", status => status.Rows.Contains(row));
 }

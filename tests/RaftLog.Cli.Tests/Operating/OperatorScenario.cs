@@ -10,6 +10,8 @@ internal static class OperatorScenario
             ["cluster node drain"] = new() { OwnBrokers = 4, Prepare = After("cluster health --wait") },
             ["cluster node remove"] = new() { OwnBrokers = 4, Prepare = RetireFourthAsync },
             ["cluster maintenance enable"] = new() { OwnBrokers = 3 },
+            ["cluster balancer enable"] = new() { OwnBrokers = 1 },
+            ["cluster balancer exclude"] = new() { OwnBrokers = 3 },
             ["cluster features list"] = new() { HidesWhatIsForbidden = true },
             ["explain partition"] = new() { More = ["--for", "100ms"] },
             ["explain group"] = new() { More = ["--for", "100ms"] },

@@ -2,7 +2,9 @@ using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests.Operating;
 
-/// <summary>In each outage, the CLI, the admin API, the metrics and <c>explain</c> must report the same facts.</summary>
+/// <summary>
+/// In each outage, the CLI, the admin API, the metrics and <c>explain</c> must report the same facts.
+/// </summary>
 [Slow(SlowBecause.RealTime)]
 public class OutageStatusTests
 {
@@ -208,7 +210,9 @@ public class OutageStatusTests
         await cluster[2].CrashAsync();
     }
 
-    /// <summary>A fault of three brokers with one topic of three partitions, and the facts that follow from it.</summary>
+    /// <summary>
+    /// A fault of three brokers with one topic of three partitions, and the facts that follow from it.
+    /// </summary>
     private sealed record Outage(Func<TestCluster, Task> Begin, string Health, string Problems)
     {
         internal int Replicas { get; init; } = 3;

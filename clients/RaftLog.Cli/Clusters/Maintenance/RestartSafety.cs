@@ -6,7 +6,9 @@ namespace RaftLog.Cli.Clusters.Maintenance;
 /// <summary>The result of a broker's restart check, which is the check behind its <c>/restartz</c>.</summary>
 /// <param name="Broker">The broker id.</param>
 /// <param name="Blockers">The reasons against stopping the broker now.</param>
-/// <param name="Unprotected">The partitions that go offline without the broker, however long the operator waits.</param>
+/// <param name="Unprotected">
+/// The partitions that go offline without the broker, however long the operator waits.
+/// </param>
 internal sealed record RestartSafety(
     int Broker,
     IReadOnlyList<string> Blockers,

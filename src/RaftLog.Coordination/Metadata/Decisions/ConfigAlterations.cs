@@ -207,7 +207,9 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         return null;
     }
 
-    /// <summary>Allows one broker in maintenance mode, so that concurrent rolling restarts exclude each other.</summary>
+    /// <summary>
+    /// Allows one broker in maintenance mode, so that concurrent rolling restarts exclude each other.
+    /// </summary>
     private AlterConfigsResult? CheckOperations(Target target, IEnumerable<ConfigChange> changes)
     {
         foreach (var (name, value) in changes.Where(static change => change.Value is not null))

@@ -24,6 +24,9 @@ internal sealed class Reassignment(MetadataImage image)
     private readonly Dictionary<RaftGroupId, bool> _ended = [];
     private readonly Dictionary<Guid, WitnessPlacement> _witnesses = [];
 
+    /// <summary>Registered brokers whose witnesses are replaced, as if the brokers were unregistered.</summary>
+    public ImmutableArray<int> LostBrokers { get; init; } = [];
+
     /// <param name="rows">The requested reassignments. Rows for the same partition are applied in order.</param>
     /// <param name="allowFactorChange">Whether the replication factor may change.</param>
     public Decision<ImmutableArray<ReassignmentResult>> Decide(
@@ -98,7 +101,13 @@ internal sealed class Reassignment(MetadataImage image)
     {
         if (_witnesses.TryGetValue(topic.Id, out var known))
             return known;
-        return _witnesses[topic.Id] = new WitnessPlacement(image, topic.Id);
+        return _witnesses[topic.Id] = new WitnessPlacement(
+            image with
+            {
+                Brokers = image.Brokers.RemoveRange(LostBrokers),
+            },
+            topic.Id
+        );
     }
 
     /// <summary>True if the number of voters is odd and the witness, if any, is on a registered broker.</summary>

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Logging;
+
+namespace RaftLog.Server.Cluster.Balancing;
+
+/// <summary>The log lines of the balancer.</summary>
+internal static partial class BalancerLog
+{
+    [LoggerMessage(6100, LogLevel.Information, "Balancer is {State}: {Detail}")]
+    internal static partial void StateChanged(ILogger logger, string state, string detail);
+
+    [LoggerMessage(6101, LogLevel.Warning, "Balancer is blocked: {Detail}")]
+    internal static partial void Blocked(ILogger logger, string detail);
+
+    [LoggerMessage(
+        6102,
+        LogLevel.Information,
+        "Balancer reassigns {Topic}-{Partition} from brokers {From} to brokers {To}"
+    )]
+    internal static partial void Reassigns(
+        ILogger logger,
+        string topic,
+        int partition,
+        IReadOnlyList<int> from,
+        IReadOnlyList<int> to
+    );
+
+    [LoggerMessage(
+        6103,
+        LogLevel.Warning,
+        "Metadata voter replaced: broker {Lost} stayed down, and broker {Successor} takes its place. Update cluster.seeds"
+    )]
+    internal static partial void VoterReplaced(ILogger logger, int lost, int successor);
+
+    [LoggerMessage(6104, LogLevel.Error, "Balancer round failed, and is retried")]
+    internal static partial void RoundFailed(ILogger logger, Exception exception);
+}

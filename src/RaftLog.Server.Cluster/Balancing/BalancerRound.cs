@@ -1,0 +1,220 @@
+using RaftLog.Coordination.Metadata;
+
+namespace RaftLog.Server.Cluster.Balancing;
+
+/// <summary>Decides the balancer's next reassignments (ADR 0032). Has no side effects.</summary>
+/// <param name="image">The metadata.</param>
+/// <param name="loads">The loads of the unfenced brokers that responded.</param>
+/// <param name="overdue">The brokers that have been down for longer than the timeout.</param>
+/// <param name="reassignmentsMax">The maximum number of concurrent reassignments.</param>
+internal sealed class BalancerRound(
+    MetadataImage image,
+    IReadOnlyDictionary<int, BrokerLoad> loads,
+    IEnumerable<int> overdue,
+    int reassignmentsMax
+)
+{
+    /// <summary>Bounds the leadership transfers that one round causes.</summary>
+    private const int LeaderChangesMax = 100;
+
+    private readonly List<(TopicImage Topic, PartitionImage Partition)> _partitions =
+    [
+        .. image.TopicsByName.Values.SelectMany(
+            static topic => topic.Partitions,
+            static (topic, partition) => (topic, partition)
+        ),
+    ];
+
+    /// <summary>The brokers whose replicas are recreated. A broker in maintenance mode is expected to return.</summary>
+    internal SortedSet<int> Lost { get; } = [.. overdue.Where(id => id != image.BrokerInMaintenance().Value)];
+
+    /// <summary>False if a broker has started or stopped a moment ago. Repairs do not wait for that.</summary>
+    internal bool IsSettled { get; init; } = true;
+
+    /// <summary>
+    /// True if at least half of the brokers in use are down. That suggests a network or zone outage, and copying
+    /// everything to the other half would overload it.
+    /// </summary>
+    private bool IsMassOutage =>
+        image.Brokers.Values.Count(broker =>
+            broker.IsFenced && _partitions.Exists(each => each.Partition.HasReplicaOn(broker.Id))
+        ) >= image.Brokers.Values.Count(static broker => !broker.IsFenced);
+
+    internal (BalancerStatus Status, List<PlannedReassignment> Reassignments) Plan()
+    {
+        if (IsMassOutage)
+            return Idle(
+                BalancerStatus.Blocked,
+                "At least half of the brokers are down. Start them, or drain the lost brokers."
+            );
+        if (Lost.Any(id => _partitions.Exists(each => each.Partition.HasReplicaOn(new(id)))))
+            return PlanRepair();
+        return FindObstacle() is { } obstacle ? Idle(BalancerStatus.Waiting, obstacle) : PlanBalance();
+    }
+
+    /// <summary>Returns a lost metadata voter and its successor, preferably from a rack without a voter.</summary>
+    internal (int Lost, int Successor)? PlanVoterChange()
+    {
+        if (image.MetadataVoters.Intersect(Lost) is not [var lost, ..] || IsMassOutage)
+            return null;
+        var staying = image.MetadataVoters.Except(Lost);
+        var successor = image
+            .Brokers.Values.Where(broker => IsEligible(broker) && !staying.Contains(broker.Id.Value))
+            .MinBy(broker => staying.Count(voter => image.Brokers.GetValueOrDefault(voter)?.Rack == broker.Rack));
+        return successor is null ? null : (lost, successor.Id.Value);
+    }
+
+    private static (BalancerStatus, List<PlannedReassignment>) Idle(string state, string detail) =>
+        (new(state, detail), []);
+
+    private static List<int> WantedCopiesOf(PartitionImage partition) =>
+        [
+            .. (partition.HasTarget ? partition.Target : partition.Assignment)
+                .Copies()
+                .Select(static replica => replica.Node.Value),
+        ];
+
+    private (BalancerStatus, List<PlannedReassignment>) PlanRepair()
+    {
+        // A reassignment that waits for a dead broker copies nothing, and must not use up the limit.
+        var active = _partitions.Count(each =>
+            each.Partition.HasTarget
+            && HasHealthyMajority(each.Partition)
+            && each.Partition.Target.Except(each.Partition.State.Voters).All(image.IsReplicaLive)
+        );
+        var room = Math.Max(0, reassignmentsMax - active);
+        var placement = NewPlacement(room, HasHealthyMajority);
+        foreach (var broker in Lost)
+            placement.Drain(broker);
+        List<PlannedReassignment> planned =
+        [
+            .. placement.Reassignments.UnionBy(WitnessReplacements(), static each => each.Partition).Take(room),
+        ];
+        var brokers = $"{(Lost.Count == 1 ? "broker" : "brokers")} {string.Join(", ", Lost)}";
+        if (planned.Count + active > 0)
+            return (new(BalancerStatus.Repairing, $"Recreating the replicas of {brokers}."), planned);
+
+        var (topic, stuck) = _partitions
+            .Where(each => Lost.Any(id => each.Partition.HasReplicaOn(new(id))))
+            .MinBy(static each => each.Topic.IsInternal);
+        var reason = HasHealthyMajority(stuck)
+            ? $"no other broker can take {topic.Name}-{stuck.Index}. Add a broker, or free disk space"
+            : $"{topic.Name}-{stuck.Index} has no healthy majority to copy from. See docs/operating/lost-majority.md";
+        return Idle(BalancerStatus.Blocked, $"Cannot recreate the replicas of {brokers}: {reason}.");
+    }
+
+    /// <summary>Reassigning a partition to its own replicas makes the controller choose a new witness.</summary>
+    private IEnumerable<PlannedReassignment> WitnessReplacements() =>
+        from each in _partitions
+        where
+            (each.Partition.HasTarget ? each.Partition.Target : each.Partition.Assignment).FindWitness() is { } witness
+            && Lost.Contains(witness.Node.Value)
+        let copies = WantedCopiesOf(each.Partition)
+        where HasHealthyMajority(each.Partition) && loads.Keys.Except(copies).Any()
+        select new PlannedReassignment(new(each.Topic.Name, each.Partition.Index), copies, copies);
+
+    /// <summary>Returns the reason why optional reassignments must wait, or null.</summary>
+    private string? FindObstacle()
+    {
+        if (image.BrokerInMaintenance() is { IsNone: false } inMaintenance)
+            return $"Broker {inMaintenance} is in maintenance mode.";
+        if (
+            image.Brokers.Values.FirstOrDefault(broker =>
+                !loads.ContainsKey(broker.Id.Value) && !Lost.Contains(broker.Id.Value)
+            ) is
+            { } absent
+        )
+            return absent.IsFenced
+                ? $"Broker {absent.Id} is down. Its replicas are recreated if it stays down past the timeout."
+                : $"Broker {absent.Id} did not report its load. It may be overloaded, or run an earlier release.";
+        if (!IsSettled)
+            return "A broker or the controller has just changed.";
+        var (topic, partition) = _partitions.Find(each =>
+            !each.Partition.HasTarget && !IsFullyReplicated(each.Partition)
+        );
+        return topic is null ? null : $"Partition {topic.Name}-{partition.Index} is not fully replicated.";
+    }
+
+    private (BalancerStatus, List<PlannedReassignment>) PlanBalance()
+    {
+        // Plan in batches, because sizes and free space are unreliable while replicas are being copied.
+        if (_partitions.Count(static each => each.Partition.HasTarget) is > 0 and var ongoing)
+            return Idle(
+                BalancerStatus.Balancing,
+                $"Waiting for {DisplayFormat.Count(ongoing, "reassignment")} to complete."
+            );
+        var placement = NewPlacement(reassignmentsMax, static _ => true);
+        (Action Plan, string Detail, int Limit)[] goals =
+        [
+            (placement.RelieveDisks, "Moving replicas off disks that are filling up.", reassignmentsMax),
+            (placement.SpreadRacks, "Spreading replicas over racks.", reassignmentsMax),
+            (placement.BalanceReplicas, "Evening out replica counts.", reassignmentsMax),
+            (placement.BalanceDisks, "Evening out disk usage.", reassignmentsMax),
+            (placement.BalanceLeaders, "Evening out preferred leaders.", LeaderChangesMax),
+        ];
+        foreach (var (plan, detail, limit) in goals)
+        {
+            plan();
+            if (placement.Reassignments.Take(limit).ToList() is [_, ..] planned)
+                return (new(BalancerStatus.Balancing, detail), planned);
+        }
+
+        return placement.CountSpread > 1
+                ? Idle(
+                    BalancerStatus.Constrained,
+                    $"Replica counts differ by {placement.CountSpread}, but racks, disk space, memory or witnesses allow no further reassignment."
+                )
+            : placement.HasUnevenDisks
+                ? Idle(BalancerStatus.Constrained, "Disk usage is uneven, but no swap of replicas would improve it.")
+            : Idle(BalancerStatus.Balanced, "Replicas, disk usage and preferred leaders are balanced.");
+    }
+
+    private Placement NewPlacement(int copiesMax, Func<PartitionImage, bool> isMovable)
+    {
+        var brokers =
+            from broker in image.Brokers.Values
+            where !Lost.Contains(broker.Id.Value)
+            let load = loads.GetValueOrDefault(broker.Id.Value)
+            select new PlacementBroker(broker.Id.Value, broker.Rack)
+            {
+                IsEligible = IsEligible(broker),
+                CapacityBytes = load is null
+                    ? 0
+                    : long.CreateSaturating((Int128)load.FreeBytes + load.Sizes.Values.Sum()),
+                ReplicasMax = load?.ReplicasMax ?? 0,
+            };
+        var partitions = _partitions.Select(each => new PlacementPartition(
+            new(each.Topic.Name, each.Partition.Index),
+            WantedCopiesOf(each.Partition)
+        )
+        {
+            Bytes = each.Partition.Replicas.Max(broker =>
+                loads.GetValueOrDefault(broker.Value)?.Sizes.GetValueOrDefault(each.Topic.GroupOf(each.Partition.Index))
+                ?? 0
+            ),
+            IsMovable = isMovable(each.Partition),
+
+            // A witness must leave the group before its broker can get a replica, which costs a vote during the copy.
+            Avoid = each.Partition.State.Voters.FindWitness()?.Node.Value,
+        });
+        return new(brokers, partitions) { CopiesMax = copiesMax };
+    }
+
+    private bool IsEligible(BrokerImage broker) =>
+        loads.ContainsKey(broker.Id.Value)
+        && !image.IsExcludedFromBalancing(broker.Id)
+        && broker.Id != image.BrokerInMaintenance();
+
+    private bool HasHealthyMajority(PartitionImage partition) =>
+        HealthyVoters(partition) > partition.State.Voters.Length / 2;
+
+    private bool IsFullyReplicated(PartitionImage partition) =>
+        HealthyVoters(partition) == partition.State.Voters.Length;
+
+    private int HealthyVoters(PartitionImage partition) =>
+        image.TryGetBroker(partition.Leader, out var leader) && !leader.IsFenced
+            ? partition.State.Voters.Count(voter =>
+                image.IsReplicaLive(voter) && (voter.IsWitness || partition.State.InSync.Contains(voter.Node))
+            )
+            : 0;
+}

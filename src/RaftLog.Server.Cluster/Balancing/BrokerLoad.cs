@@ -1,0 +1,57 @@
+using System.Buffers;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication;
+
+namespace RaftLog.Server.Cluster.Balancing;
+
+/// <summary>A broker's response to the balancer.</summary>
+/// <remarks>
+/// Wire format (the request is empty, and readers ignore trailing bytes):
+/// <code>
+/// free bytes : int64 | replicas max : int32 | count : int32
+/// count x { topic id : uuid | partition : int32 | bytes : int64 }
+/// </code>
+/// </remarks>
+/// <param name="FreeBytes">The free disk space; 0 while the broker rejects produce requests.</param>
+/// <param name="ReplicasMax">The number of replicas that the broker has memory for.</param>
+/// <param name="Sizes">The size of each local replica.</param>
+internal sealed record BrokerLoad(long FreeBytes, int ReplicasMax, IReadOnlyDictionary<RaftGroupId, long> Sizes)
+{
+    internal static BrokerLoad Of(ReplicationHost host, int? replicasMax) =>
+        new(
+            host.AcceptsProduces ? host.Space?.Free ?? 0 : 0,
+            replicasMax ?? int.MaxValue,
+            host.Partitions.DistinctBy(static each => each.Id)
+                .ToDictionary(static each => each.Id, static each => each.SizeInBytes)
+        );
+
+    /// <exception cref="MalformedMessageException">The response is truncated.</exception>
+    internal static BrokerLoad Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new KafkaReader(bytes);
+        var (free, replicasMax) = (reader.ReadInt64(), reader.ReadInt32());
+        Dictionary<RaftGroupId, long> sizes = [];
+        for (var left = reader.ReadInt32(); left > 0; left--)
+            sizes[new(reader.ReadUuid(), reader.ReadInt32())] = reader.ReadInt64();
+        return new(free, replicasMax, sizes);
+    }
+
+    internal ReadOnlyMemory<byte> Encode()
+    {
+        var output = new ArrayBufferWriter<byte>();
+        var writer = new KafkaWriter(output);
+        writer.WriteInt64(FreeBytes);
+        writer.WriteInt32(ReplicasMax);
+        writer.WriteInt32(Sizes.Count);
+        foreach (var (group, size) in Sizes)
+        {
+            writer.WriteUuid(group.TopicId);
+            writer.WriteInt32(group.Partition);
+            writer.WriteInt64(size);
+        }
+
+        writer.Complete();
+        return output.WrittenMemory;
+    }
+}

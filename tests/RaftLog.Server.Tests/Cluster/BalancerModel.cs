@@ -1,0 +1,203 @@
+using System.Collections.Immutable;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Server.Cluster.Balancing;
+
+namespace RaftLog.Server.Tests.Cluster;
+
+/// <summary>Runs balancer rounds against the real controller state machine, with modelled leaders and disks.</summary>
+internal sealed class BalancerModel
+{
+    internal const int ReassignmentsMax = 4;
+
+    private readonly Dictionary<RaftGroupId, long> _sizes = [];
+
+    /// <param name="racks">One rack per broker; '-' for none.</param>
+    internal BalancerModel(string racks)
+    {
+        Run(Machine.DecideForm([1, 2, 3]));
+        foreach (var rack in racks)
+            AddBroker(rack);
+    }
+
+    internal MetadataMachine Machine { get; } = new(new ConfigLookup(new(1), StaticConfigs.Empty));
+
+    internal Dictionary<int, long> Capacities { get; } = [];
+
+    internal HashSet<int> Overdue { get; } = [];
+
+    internal IEnumerable<PartitionImage> Partitions =>
+        Machine.Image.TopicsByName.Values.SelectMany(static topic => topic.Partitions);
+
+    internal int[] Counts => [.. Capacities.Keys.Select(id => SizesOn(id).Count)];
+
+    internal long[] Bytes => [.. Capacities.Keys.Select(id => SizesOn(id).Values.Sum())];
+
+    internal void AddBroker(char rack = '-')
+    {
+        var id = Capacities.Count + 1;
+        Capacities[id] = 1000;
+        Run(
+            Machine.DecideRegisterBroker(
+                new BrokerImage
+                {
+                    Id = new(id),
+                    NodeUuid = Uuid(id),
+                    Rack = rack == '-' ? null : $"{rack}",
+                    Endpoints = [],
+                    FormatLevelMin = 1,
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
+    }
+
+    internal void AddTopic(int partitions, long bytes, params int[] replicas)
+    {
+        var topic = new NewTopic
+        {
+            Name = $"t{_sizes.Count}",
+            Id = Uuid(100 + _sizes.Count),
+            Assignments =
+            [
+                .. Enumerable.Range(0, partitions).Select(index => new ReplicaAssignment(index, [.. replicas])),
+            ],
+        };
+        Assert.Equal(ErrorCode.None, Run(Machine.DecideCreateTopics([topic], validateOnly: false))[0].Error);
+        for (var index = 0; index < partitions; index++)
+            _sizes[new(topic.Id, index)] = bytes;
+        Report();
+    }
+
+    internal void Stop(int broker, bool isOverdue = true)
+    {
+        Run(Machine.DecideFenceBroker(new(broker), fenced: true));
+        if (isOverdue)
+            Overdue.Add(broker);
+        Report();
+    }
+
+    internal void SwitchOn(int broker, string config) =>
+        Run(
+            Machine.DecideIncrementalAlterConfigs(
+                [new(new(ConfigResourceType.Broker, $"{broker}"), [new(ConfigOperation.Set, config, "true")])],
+                validateOnly: false
+            )
+        );
+
+    internal BalancerRound NewRound() =>
+        new(
+            Machine.Image,
+            Capacities
+                .Where(each => !Machine.Image.Brokers[each.Key].IsFenced)
+                .ToDictionary(
+                    static each => each.Key,
+                    each =>
+                        BrokerLoad.Decode(
+                            new BrokerLoad(
+                                Math.Max(0, each.Value - SizesOn(each.Key).Values.Sum()),
+                                int.MaxValue,
+                                SizesOn(each.Key)
+                            ).Encode()
+                        )
+                ),
+            Overdue,
+            ReassignmentsMax
+        );
+
+    /// <summary>Starts one round's reassignments, and checks the rules that hold for every round.</summary>
+    internal (BalancerStatus Status, int Started) Step()
+    {
+        var round = NewRound();
+        var (status, planned) = round.Plan();
+        Assert.All(planned, static each => Assert.True(each.Copies <= 1 && each.To.Count == each.From.Count));
+        Assert.InRange(planned.Sum(static each => each.Copies), 0, ReassignmentsMax);
+        if (status.State == BalancerStatus.Balancing)
+            Assert.All(planned, each => Assert.True(RacksOf(each.To) >= RacksOf(each.From)));
+        var rows = planned.Select(static each => new PartitionReassignment(
+            each.Partition.Topic,
+            each.Partition.Partition,
+            [.. each.To]
+        ));
+        Assert.All(Run(Machine.DecideBalance(Machine.Image, rows, round.Lost)), static result =>
+            Assert.Equal(ErrorCode.None, result.Error)
+        );
+        return (status, planned.Count);
+    }
+
+    /// <summary>Runs rounds until one plans nothing, and returns its state.</summary>
+    internal string Converge()
+    {
+        for (var rounds = 0; rounds < 200; rounds++)
+        {
+            if (Step() is (var status, Started: 0))
+                return status.State;
+            Report();
+        }
+
+        throw new InvalidOperationException("The balancer does not converge.");
+    }
+
+    internal int RacksOf(IEnumerable<int> brokers) => brokers.DistinctBy(id => Machine.Image.Brokers[id].Rack).Count();
+
+    internal T Run<T>(Decision<T> decision)
+    {
+        Machine.Replay(decision.Records);
+        return decision.Result;
+    }
+
+    private static Guid Uuid(int number) => new(number, 0, 0x4000, 0x80, 0, 0, 0, 0, 0, 0, 1);
+
+    private Dictionary<RaftGroupId, long> SizesOn(int broker) =>
+        _sizes
+            .Where(each =>
+                Machine.Image.TryGetPartition(each.Key, out var partition)
+                && partition.Assignment.Copies().Any(replica => replica.Node.Value == broker)
+            )
+            .ToDictionary();
+
+    /// <summary>
+    /// Lets each partition with a majority elect a leader, and complete a reassignment to live brokers.
+    /// </summary>
+    private void Report()
+    {
+        foreach (var group in _sizes.Keys)
+        {
+            var image = Machine.Image;
+            Assert.True(image.TryGetPartition(group, out var partition));
+            var state = partition.State;
+            if (state.Voters.Count(image.IsReplicaLive) <= state.Voters.Length / 2)
+                continue;
+            var voters =
+                partition.HasTarget && partition.Target.Except(state.Voters).All(image.IsReplicaLive)
+                    ? partition.Target
+                    : state.Voters;
+            ImmutableArray<NodeId> inSync =
+            [
+                .. voters.Copies().Where(image.IsReplicaLive).Select(static voter => voter.Node),
+            ];
+            if (state.IsReported && voters == state.Voters && inSync.SequenceEqual(state.InSync))
+                continue;
+            Assert.True(
+                Run(
+                    Machine.DecideReportPartitions(
+                        inSync[0],
+                        [
+                            new(
+                                group,
+                                new(state.LeaderEpoch.Value + 2),
+                                inSync,
+                                voters,
+                                [],
+                                state.ConfigurationIndex + 1,
+                                1
+                            ),
+                        ]
+                    )
+                ).Succeeded
+            );
+        }
+    }
+}
