@@ -101,6 +101,12 @@ public readonly record struct ClusterSample(
     /// <summary>The number of partitions led by this broker that are being reassigned.</summary>
     public int Moves { get; init; }
 
+    /// <summary>True while this broker is in maintenance mode.</summary>
+    internal bool IsInMaintenance { get; init; }
+
+    /// <summary>True on the controller while the balancer cannot recreate lost replicas.</summary>
+    internal bool IsBalancerBlocked { get; init; }
+
     /// <summary>False for a while after a wall-clock jump. Time-based deletion is suspended meanwhile.</summary>
     public bool IsClockTrusted { get; init; } = true;
 

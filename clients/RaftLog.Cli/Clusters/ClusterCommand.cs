@@ -1,3 +1,6 @@
+using RaftLog.Cli.Clusters.Balancing;
+using RaftLog.Cli.Clusters.Maintenance;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster</c></summary>
@@ -18,7 +21,26 @@ internal sealed class ClusterCommand : Command
                 new NodePromote(),
             }
         );
+        Add(new ClusterRestartCheck());
+        Add(
+            new Command("maintenance", "Prepare a broker for a restart or other planned work (RaftLog only).")
+            {
+                new MaintenanceEnable(),
+                new MaintenanceDisable(),
+                new MaintenanceStatus(),
+            }
+        );
         Add(new ClusterRebalance());
+        Add(
+            new Command("balancer", "Control continuous balancing (RaftLog only).")
+            {
+                new BalancerShow(),
+                new BalancerSwitch(enables: true),
+                new BalancerSwitch(enables: false),
+                new BalancerExclusion(excludes: true),
+                new BalancerExclusion(excludes: false),
+            }
+        );
         var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.")
         {
             new ReassignmentsList(),

@@ -1,3 +1,8 @@
+using RaftLog.Cli.Status;
+using RaftLog.Server.AdminApi.Health;
+using RaftLog.Server.AdminApi.Status;
+using RaftLog.Server.Cluster.Balancing;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary>
@@ -19,8 +24,14 @@ internal sealed record ClusterStateSnapshot(
     /// <summary>The timeout for each optional request. It is long enough for a leader election.</summary>
     internal static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The unfenced brokers.</summary>
-    internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(static broker => !broker.IsFenced);
+    /// <summary>The live status, already applied to the topics; null if the cluster does not report it.</summary>
+    internal StatusReport? Status { get; init; }
+
+    internal int? Controller => Quorum?.Leader ?? Status?.Controller;
+
+    internal int? BrokerInMaintenance => Status?.Brokers.FirstOrDefault(static broker => broker.IsInMaintenance)?.Id;
+
+    internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(broker => !IsDown(broker));
 
     internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
         Topics.SelectMany(static topic =>
@@ -28,18 +39,39 @@ internal sealed record ClusterStateSnapshot(
         );
 
     /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
-    internal static async Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct)
+    internal static Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct) =>
+        TakeAsync(admin, withRestartCheck: false, ct);
+
+    /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
+    internal static async Task<ClusterStateSnapshot> TakeAsync(
+        AdminClient admin,
+        bool withRestartCheck,
+        CancellationToken ct
+    )
     {
         var cluster = await admin.DescribeClusterAsync(ct);
-        var quorum = TryQueryAsync(admin.DescribeQuorumAsync, ct);
-        var moves = TryQueryAsync(admin.ListReassignmentsAsync, ct);
+        var query = new StatusQuery(Brokers: true, RestartCheck: withRestartCheck);
+        var status = await LiveStatus.ReadAsync(admin, query, ct);
+
+        // Do not wait for responses that cannot come.
+        var mayHaveController = status?.HasMetadataQuorum != false;
+        var quorum = mayHaveController
+            ? TryQueryAsync(admin.DescribeQuorumAsync, ct)
+            : Task.FromResult<QuorumDescription?>(null);
+        var moves = mayHaveController
+            ? TryQueryAsync(admin.ListReassignmentsAsync, ct)
+            : Task.FromResult<IReadOnlyDictionary<TopicPartition, Reassignment>?>(null);
         var logDirs = cluster
-            .Brokers.Where(static broker => !broker.IsFenced)
+            .Brokers.Where(broker => !IsDown(status, broker))
             .ToDictionary(
                 static broker => broker.Id,
                 broker => TryQueryAsync(timeout => admin.DescribeLogDirsAsync(broker.Id, timeout), ct)
             );
         await Task.WhenAll([quorum, moves, .. logDirs.Values]);
+
+        // The controller may have been elected or lost during the wait.
+        if (status is not null && status.Controller.HasValue != (await quorum is not null))
+            status = await LiveStatus.ReadAsync(admin, query, ct);
         var answered = new Dictionary<int, IReadOnlyList<LogDirDescription>>();
         foreach (var (broker, asked) in logDirs)
         {
@@ -49,16 +81,48 @@ internal sealed record ClusterStateSnapshot(
 
         return new ClusterStateSnapshot(
             cluster,
-            await admin.DescribeTopicsAsync(ct).ToListAsync(ct),
+            await admin.DescribeTopicsAsync(ct).Select(status.Correct).ToListAsync(ct),
             await quorum,
             await moves,
             answered
-        );
+        )
+        {
+            Status = status,
+        };
     }
+
+    /// <summary>True if the broker is fenced, or the other brokers cannot reach it.</summary>
+    internal bool IsDown(BrokerDescription broker) => IsDown(Status, broker);
+
+    /// <summary>Returns the next step in case a broker that is down is permanently lost.</summary>
+    internal string AdviceIfLost(int broker) =>
+        Status.FindBroker(broker)?.AdviceIfLost
+        ?? LostBrokerAdvice.For(
+            broker,
+            Controller is not null,
+            Running.Count(),
+            Partitions
+                .Where(p => p.State.Replicas.Contains(broker))
+                .Select(p => (TargetReplicasOf(p.Name, p.State).Count, p.State.Leader >= 0))
+        );
 
     /// <summary>Returns a partition's replicas, or its target replicas during a reassignment.</summary>
     internal IReadOnlyList<int> TargetReplicasOf(TopicPartition name, PartitionDescription state) =>
         Reassignments?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
+
+    /// <summary>
+    /// Starts a plan for the given topics, or for all. It balances replica counts, and ignores sizes.
+    /// </summary>
+    internal Placement NewPlacement(params string[] topics) =>
+        new(
+            Running.Select(broker => new PlacementBroker(broker.Id, broker.Rack)
+            {
+                IsEligible = Status?.Excluded?.Contains(broker.Id) != true,
+            }),
+            Partitions
+                .Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic))
+                .Select(p => new PlacementPartition(p.Name, TargetReplicasOf(p.Name, p.State)))
+        );
 
     /// <summary>Returns the size of a partition's largest replica, or null if no broker reported it.</summary>
     internal long? BytesOf(TopicPartition name) =>
@@ -86,9 +150,21 @@ internal sealed record ClusterStateSnapshot(
             : throw new CliException(
                 ExitCode.Conflict,
                 "Nothing was changed.",
-                $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.",
+                Status is { HasMetadataQuorum: false }
+                    ? "There is no controller, because a majority of the metadata voters is down."
+                    : $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.",
                 "raftlog cluster health"
             );
+
+    /// <exception cref="CliException">The cluster is Apache Kafka, or an earlier RaftLog release.</exception>
+    internal StatusReport RequireStatus() =>
+        Status
+        ?? throw new CliException(
+            ExitCode.Conflict,
+            "This cluster does not support the command.",
+            "The responding broker is Apache Kafka, or an earlier RaftLog release.",
+            "Upgrade all brokers if they run RaftLog. Until then, check the cluster with: raftlog cluster health"
+        );
 
     /// <summary>
     /// Checks that all topics are visible. Metadata silently omits topics that the user may not describe, but the log
@@ -121,6 +197,9 @@ internal sealed record ClusterStateSnapshot(
             "Run the command as a user with Describe on all topics."
         );
     }
+
+    private static bool IsDown(StatusReport? status, BrokerDescription broker) =>
+        status.FindBroker(broker.Id)?.IsDown ?? broker.IsFenced;
 
     private static async Task<T?> TryQueryAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken ct)
         where T : class

@@ -17,6 +17,8 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// <param name="Groups">The query for groups that the broker coordinates.</param>
 /// <param name="Events">The query for recent events.</param>
 /// <param name="Watch">The observation to run before responding.</param>
+/// <param name="Leadership">The query for the partitions that the broker leads.</param>
+/// <param name="RestartCheck">True to include the first reasons against restarting the broker.</param>
 internal sealed record BrokerReportRequest(
     string Principal = "",
     string Address = "",
@@ -24,7 +26,9 @@ internal sealed record BrokerReportRequest(
     IReadOnlyList<Guid>? Topics = null,
     GroupListQuery? Groups = null,
     EventListQuery? Events = null,
-    ObservationRequest? Watch = null
+    ObservationRequest? Watch = null,
+    LeadershipQuery? Leadership = null,
+    bool RestartCheck = false
 );
 
 /// <summary>Filters and paging for consumer groups.</summary>

@@ -25,6 +25,7 @@ internal sealed class LocalReporter(
 )
 {
     private const int LargestCount = 10;
+    private const int RestartBlockersMax = 5;
 
     private int Self => member.Metadata.SelfId.Value;
 
@@ -52,7 +53,11 @@ internal sealed class LocalReporter(
                 ).ListAsync(groups)
                 : null,
             query.Events is { } events ? new LocalEvents(member.Metadata, metrics.History, caller).List(events) : null,
-            watch
+            watch,
+            query.Leadership is { } leadership
+                ? LeadershipReport.Of(member.Metadata, node.Partitions, leadership.IsComplete)
+                : null,
+            query.RestartCheck ? [.. new RestartCheck(node, member).Reasons().Take(RestartBlockersMax)] : null
         );
     }
 
@@ -88,7 +93,8 @@ internal sealed class LocalReporter(
             [.. node.Host.FollowerLags.Select(static lag => new FollowerLag(lag.Follower.Value, lag.Entries))],
             replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.FormatNames(names) : null,
             metadata.Term.Value,
-            metadata.LastIndex.Value
+            metadata.LastIndex.Value,
+            member.Balancer.Status
         );
     }
 

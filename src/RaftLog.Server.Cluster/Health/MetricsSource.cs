@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Observability;
 
@@ -16,16 +17,18 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         foreach (var partition in node.Host.Partitions)
         {
             var status = partition.Status;
+            var leader = replicaHealth.LeaderOf(partition, status);
+            var isLeader = status.IsLeader && !leader.IsNone;
             yield return new PartitionSample(
                 partition.Name.Topic,
                 partition.Name.Partition,
-                RoleOf(status.Health, status.IsLeader),
-                replicaHealth.LeaderOf(partition, status).Value,
+                RoleOf(status.Health, isLeader),
+                leader.Value,
                 status.LogStartOffset.Value,
                 status.HighWatermark.Value,
                 status.LogEndOffset.Value,
                 ReplicasOf(partition),
-                InSyncReplicas: status.IsLeader ? partition.InSyncCount : 0,
+                InSyncReplicas: isLeader ? partition.InSyncCount : 0,
                 partition.InSyncReplicasMin,
                 partition.SizeInBytes,
                 partition.SegmentCount
@@ -90,6 +93,8 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         )
         {
             Moves = node.Host.ReassignmentsInProgress,
+            IsInMaintenance = image.BrokerInMaintenance() == member.Metadata.SelfId,
+            IsBalancerBlocked = member.Balancer.Status?.State == BalancerStatus.Blocked,
             IsClockTrusted = node.Host.IsClockTrusted,
             ClockDifference = member.ClockSkew,
             MessagesDropped = node.Network?.MessagesDropped ?? 0,

@@ -67,16 +67,18 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
                 : Array.Empty<string>(),
             .. Metadata(),
             .. node
-                .Host.Partitions.Select(ExplainCopy)
-                .Concat(node.Host.WitnessedPartitions.Select(ExplainWitness))
-                .OfType<string>()
-                .Order(StringComparer.Ordinal),
+                .Host.Partitions.UserTopicsFirst(static each => each.Name)
+                .Select(ExplainCopy)
+                .Concat(node.Host.WitnessedPartitions.Select(ExplainWitness).Order(StringComparer.Ordinal))
+                .OfType<string>(),
         ];
     }
 
     private IEnumerable<string> Metadata()
     {
         var status = member.Metadata.Status;
+        if (_image.BrokerInMaintenance() is { IsNone: false } other && other != member.Metadata.SelfId)
+            yield return $"broker {other} is in maintenance mode, and may stop at any time";
         if (status.Leader.IsNone)
             yield return "the metadata quorum has no leader";
         if (status.ChangesVoters)
@@ -198,5 +200,5 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     /// <summary>True if the voter is registered, unfenced and reachable from this broker.</summary>
     private bool IsAvailable(Member voter) =>
         _image.IsReplicaLive(new ReplicaIdentity(voter.Node, voter.ReplicaUuid))
-        && (voter.Node == member.Metadata.SelfId || node.Host.AlivePeers.Contains(voter.Node));
+        && member.Metadata.IsReachable(voter.Node);
 }

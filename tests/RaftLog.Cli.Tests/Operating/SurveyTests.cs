@@ -1,5 +1,6 @@
 using RaftLog.Cli.Clusters;
 using RaftLog.Primitives;
+using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Cli.Tests.Operating;
 
@@ -9,7 +10,7 @@ public class SurveyTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
 
     [Fact]
-    public void The_most_severe_problem_is_reported_first()
+    public void Root_causes_are_reported_first()
     {
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = -1, Replicas = [1] }) with
         {
@@ -25,7 +26,7 @@ public class SurveyTests
 
         Assert.Equal("critical", diagnosis.Health);
         Assert.Equal(
-            ["noController", "diskOffline", "leaderless", "diskNearlyFull", "brokerSilent", "brokerSilent"],
+            ["diskOffline", "brokerSilent", "brokerSilent", "noController", "leaderless", "diskNearlyFull"],
             diagnosis.Findings.Select(static f => f.Code)
         );
     }
@@ -76,8 +77,8 @@ public class SurveyTests
         Assert.Collection(
             new Diagnosis(survey).Findings,
             static leaderless =>
-                Assert.Matches("'topic describe'.*: raftlog explain partition t/1$", leaderless.Advice),
-            static behind => Assert.Matches("'cluster health --wait'.*: raftlog explain partition t/0$", behind.Advice)
+                Assert.Matches("'topic describe'.*: raftlog explain partition t-1$", leaderless.Advice),
+            static behind => Assert.Matches("'cluster health --wait'.*: raftlog explain partition t-0$", behind.Advice)
         );
     }
 
