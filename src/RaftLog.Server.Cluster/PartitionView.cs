@@ -70,7 +70,7 @@ internal readonly record struct PartitionView(
     /// <summary>
     /// True if the leader last reported the replica as in sync, and its broker has not lost its disk since.
     /// </summary>
-    private static bool IsInSync(MetadataImage image, PartitionImage partition, NodeId replica)
+    internal static bool IsInSync(MetadataImage image, PartitionImage partition, NodeId replica)
     {
         if (!partition.State.InSync.Contains(replica))
             return false;

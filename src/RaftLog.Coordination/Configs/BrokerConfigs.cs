@@ -140,6 +140,9 @@ public static class BrokerConfigs
     /// <summary><c>producer.id.expiration.ms</c></summary>
     public const string ProducerIdExpirationMs = "producer.id.expiration.ms";
 
+    /// <summary><c>replica.selector.class</c></summary>
+    public const string ReplicaSelectorClass = "replica.selector.class";
+
     /// <summary><c>authorizer.class.name</c></summary>
     public const string AuthorizerClassName = "authorizer.class.name";
 
@@ -175,6 +178,8 @@ public static class BrokerConfigs
     /// setting.
     /// </summary>
     private const int ConnectionsMin = 10;
+
+    private const string RackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
     /// <summary>The configs that transaction coordinators use.</summary>
     public static IReadOnlyList<string> TransactionConfigNames { get; } =
@@ -577,6 +582,14 @@ public static class BrokerConfigs
                     ControllerQuorumAutoJoinEnable,
                     true,
                     "Whether this broker automatically becomes a metadata voter if it is listed in cluster.seeds. kafka-metadata-quorum remove-controller sets this to false."
+                )
+                .Dynamic(),
+            Text(
+                    ReplicaSelectorClass,
+                    RackAwareSelector,
+                    "Lets a consumer with client.rack fetch from a follower in its rack. If empty, only leaders serve consumers.",
+                    RackAwareSelector,
+                    ""
                 )
                 .Dynamic(),
             Long(

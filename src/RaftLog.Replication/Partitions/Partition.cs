@@ -161,6 +161,9 @@ public sealed class Partition : IReplicaListener
 
     internal RaftReplica Replica { get; }
 
+    private PartitionReader AnyRoleReader =>
+        field ??= new PartitionReader(this, _log, _services) { AllowsFollower = true };
+
     /// <summary>The first readable offset, as of now; pump only.</summary>
     internal Offset LogStartOffset => Offset.Max(_state.LogStartOffset, _log.FirstOffset);
 
@@ -230,6 +233,15 @@ public sealed class Partition : IReplicaListener
     /// <summary>Like <c>Read</c>, but reads from disk. Blocks.</summary>
     public PartitionRead ReadFromDisk(Offset from, int bytesMax, bool atLeastOne, bool onlyStable) =>
         _reader.ReadFromDisk(from, bytesMax, atLeastOne, onlyStable);
+
+    /// <summary>
+    /// Like <c>Read</c>, or like <c>ReadFromDisk</c> if <paramref name="mayBlock"/> is true, but a follower also
+    /// returns the batches that it knows to be committed (KIP-392).
+    /// </summary>
+    public PartitionRead ReadInAnyRole(Offset from, int bytesMax, bool atLeastOne, bool onlyStable, bool mayBlock) =>
+        mayBlock
+            ? AnyRoleReader.ReadFromDisk(from, bytesMax, atLeastOne, onlyStable)
+            : AnyRoleReader.Read(from, bytesMax, atLeastOne, onlyStable);
 
     /// <summary>
     /// Returns the end offset of a leader epoch (KIP-320), or the log end offset for the current epoch (KP-19).
@@ -461,6 +473,7 @@ public sealed class Partition : IReplicaListener
             Health = Replica.Health,
             IsLeader = Replica.IsLeader,
             CanServe = Replica.CanServe,
+            CanServeAsFollower = Replica.CanServeAsFollower,
             Leader = Replica.LeaderId,
             LeaderEpoch = Replica.Node.Term,
             NewestLeader = _newestLeader.Leader,

@@ -8,6 +8,9 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>Reads batches from the in-memory tail, or from segments on a thread that may block. Thread-safe.</summary>
 internal sealed class PartitionReader(Partition partition, PartitionLog log, ReplicationServices services)
 {
+    /// <summary>True to serve reads on a follower too.</summary>
+    internal bool AllowsFollower { get; init; }
+
     private AbortedScan Scan => field ??= new AbortedScan(partition, log);
 
     /// <summary>See <see cref="Partition.Read"/>.</summary>
@@ -181,7 +184,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     /// <summary>
     /// Returns false if <paramref name="read"/> is already the final result: an error, or no data yet.
     /// </summary>
-    private static bool IsWithin(
+    private bool IsWithin(
         in PartitionStatus status,
         Offset from,
         bool onlyStable,
@@ -195,15 +198,15 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         return check == ReadStatus.Ok && from < end;
     }
 
-    private static ReadStatus Check(in PartitionStatus status, Offset from)
+    private ReadStatus Check(in PartitionStatus status, Offset from)
     {
         if (status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged)
             return ReadStatus.StorageError;
         if (status.Health == ReplicaHealth.Closed)
             return ReadStatus.Closed;
-        if (!status.IsLeader)
+        if (!status.IsLeader && !(AllowsFollower && status.CanServeAsFollower))
             return ReadStatus.NotLeader;
-        if (!status.CanServe)
+        if (status is { IsLeader: true, CanServe: false })
             return ReadStatus.NotYetServing;
         return from < status.LogStartOffset || from > status.LogEndOffset ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok;
     }

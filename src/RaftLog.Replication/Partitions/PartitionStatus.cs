@@ -19,6 +19,11 @@ public readonly record struct PartitionStatus
     /// </summary>
     public required bool CanServe { get; init; }
 
+    /// <summary>
+    /// True if this follower knows its leader and has an intact log. Its high watermark may trail the leader's.
+    /// </summary>
+    public bool CanServeAsFollower { get; init; }
+
     /// <summary>The current leader, or <see cref="NodeId.None"/> if unknown.</summary>
     public required NodeId Leader { get; init; }
 

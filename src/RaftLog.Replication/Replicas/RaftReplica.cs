@@ -164,6 +164,14 @@ internal sealed partial class RaftReplica : ILogObserver
     /// </summary>
     internal bool CanServe => Node.IsLeader && Node.HasCommittedOwnTerm && Health < ReplicaHealth.Failed;
 
+    /// <summary>True for a running follower whose committed records may be served to consumers (ADR 0033).</summary>
+    internal bool CanServeAsFollower =>
+        !Node.IsLeader
+        && !LeaderId.IsNone
+        && !Node.IsSuspect
+        && _log is { KnowsHighWatermark: true, IsBeingReplaced: false }
+        && !MissedCompaction.HasMissedCompaction;
+
     /// <summary>The number of messages waiting for the term and vote to become durable.</summary>
     internal int HeldMessages => _hardState.HeldMessages;
 

@@ -37,9 +37,12 @@ internal sealed record GroupPartitionProgress(
     /// <summary>The assigned member's fetches from this partition.</summary>
     internal ReaderTally? Fetches => Readers.FirstOrDefault(reader => reader.Client == Client);
 
-    /// <summary>The clients that fetched from this partition, excluding the admin API.</summary>
+    /// <summary>The clients that fetched from a follower or from the leader, excluding the admin API.</summary>
     internal IEnumerable<ReaderTally> Readers =>
-        (Partition?.LeaderState?.Readers ?? []).Where(static reader => reader.Client.Id != Caller.ClientId);
+        (Partition?.Members ?? [])
+            .SelectMany(broker => Partition?.ReplicaOn(broker)?.FollowerReaders ?? [])
+            .Concat(Partition?.LeaderState?.Readers ?? [])
+            .Where(static reader => reader.Client.Id != Caller.ClientId);
 
     internal PositionTrend Trend =>
         new(

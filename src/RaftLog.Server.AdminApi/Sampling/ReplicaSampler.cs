@@ -65,6 +65,7 @@ internal sealed class ReplicaSampler(
                 first.AckableIndex < first.LastIndex
                 && last.AckableIndex == first.AckableIndex
                 && last.LastIndex >= first.LastIndex,
+            FollowerReaders = last.Leads ? null : tap.ListReaders(partition.Id),
             Led = !last.Leads
                 ? null
                 : new LeaderObservation(

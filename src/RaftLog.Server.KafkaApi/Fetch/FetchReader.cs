@@ -35,7 +35,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     /// </summary>
     internal long BytesReady { get; private set; }
 
-    /// <summary>True when a partition has an error or a diverging epoch.</summary>
+    /// <summary>True when a partition has an error, a diverging epoch or a preferred read replica.</summary>
     internal bool HasErrorOrDivergence { get; private set; }
 
     /// <summary>True when batches were skipped because they require a disk read.</summary>
@@ -51,7 +51,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         }
 
         var status = partition.Status;
-        var error = Check(status, target.Query);
+        var error = Check(status, target);
         target.Begin(error, status);
         if (error != ErrorCode.None)
         {
@@ -59,16 +59,18 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
             return;
         }
 
-        if (FindDivergence(partition, target))
+        if (FindDivergence(partition, target) || target.PreferredReadReplica is not null)
             HasErrorOrDivergence = true;
         else
             ReadBatches(partition, target);
     }
 
-    private static ErrorCode Check(in PartitionStatus status, in FetchQuery query)
+    private static ErrorCode Check(in PartitionStatus status, FetchTarget target)
     {
-        var fencing = Leadership.CheckEpoch(status, query.CurrentLeaderEpoch);
-        return fencing != ErrorCode.None ? fencing : Leadership.CheckLeader(status);
+        var fencing = Leadership.CheckEpoch(status, target.Query.CurrentLeaderEpoch);
+        return fencing != ErrorCode.None || (target.AllowsFollower && status.CanServeAsFollower)
+            ? fencing
+            : Leadership.CheckLeader(status);
     }
 
     /// <summary>Detects log divergence from the client's last fetched epoch (KIP-595).</summary>
@@ -80,7 +82,10 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         var end = partition.EndOfEpoch(new Term(lastFetchedEpoch));
         if (end.Term.Value == lastFetchedEpoch && end.EndOffset.Value >= target.Query.FetchOffset)
             return false;
-        target.SetDivergingEpoch(end);
+        if (target.Status.IsLeader)
+            target.SetDivergingEpoch(end);
+        else
+            target.Begin(ErrorCode.NotLeaderOrFollower, target.Status);
         return true;
     }
 
@@ -90,10 +95,11 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         var limit = Math.Clamp(target.Query.BytesMax, 0, Math.Max(_remaining, 0));
         var atLeastOne = Bytes == 0 && !HasHardByteLimit;
         var isAlmostFull = !atLeastOne && _remaining < _remainingMin;
+        var readsDisk = mayBlock && !isAlmostFull;
         var read =
-            mayBlock && !isAlmostFull
-                ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
-                : partition.Read(from, limit, atLeastOne, onlyStable);
+            target.AllowsFollower ? partition.ReadInAnyRole(from, limit, atLeastOne, onlyStable, readsDisk)
+            : readsDisk ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
+            : partition.Read(from, limit, atLeastOne, onlyStable);
         switch (read.Status)
         {
             case ReadStatus.Ok:
@@ -111,7 +117,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
                 break;
             default:
                 HasErrorOrDivergence = true;
-                target.Begin(ErrorOf(read.Status), read.Partition);
+                target.Begin(ErrorOf(read), read.Partition);
                 break;
         }
     }
@@ -131,14 +137,16 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
             (BytesReady, _remaining) = (BytesReady + _remaining, 0);
     }
 
-    private static ErrorCode ErrorOf(ReadStatus status) =>
-        status switch
+    private static ErrorCode ErrorOf(in PartitionRead read) =>
+        read.Status switch
         {
+            // The leader may have the offset, so a follower must not make the consumer reset its position.
+            ReadStatus.OffsetOutOfRange when !read.Partition.IsLeader => ErrorCode.NotLeaderOrFollower,
             ReadStatus.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
             ReadStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
             ReadStatus.StorageError => ErrorCode.KafkaStorageError,
             ReadStatus.Corrupt => ErrorCode.CorruptMessage,
             ReadStatus.Closed => ErrorCode.UnknownTopicOrPartition,
-            _ => throw new InvariantBrokenException($"Read status {status} is not a failure."),
+            _ => throw new InvariantBrokenException($"Read status {read.Status} is not a failure."),
         };
 }

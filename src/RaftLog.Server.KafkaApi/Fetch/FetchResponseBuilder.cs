@@ -109,6 +109,9 @@ internal sealed class FetchResponseBuilder(
             row.LogStartOffset = status.LogStartOffset.Value;
         }
 
+        if (target.PreferredReadReplica is { } follower)
+            row.PreferredReadReplica = follower.Value;
+
         // Null for read_uncommitted: an empty list would claim that nothing was aborted (KP-32).
         row.AbortedTransactions = onlyStable ? ListAborted(target) : null;
         if (target.Diverging is { } end)

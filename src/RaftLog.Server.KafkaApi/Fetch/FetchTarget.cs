@@ -43,6 +43,12 @@ internal sealed class FetchTarget(FetchQuery query)
     /// </summary>
     internal EpochEnd? Diverging { get; private set; }
 
+    /// <summary>The follower to which the response redirects the client; null to serve the client here.</summary>
+    internal NodeId? PreferredReadReplica { get; set; }
+
+    /// <summary>True if the local replica may serve this fetch although it is a follower.</summary>
+    internal bool AllowsFollower { get; set; }
+
     /// <summary>Record bytes found.</summary>
     internal long Bytes => Batches?.TotalBytes ?? 0;
 
@@ -52,6 +58,7 @@ internal sealed class FetchTarget(FetchQuery query)
         KnownName = name;
         Group = group;
         Partition = partition;
+        (PreferredReadReplica, AllowsFollower) = (null, false);
         Begin(error, default);
     }
 
@@ -95,15 +102,18 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>
     /// False while a new leader's high watermark may be lower than the value that the previous leader reported. Clients
     /// would see the high watermark go backwards and mistake an earlier offset for the log end. They get -1 (unknown)
-    /// or no row instead (KP-23).
+    /// or no row instead (KP-23). The same applies to a follower whose high watermark is below the fetch offset.
     /// </summary>
-    internal bool HasOffsets => Error == ErrorCode.None && Status.CanServe;
+    internal bool HasOffsets =>
+        Error == ErrorCode.None
+        && (Status.CanServe || (Status.CanServeAsFollower && Status.HighWatermark.Value >= Query.FetchOffset));
 
     /// <summary>True when an incremental response must include this partition (KIP-227).</summary>
     internal bool HasChanges =>
         Error != ErrorCode.None
         || Bytes > 0
         || Diverging is not null
+        || PreferredReadReplica is not null
         || (
             HasOffsets
             && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset)

@@ -13,10 +13,10 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// <summary>Fetch (key 1), versions 4-16.</summary>
 /// <remarks>
 /// v7 adds sessions (KIP-227); v9 adds the leader epoch; v11 adds the rack; v12 is flexible and adds diverging epochs;
-/// v13 adds topic ids; v16 adds leader hints (KIP-951). The leader serves all reads: the client's rack is ignored and
-/// preferred_read_replica is always -1. Divergences from Kafka: a response never ends with a partial batch, and holds
-/// at most 2 MiB of records unless one batch is larger. Follower fetches (replica_id 0 and above) are rejected, because
-/// replication does not use this API and a client must not pose as a replica.
+/// v13 adds topic ids; v16 adds leader hints (KIP-951). <see cref="ReplicaSelector"/> routes a client with a rack to a
+/// follower (KIP-392). Divergences from Kafka: a response never ends with a partial batch, and holds at most 2 MiB of
+/// records unless one batch is larger. Fetches with a replica_id of 0 and above are rejected, because replication does
+/// not use this API and a client must not pose as a replica.
 /// </remarks>
 internal sealed class FetchHandler(
     IAuthorizer authorizer,
@@ -30,6 +30,7 @@ internal sealed class FetchHandler(
     private readonly FetchOptions _options = options;
     private readonly TimeProvider _time = time;
     private readonly FetchSessionCache _sessions = new(options, time);
+    private readonly ReplicaSelector _selector = new(cluster, time);
 
     /// <summary>Open fetch sessions.</summary>
     internal int Sessions => _sessions.Count;
@@ -49,6 +50,8 @@ internal sealed class FetchHandler(
         var image = cluster.Image;
         foreach (var target in plan.Targets)
             Resolve(context, image, target, replicaId >= 0);
+        if (request.RackId.Length > 0)
+            _selector.Route(image, context.Client, request.RackId, plan.Targets);
         StaleMetadata.CheckLeaderships(cluster, plan.Targets);
         new FetchOperation(operationDependencies, _sessions, context, request, plan, image.Acls).Start();
     }
