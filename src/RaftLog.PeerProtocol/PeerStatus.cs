@@ -53,4 +53,9 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
 
     /// <summary><see cref="LastFailure"/> was a <see cref="PeerCertificateException"/>.</summary>
     public bool IsCertificateRejected { get; init; }
+
+    /// <summary>
+    /// <see cref="LastFailure"/> was a refused connection: the host is reachable, but the peer is down.
+    /// </summary>
+    public bool IsConnectionRefused { get; init; }
 }

@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>The reason that a connection attempt failed or a connection closed.</summary>
@@ -5,6 +7,13 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <param name="IsCertificateRejected">True if this broker rejected the peer's certificate.</param>
 internal sealed record LinkFailure(string Reason, bool IsCertificateRejected = false)
 {
+    /// <summary>True if the peer's host responded that no process listens on the port.</summary>
+    internal bool IsConnectionRefused { get; init; }
+
     internal static LinkFailure Of(Exception failure) =>
-        new(failure.Message, failure.GetBaseException() is PeerCertificateException);
+        new(failure.Message, failure.GetBaseException() is PeerCertificateException)
+        {
+            IsConnectionRefused =
+                failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused },
+        };
 }

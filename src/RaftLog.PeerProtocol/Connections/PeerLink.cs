@@ -190,6 +190,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             RoundTrip = roundTrip < 0 ? null : TimeSpan.FromTicks(roundTrip),
             LastFailure = failure?.Reason,
             IsCertificateRejected = failure is { IsCertificateRejected: true },
+            IsConnectionRefused = failure is { IsConnectionRefused: true },
         };
     }
 

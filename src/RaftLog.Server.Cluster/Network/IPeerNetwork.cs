@@ -11,6 +11,9 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// <summary>The other brokers that are connected, in no particular order.</summary>
     IReadOnlyCollection<NodeId> Connected { get; }
 
+    /// <summary>The other brokers that are known to be down, because their hosts refuse connections.</summary>
+    IReadOnlyCollection<NodeId> Refusing => [];
+
     /// <summary>The status of the links to other brokers. A broker that is not listed is unreachable.</summary>
     IReadOnlyList<LinkStatus> Links =>
         [

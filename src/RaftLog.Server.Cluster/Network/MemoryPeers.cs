@@ -86,6 +86,9 @@ internal sealed class MemoryPeers
         public IReadOnlyCollection<NodeId> Connected =>
             [.. _peers.Keys.Where(p => network.Reach(this, p, isCall: false) is not null)];
 
+        public IReadOnlyCollection<NodeId> Refusing =>
+            [.. _peers.Keys.Where(p => !network._ports.ContainsKey(p) && !network._cuts.ContainsKey((Self.Node, p)))];
+
         public long MessagesDropped => 0;
 
         public bool Knows(NodeId node) => _peers.ContainsKey(node);

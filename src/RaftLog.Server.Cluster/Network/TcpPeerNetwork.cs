@@ -68,6 +68,14 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         ];
 
     /// <inheritdoc/>
+    public IReadOnlyCollection<NodeId> Refusing =>
+        [
+            .. (_transport?.ListPeers() ?? [])
+                .Where(static p => !p.IsConnected && p.IsConnectionRefused)
+                .Select(static p => p.Node),
+        ];
+
+    /// <inheritdoc/>
     public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;
 
     /// <inheritdoc/>

@@ -1,0 +1,157 @@
+using System.Net;
+using RaftLog.Coordination.Configs;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>KIP-392 on the wire. Broker N is in rack rN, and broker 1 leads the topic.</summary>
+public sealed class FollowerFetchTests
+{
+    [Fact]
+    public async Task The_leader_redirects_to_the_follower_in_the_clients_rack_which_serves_only_that_rack()
+    {
+        await using var cluster = await StartAsync(brokers: 3);
+
+        var redirect = await FetchAsync(cluster, 1, "r2", 0, maxWaitMs: int.MaxValue);
+        Assert.Equal((ErrorCode.None, 2), (redirect.ErrorCode, redirect.PreferredReadReplica));
+        Assert.Empty(redirect.Values());
+        foreach (var rack in (string[])["", "r1", "elsewhere"])
+        {
+            Assert.Equal(["a"], (await FetchAsync(cluster, 1, rack, 0)).Values());
+            Assert.Equal(ErrorCode.NotLeaderOrFollower, (await FetchAsync(cluster, 2, rack, 0)).ErrorCode);
+        }
+
+        Assert.Equal(ErrorCode.OffsetOutOfRange, (await FetchAsync(cluster, 1, "r2", 99)).ErrorCode);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await FetchAsync(cluster, 2, "r2", 99)).ErrorCode);
+        var waiting = FetchAsync(cluster, 2, "r2", 1, maxWaitMs: int.MaxValue);
+        await ProduceAsync(cluster, "b");
+        Assert.Equal(["b"], (await waiting).Values());
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_follower_withholds_a_record_that_it_has_but_that_is_not_committed()
+    {
+        await using var cluster = await StartAsync(brokers: 5);
+        cluster.Network.Isolate(1, 3, 4, 5);
+        using var producer = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+
+        await producer.SendAsync(Batches.Produce("t", 0, Batches.Of("uncommitted")), 9);
+        await TestCluster.EventuallyAsync(() =>
+            cluster[2].Node.Host.Partitions.Single().Status.LogEndOffset.Value == 2
+        );
+
+        Assert.Equal(["a"], (await FetchAsync(cluster, 2, "r2", 0)).Values());
+        var ahead = await FetchAsync(cluster, 2, "r2", 2);
+        Assert.Equal((ErrorCode.None, -1), (ahead.ErrorCode, ahead.HighWatermark));
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task An_isolated_follower_sheds_its_consumers_and_is_unready_until_it_reconnects()
+    {
+        await using var cluster = await StartAsync(brokers: 3);
+
+        cluster.Network.Isolate(2, 1, 3);
+        await TestCluster.EventuallyAsync(async () =>
+            (await FetchAsync(cluster, 2, "r2", 0)).ErrorCode == ErrorCode.NotLeaderOrFollower
+        );
+        await ServesAsync(cluster, 1, "r2");
+        await TestCluster.EventuallyAsync(async () => !await IsReadyAsync(2));
+        Assert.True(await IsReadyAsync(1) && await IsReadyAsync(3));
+
+        cluster.Network.Heal();
+        await ServesAsync(cluster, 2, "r2");
+        await TestCluster.EventuallyAsync(() => IsReadyAsync(2));
+
+        // The last running broker has no controller either, but it is not isolated.
+        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(3));
+        await TestCluster.EventuallyAsync(() =>
+            cluster[2].Member.Metadata.IsStale && cluster[2].Node.Host.AlivePeers.Count == 0
+        );
+        Assert.True(await IsReadyAsync(2));
+
+        async Task<bool> IsReadyAsync(int id) =>
+            (await HealthTests.GetAsync(cluster[id], "/readyz")).Status == HttpStatusCode.OK;
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task The_leader_serves_a_consumer_that_keeps_returning_without_progress()
+    {
+        await using var cluster = await StartAsync(brokers: 3);
+        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+
+        Assert.Equal(2, (await FetchAsync(client, "r2", 0)).PreferredReadReplica);
+        await TestCluster.EventuallyAsync(async () => (await FetchAsync(client, "r2", 0)).Values() is ["a"]);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task The_leader_does_not_redirect_to_a_broker_of_an_earlier_release()
+    {
+        await using var cluster = await StartAsync(brokers: 3, isUpgrading: true);
+
+        Assert.Equal(["a"], (await FetchAsync(cluster, 1, "r3", 0)).Values());
+    }
+
+    private static async Task<TestCluster> StartAsync(int brokers, bool isUpgrading = false)
+    {
+        var cluster = new TestCluster(brokers) { IsSteady = true };
+        int[] ids = [.. Enumerable.Range(1, brokers)];
+        if (isUpgrading)
+            cluster.FormatLevelMax = ClusterFeatures.FollowerFetchLevel - 1;
+        await Task.WhenAll(ids.Select(StartInRackAsync));
+        if (isUpgrading)
+        {
+            cluster.FormatLevelMax = ClusterFeatures.FormatLevelMax;
+            await cluster.StopAsync(2);
+            await StartInRackAsync(2);
+        }
+
+        await cluster.CreateAsync("t", ids);
+        await cluster.EverywhereAsync("t", partition =>
+            partition.Leader.Value == 1 && partition.State.InSync.Length == brokers
+        );
+        await ProduceAsync(cluster, "a");
+        await ServesAsync(cluster, 2, "r2");
+        return cluster;
+
+        Task StartInRackAsync(int id) => cluster.StartAsync(id, options => options.Node.Rack = $"r{id}");
+    }
+
+    private static Task ServesAsync(TestCluster cluster, int broker, string rack) =>
+        TestCluster.EventuallyAsync(async () => (await FetchAsync(cluster, broker, rack, 0)).Values() is ["a"]);
+
+    private static async Task ProduceAsync(TestCluster cluster, string value)
+    {
+        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+        Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", Batches.Of(value))).ErrorCode);
+    }
+
+    private static async Task<FetchResponse.PartitionData> FetchAsync(
+        TestCluster cluster,
+        int broker,
+        string rack,
+        long offset,
+        int maxWaitMs = 0
+    )
+    {
+        using var client = await RawClient.ConnectAsync(cluster[broker].KafkaEndpoints[0]);
+        return await FetchAsync(client, rack, offset, maxWaitMs).WaitAsync(TestCluster.WaitTimeout);
+    }
+
+    private static async Task<FetchResponse.PartitionData> FetchAsync(
+        RawClient client,
+        string rack,
+        long offset,
+        int maxWaitMs = 0
+    )
+    {
+        var request = Batches.Fetch("t", 0, offset, maxWaitMs);
+        request.RackId = rack;
+        return (await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 12)).Only();
+    }
+}
