@@ -22,6 +22,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     )
     {
         [nameof(RaftLogClientOptions.ClientId)] = static (o, text) => o.ClientId = text,
+        [nameof(RaftLogClientOptions.ClientRack)] = static (o, text) => o.ClientRack = text,
         [nameof(RaftLogClientOptions.ConnectTimeout)] = static (o, text) => o.ConnectTimeout = Duration(text),
         [nameof(RaftLogClientOptions.ConnectionIdleMax)] = static (o, text) =>
             o.ConnectionIdleMax = DurationOrInfinite(text),

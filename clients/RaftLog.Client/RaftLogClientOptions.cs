@@ -18,6 +18,12 @@ public sealed record RaftLogClientOptions
     /// <summary>The <c>client.id</c>, which identifies this client in broker logs and metrics.</summary>
     public string ClientId { get; set; } = "raftlog";
 
+    /// <summary>
+    /// The <c>client.rack</c>. Consumers and readers fetch from an in-sync replica in this rack or zone if there is one
+    /// (KIP-392). Null, the default, fetches from leaders only.
+    /// </summary>
+    public string? ClientRack { get; set; }
+
     /// <summary>The TLS options; null for plaintext.</summary>
     public TlsOptions? Tls { get; set; }
 

@@ -6,8 +6,9 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Fetches a consumer's partitions from their leaders. Keeps one fetch in flight per leader while the application
-/// processes the previous response. The set of partitions may change between calls. Not thread-safe.
+/// Fetches a consumer's partitions from their leaders or preferred followers. Keeps one fetch in flight per broker
+/// while the application processes the previous response. The set of partitions may change between calls. Not
+/// thread-safe.
 /// </summary>
 internal sealed class ConsumerFetcher(
     RaftLogClient client,
@@ -162,7 +163,7 @@ internal sealed class ConsumerFetcher(
                 continue;
             }
 
-            if (!client.Metadata.View.TryGetLeader(partition.Id.Name, out var leader))
+            if (!_sessions.TryGetSource(client.Metadata.View, partition.Id.Name, out var leader))
             {
                 Block(
                     fetchState,

@@ -6,7 +6,12 @@ namespace RaftLog.Client.Metadata;
 /// Sends requests to partition leaders. A request fails early if the broker is unresponsive and another broker has
 /// become leader.
 /// </summary>
-internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata metadata, ConnectionSet connections)
+internal sealed class LeaderCalls(
+    RaftLogClientOptions options,
+    ClusterMetadata metadata,
+    ConnectionSet connections,
+    ReadReplicas? readReplicas = null
+)
 {
     /// <summary>Sends a request to a leader, without retries.</summary>
     /// <param name="leader">The last known leader of the partitions.</param>
@@ -29,7 +34,10 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var leaderDetector = new LeaderChangeDetector(metadata, leader, partitions, waitMax);
+        var leaderDetector = new LeaderChangeDetector(metadata, leader, partitions, waitMax)
+        {
+            ReadReplicas = readReplicas,
+        };
         var connection = await ConnectAsync(leader, leaderDetector, retryDeadline, ct).ConfigureAwait(false);
         var timeout = options.RequestTimeout + waitMax;
         return await connection

@@ -19,17 +19,23 @@ internal sealed class LeaderChangeDetector(
 {
     internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Set for a fetch, whose partitions may be served by followers.</summary>
+    internal ReadReplicas? ReadReplicas { get; init; }
+
     public TimeSpan CheckInterval => Interval;
 
     public TimeSpan InitialDelay { get; } = waitMax + Interval;
 
     /// <summary>
-    /// Returns true if another broker leads one of the partitions. Also starts a metadata refresh for the next check.
+    /// Returns true if another broker serves one of the partitions. Also starts a metadata refresh for the next check.
     /// </summary>
     public bool HasLeaderChanged()
     {
         _ = metadata.RefreshAsync();
         var view = metadata.View;
-        return partitions.Any(p => view.TryGetLeader(p, out var now) && now != leader);
+        return partitions.Any(p =>
+            (ReadReplicas is null ? view.TryGetLeader(p, out var now) : ReadReplicas.TryGetSource(view, p, out now))
+            && now != leader
+        );
     }
 }

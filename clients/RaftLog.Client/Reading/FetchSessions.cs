@@ -4,7 +4,7 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Reading;
 
 /// <summary>
-/// Sends the fetches of one consumer or one reader call, with a <see cref="FetchSession"/> per leader. Not thread-safe,
+/// Sends the fetches of one consumer or one reader call, with a <see cref="FetchSession"/> per broker. Not thread-safe,
 /// except for closing.
 /// </summary>
 internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connections)
@@ -15,12 +15,18 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
     private static readonly TimeSpan CloseWaitMax = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
-    private readonly LeaderCalls _leaders = new(client.Options, client.Metadata, connections);
+    private readonly ReadReplicas _readReplicas = new(client.Options);
     private readonly Dictionary<BrokerAddress, (FetchSession Session, Task LastFetch)> _sessions = [];
     private Task? _closing;
 
+    private LeaderCalls Calls => field ??= new(client.Options, client.Metadata, connections, _readReplicas);
+
+    /// <inheritdoc cref="ReadReplicas.TryGetSource"/>
+    internal bool TryGetSource(ClusterView view, TopicPartition partition, out BrokerAddress source) =>
+        _readReplicas.TryGetSource(view, partition, out source);
+
     /// <summary>Starts a fetch.</summary>
-    /// <param name="leader">The leader of the partitions.</param>
+    /// <param name="leader">The source of the partitions; see <see cref="TryGetSource"/>.</param>
     /// <param name="cursors">
     /// All partitions that are wanted from this leader now, in the order of their <see cref="FetchRotation"/>.
     /// </param>
@@ -90,22 +96,42 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
         while (true)
         {
             var request = session.NewRequest(positions, limits);
-            var response = await _leaders
-                .RequestAsync<FetchRequest, FetchResponse>(
-                    leader,
-                    positions.Select(static p => p.Name),
-                    request,
-                    limits.WaitMax,
-                    ct,
-                    versionMax: session.VersionMax
-                )
-                .ConfigureAwait(false);
+            request.RackId = _readReplicas.Rack;
+            PooledResponse<FetchResponse> response;
+            try
+            {
+                response = await Calls
+                    .RequestAsync<FetchRequest, FetchResponse>(
+                        leader,
+                        positions.Select(static p => p.Name),
+                        request,
+                        limits.WaitMax,
+                        ct,
+                        versionMax: session.VersionMax
+                    )
+                    .ConfigureAwait(false);
+            }
+            catch (CallFailedException) when (HasRedirect(positions))
+            {
+                _readReplicas.Suspend();
+                throw;
+            }
+
             session.HandleResponse(request, response.Body, rows);
+            if (client.Options.ClientRack is not null)
+            {
+                foreach (var (index, row) in rows)
+                    row.ErrorCode = _readReplicas.Update(client.Metadata.View, positions[index].Name, leader, row);
+            }
+
             if (!FetchSession.IsRejected(request, response.Body))
                 return response;
             response.Dispose();
         }
     }
+
+    private bool HasRedirect(FetchPosition[] positions) =>
+        Array.Exists(positions, p => _readReplicas.TryGetFollower(client.Metadata.View, p.Name, out _));
 
     private async Task CloseAllAsync()
     {

@@ -5,7 +5,7 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Reading;
 
 /// <summary>
-/// Fetches a topic's batches from the partition leaders. Keeps one fetch in flight per leader while the caller
+/// Fetches a topic's batches from leaders or preferred followers. Keeps one fetch in flight per broker while the caller
 /// processes the previous response. Not thread-safe.
 /// </summary>
 internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connections, string topic, FetchLimits limits)
@@ -158,7 +158,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         {
             if (cursor.IsAtEnd || cursor.IsFetching)
                 continue;
-            if (!view.TryGetLeader(new TopicPartition(topic, cursor.Partition), out var leader))
+            if (!_sessions.TryGetSource(view, new TopicPartition(topic, cursor.Partition), out var leader))
                 isLeaderMissing = true;
             else if (!HasFetchInFlight(leader))
                 StartFetch(view, leader, ct);
@@ -190,7 +190,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
                 .Where(c =>
                     !c.IsAtEnd
                     && !c.IsFetching
-                    && view.TryGetLeader(new TopicPartition(topic, c.Partition), out var current)
+                    && _sessions.TryGetSource(view, new TopicPartition(topic, c.Partition), out var current)
                     && current == leader
                 )
                 .OrderBy(static c => c.Rotation.Order),
