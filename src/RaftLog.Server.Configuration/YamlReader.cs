@@ -42,6 +42,12 @@ internal sealed class YamlReader
     {
         var reader = new YamlReader(fileName, text, errors);
         var root = RawNode.Mapping(reader.At(Mark.Empty));
+        if (PropertiesFile.FindFirstProperty(text) is { } line)
+        {
+            errors.Add(reader.At(line, 1), "", PropertiesFile.Problem);
+            return root;
+        }
+
         try
         {
             reader.ReadDocument(root);

@@ -245,6 +245,16 @@ public class ConfigurationErrorTests
         Assert.False(configuration.IsValid);
     }
 
+    [Theory]
+    [InlineData("# Kafka\r\n\r\nprocess.roles=broker\r\n# logs\r\nlog.dirs=/data\r\n", 3)]
+    [InlineData("listeners = PLAINTEXT://:9092", 1)]
+    public void A_properties_file_is_named_as_such(string text, int line) =>
+        Assert.StartsWith(
+            $"broker.yaml:{line}:1: this looks like Kafka's server.properties",
+            Assert.Single(Load.All(text, []).Lines()),
+            StringComparison.Ordinal
+        );
+
     [Fact]
     public void All_errors_of_all_sources_are_reported_at_once_in_reading_order()
     {
