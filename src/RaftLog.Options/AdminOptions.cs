@@ -22,6 +22,11 @@ public sealed class AdminOptions
     /// </summary>
     public bool Anonymous { get; set; }
 
+    /// <summary>
+    /// Like <see cref="Anonymous"/>, but only for connections over loopback, such as those from inside a container.
+    /// </summary>
+    public bool AnonymousLoopback { get; set; }
+
     /// <summary>Whether the web console is served.</summary>
     public bool Console { get; set; } = true;
 

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
@@ -14,6 +15,9 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="access">Authenticates the caller.</param>
 internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access)
 {
+    /// <summary>Part of each error that no password can resolve. The CLI chooses its advice by this text.</summary>
+    internal const string PasswordsDisabled = "Password authentication is disabled";
+
     private bool IsOnLoopback => BrokerOptionsChecks.IsLoopback(options.Admin.Address);
 
     private bool AcceptsPasswords => IsOnLoopback || options.Admin.Tls.Certificate is not null;
@@ -38,13 +42,16 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
     {
         if (IsCrossSite(context.Request))
             throw Forbidden("Cross-site requests to this API are not allowed.");
-        if (!AcceptsPasswords && (!AllowsAnonymous || context.Request.Headers.Authorization.Count > 0))
+        var allowsAnonymous = AllowsAnonymous || (options.Admin.AnonymousLoopback && IsLoopback(context.Connection));
+        if (!AcceptsPasswords && (!allowsAnonymous || context.Request.Headers.Authorization.Count > 0))
         {
             throw Forbidden(
-                AllowsAnonymous
-                    ? "Password authentication is disabled because this endpoint is unencrypted. Send the request without credentials, or set admin.tls."
-                    : "admin.insecure exposes only metrics and health. Password authentication is disabled without TLS. Set admin.tls so that users can authenticate, "
-                        + "or admin.anonymous: true to let any client that reaches this endpoint read and write records."
+                allowsAnonymous
+                    ? $"{PasswordsDisabled} because this endpoint is unencrypted. Send the request without credentials, or set admin.tls."
+                : options.Admin.AnonymousLoopback
+                    ? $"The API accepts only loopback connections (admin.anonymousLoopback). {PasswordsDisabled} without TLS."
+                : $"admin.insecure exposes only metrics and health. {PasswordsDisabled} without TLS. Set admin.tls so that users can authenticate, "
+                    + "admin.anonymousLoopback: true to admit clients on the broker's host, or admin.anonymous: true to let any client that reaches this endpoint read and write records."
             );
         }
 
@@ -61,7 +68,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                     "This certificate grants access to metrics and health only: no Kafka listener authenticates clients with the same ca, revoked, principalRules and principalFrom settings as admin.tls. Authenticate as a user."
                 );
             case Credential.None
-                when AllowsAnonymous
+                when allowsAnonymous
                     && !new HostCheck(options).IsOwnName(
                         context.Request.Host.Host,
                         allowsSingleLabel: options.Admin.Anonymous
@@ -70,7 +77,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                     $"Unauthenticated requests for host '{context.Request.Host.Host}' are rejected to prevent DNS rebinding. Use localhost or an IP address."
                 );
             case Credential.None
-                when AllowsAnonymous
+                when allowsAnonymous
                     && caller.IsAuthorized(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):
                 return caller;
             case Credential.Certificate or Credential.Password:
@@ -106,6 +113,14 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                 StringComparison.OrdinalIgnoreCase
             );
     }
+
+    /// <summary>
+    /// Checks both addresses, because a service mesh may forward remote traffic from a loopback address to the pod's.
+    /// </summary>
+    private static bool IsLoopback(ConnectionInfo connection) =>
+        connection is { RemoteIpAddress: { } remote, LocalIpAddress: { } local }
+        && IPAddress.IsLoopback(remote)
+        && IPAddress.IsLoopback(local);
 
     private static ApiException Forbidden(string detail) =>
         new(StatusCodes.Status403Forbidden, ErrorCode.ClusterAuthorizationFailed, detail);

@@ -25,8 +25,14 @@ internal static class AdminChecks
             listener.Security.UsesSasl() || listener.Tls.ClientAuth == TlsClientAuth.Require
         );
 
-    internal static void AddErrors(AdminOptions admin, ConfigErrors errors)
+    internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
     {
+        var admin = options.Admin;
+        if (admin.AnonymousLoopback && errors.IsValid("admin.address") && RequiresAuthentication(options))
+            errors.Add(
+                "admin.anonymousLoopback",
+                "would bypass the authentication that the admin endpoint or a listener requires; remove it, and authenticate as a user"
+            );
         if (admin.Tls.Certificate is not null)
             ListenerTlsChecks.AddFileErrors(admin.Tls, Tls, errors);
         else if (ListenerTlsChecks.IsSet(admin.Tls) && errors.IsValid($"{Tls}.certificate"))

@@ -164,7 +164,7 @@ internal static class BrokerKeys
                 new OptionalText(new Text("a rack name")),
                 o => o.Rack,
                 (o, v) => o.Rack = v,
-                "The rack or zone of this broker. The replicas of a new partition are spread across racks."
+                "The rack or zone of this broker. The replicas of a new partition are spread across racks, and consumers with the same `client.rack` fetch from this broker."
             )
         );
 
@@ -465,6 +465,13 @@ internal static class BrokerKeys
                 o => o.Anonymous,
                 (o, v) => o.Anonymous = v,
                 "On an endpoint without authentication, lets any client use the API and the console as `User:ANONYMOUS`, records and changes included. By default that is allowed only on loopback, and only while no listener authenticates its clients."
+            ),
+            new ValueKey<AdminOptions, bool>(
+                "anonymousLoopback",
+                new TrueOrFalse(),
+                o => o.AnonymousLoopback,
+                (o, v) => o.AnonymousLoopback = v,
+                "Like `admin.anonymous`, but only for connections over loopback, such as those of `kubectl exec` and `kubectl port-forward`. Do not set it behind a proxy on the same host."
             ),
             new ValueKey<AdminOptions, bool>(
                 "console",

@@ -104,7 +104,7 @@ public static class BrokerOptionsChecks
         CheckNames(options, errors);
         CheckAdvertised(options, errors);
         CheckPorts(options, errors);
-        AdminChecks.AddErrors(options.Admin, errors);
+        AdminChecks.AddErrors(options, errors);
         CheckTiming(options, errors);
         CheckSeeds(options, errors);
         CheckPeerTls(options.Cluster.Listener.Tls, errors);

@@ -22,6 +22,8 @@ namespace RaftLog.Server.Tests.AdminApi;
 /// <summary>Authentication and authorization in the admin API.</summary>
 public sealed class ApiAccessTests : IDisposable
 {
+    private const string LoopbackOnly = "address: 0.0.0.0, insecure: true, anonymousLoopback: true";
+
     private const string Password = "the-same-for-all";
 
     private readonly TlsFolder _folder = new();
@@ -174,11 +176,26 @@ public sealed class ApiAccessTests : IDisposable
         "Password authentication is disabled",
         "Basic YTpi"
     )]
+    [InlineData(
+        "address: 0.0.0.0, insecure: true",
+        "localhost",
+        "admin.insecure exposes only",
+        null,
+        "127.0.0.1",
+        "127.0.0.1"
+    )]
+    [InlineData(LoopbackOnly, "localhost", null, null, "127.0.0.1", "127.0.0.1")]
+    [InlineData(LoopbackOnly, "localhost", null, null, "::ffff:127.0.0.1", "::ffff:127.0.0.1")]
+    [InlineData(LoopbackOnly, "rebound.example", "Unauthenticated requests for host", null, "::1", "::1")]
+    [InlineData(LoopbackOnly, "localhost", "The API accepts only loopback")]
+    [InlineData(LoopbackOnly, "localhost", "The API accepts only loopback", null, "127.0.0.6")]
     public async Task Anonymous_access_beyond_loopback_must_be_enabled_explicitly(
         string admin,
         string host,
         string? rejection,
-        string? login = null
+        string? login = null,
+        string remote = "10.0.0.2",
+        string local = "10.0.0.1"
     )
     {
         var configuration = Load.All($"admin: {{ {admin} }}", []);
@@ -196,6 +213,7 @@ public sealed class ApiAccessTests : IDisposable
                 Host = new HostString(host),
                 Headers = { Authorization = login },
             },
+            Connection = { RemoteIpAddress = IPAddress.Parse(remote), LocalIpAddress = IPAddress.Parse(local) },
         };
 
         var problem = await Record.ExceptionAsync(() =>
@@ -207,6 +225,14 @@ public sealed class ApiAccessTests : IDisposable
 
         Assert.Equal(rejection, problem?.Message[..(rejection?.Length ?? 0)]);
     }
+
+    [Theory]
+    [InlineData("admin: { anonymousLoopback: true, tokenFile: f }")]
+    [InlineData("admin: { anonymousLoopback: true }\nlisteners: [{ security: saslPlaintext }]")]
+    public void Anonymous_loopback_access_cannot_bypass_authentication(string yaml) =>
+        Assert.Contains(Load.All(yaml, []).Lines(), static line =>
+            line.Contains("admin.anonymousLoopback: would bypass", StringComparison.Ordinal)
+        );
 
     [Fact]
     public void Anonymous_access_and_authentication_settings_conflict() =>

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using RaftLog.Client.Connections.Security;
+using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli;
 
@@ -100,7 +101,7 @@ internal sealed class AdminEndpoint : IDisposable
                     response.StatusCode == HttpStatusCode.Forbidden
                         ? $"{AdminApiCall.ParseProblem(body)?.Detail ?? "This user is not authorized to describe the cluster."} (HTTP 403)"
                         : "Authentication failed: credentials are missing or invalid. (HTTP 401)",
-                    $"Use --sasl-user with a user who is authorized to {(json is null ? "describe the cluster" : "make this change")}. The password is sent only over HTTPS or to localhost."
+                    AdviceAfterDenial(response.StatusCode, body, isChange: json is not null)
                 );
         }
         catch (Exception e)
@@ -128,6 +129,19 @@ internal sealed class AdminEndpoint : IDisposable
                 ?.Code?.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) == true,
             _ => false,
         };
+
+    /// <summary>
+    /// Suggests a password only where the endpoint accepts one: over TLS, or if it listens on loopback.
+    /// </summary>
+    private string AdviceAfterDenial(HttpStatusCode status, string body, bool isChange)
+    {
+        var isRemotePlaintext = Url.Scheme == Uri.UriSchemeHttp && !Url.IsLoopback;
+        return
+            status == HttpStatusCode.Forbidden
+            && (isRemotePlaintext || body.Contains(ApiAccessControl.PasswordsDisabled, StringComparison.Ordinal))
+            ? "Set admin.tls on the broker, and use an https --admin-url. Or set admin.anonymousLoopback, and run the command without credentials on the broker's host or in its container."
+            : $"Use --sasl-user with a user who is authorized to {(isChange ? "make this change" : "describe the cluster")}. The password is sent only over HTTPS or to localhost.";
+    }
 
     private void ConfigureTls(SocketsHttpHandler handler, TlsOptions tls, string name)
     {
