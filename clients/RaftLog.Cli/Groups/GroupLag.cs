@@ -1,12 +1,8 @@
-using System.Collections.Concurrent;
-
 namespace RaftLog.Cli.Groups;
 
 /// <summary><c>raftlog group lag</c></summary>
 internal sealed class GroupLag : Verb
 {
-    private const int ConcurrentGroupsMax = 16;
-
     private readonly Argument<string[]> _groups = Values.NamesArgument(
         "group",
         "The groups. Default: all groups that you are authorized to describe.",
@@ -29,25 +25,20 @@ internal sealed class GroupLag : Verb
                     .Select(static group => group.GroupId)
                     .ToListAsync(run.Token);
         var lagReader = new GroupLagReader(run, client);
-        var found = new ConcurrentDictionary<string, List<PartitionLag>>(StringComparer.Ordinal);
-        await Parallel.ForEachAsync(
-            groups,
-            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentGroupsMax, CancellationToken = run.Token },
-            async (group, _) =>
+        var found = await lagReader.ForEachAsync(groups, async group =>
+        {
+            try
             {
-                try
-                {
-                    found[group] = await lagReader.ReadAsync(await client.Admin.DescribeGroupAsync(group, run.Token));
-                }
-                catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && named.Length == 0)
-                {
-                    // The group was deleted after the listing, or is not a consumer group.
-                    found[group] = [];
-                }
+                return await lagReader.ReadAsync(await client.Admin.DescribeGroupAsync(group, run.Token));
             }
-        );
-        var rows = groups.SelectMany(group =>
-            found[group].Select(partition => partition.AddTo(new Row { { "group", group } }))
+            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && named.Length == 0)
+            {
+                // The group was deleted after the listing, or is not a consumer group.
+                return [];
+            }
+        });
+        var rows = groups.SelectMany(
+            (group, i) => found[i].Select(partition => partition.AddTo(new Row { { "group", group } }))
         );
         run.Output.List("LagList", rows, "No committed offsets or assigned partitions found.");
     }

@@ -9,6 +9,8 @@ namespace RaftLog.Cli.Groups;
 /// </summary>
 internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
 {
+    private const int ConcurrentQueriesMax = 16;
+
     private readonly ConcurrentDictionary<string, Lazy<Task<Dictionary<int, long>?>>> _ends = new(
         StringComparer.Ordinal
     );
@@ -17,9 +19,53 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
     /// Returns the lag of each partition that has a committed offset or an assigned member, sorted by topic and
     /// partition.
     /// </summary>
-    internal async Task<List<PartitionLag>> ReadAsync(GroupDescription group)
+    internal async Task<List<PartitionLag>> ReadAsync(GroupDescription group) =>
+        await LagOfAsync(group, await client.Admin.ListGroupOffsetsAsync(group.GroupId, run.Token));
+
+    /// <summary>
+    /// Reads the members and lag of many groups. A group that cannot be described has unknown values.
+    /// </summary>
+    internal Task<GroupProgress[]> SummarizeAsync(IReadOnlyList<GroupListing> groups) =>
+        ForEachAsync(groups, async listing =>
+        {
+            var id = listing.GroupId;
+            if (
+                await BestEffortQuery.RunAsync(run, $"group {id}", ct => client.Admin.DescribeGroupAsync(id, ct))
+                is not { } group
+            )
+                return new GroupProgress(listing, null, []);
+            var offsets = await BestEffortQuery.RunAsync(run, $"the offsets of group {id}", ct =>
+                client.Admin.ListGroupOffsetsAsync(id, ct)
+            );
+            return new GroupProgress(
+                listing,
+                group.Members.Count,
+                offsets is null ? [] : await LagOfAsync(group, offsets)
+            );
+        });
+
+    /// <summary>Runs a query for each item with limited concurrency, and returns the results in order.</summary>
+    internal async Task<TResult[]> ForEachAsync<T, TResult>(IReadOnlyList<T> items, Func<T, Task<TResult>> query)
     {
-        var offsets = await client.Admin.ListGroupOffsetsAsync(group.GroupId, run.Token);
+        var results = new TResult[items.Count];
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = ConcurrentQueriesMax,
+            CancellationToken = run.Token,
+        };
+        await Parallel.ForAsync(0, items.Count, options, async (i, _) => results[i] = await query(items[i]));
+        return results;
+    }
+
+    /// <summary>Returns the end offsets of a topic's partitions that have a leader; null if they are unknown.</summary>
+    internal Task<Dictionary<int, long>?> EndsOfAsync(string topic) =>
+        _ends.GetOrAdd(topic, name => new(() => ReadEndsAsync(name))).Value;
+
+    private async Task<List<PartitionLag>> LagOfAsync(
+        GroupDescription group,
+        IReadOnlyDictionary<TopicPartition, long> offsets
+    )
+    {
         var owners = group
             .Members.SelectMany(static member => member.Partitions, static (member, partition) => (member, partition))
             .ToLookup(static o => o.partition, static o => o.member);
@@ -32,7 +78,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
             .. await Task.WhenAll(
                 partitions.Select(async partition =>
                 {
-                    var ends = await _ends.GetOrAdd(partition.Topic, topic => new(() => ReadEndsAsync(topic))).Value;
+                    var ends = await EndsOfAsync(partition.Topic);
                     return new PartitionLag(
                         partition,
                         offsets.TryGetValue(partition, out var committed) ? committed : null,

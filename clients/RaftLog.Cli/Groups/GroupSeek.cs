@@ -16,6 +16,11 @@ internal sealed class GroupSeek : Verb
         "Shift the committed offsets by N instead. A negative value rewinds.",
         -int.MaxValue
     );
+    private readonly Option<string?> _toGroup = Values.Text(
+        "--to-group",
+        "SOURCE",
+        "Copy the committed offsets of the group SOURCE instead, which may be running."
+    );
     private readonly Option<string[]> _topics = Values.Repeatable(
         "--topic",
         "TOPIC",
@@ -31,27 +36,37 @@ internal sealed class GroupSeek : Verb
             "Reset a group's offsets.\nThe group's consumers must be stopped. A preview shows how many records will be skipped or reprocessed.",
             "raftlog group seek billing --to start",
             "raftlog group seek billing --to -2h --dry-run",
-            "raftlog group seek billing --by 1 -t orders -p 2"
+            "raftlog group seek billing --by 1 -t orders -p 2",
+            "raftlog group seek billing-v2 --to-group billing"
         )
     {
         Add(_group, NameKind.Group);
         Add(_to);
         Add(_by);
+        Add(_toGroup, NameKind.Group);
         Add(_topics, NameKind.Topic);
         Add(_partitions);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
-        if (run.Has(_to) == run.Has(_by))
-            throw run.UsageError("Specify either --to or --by.");
+        if (new Option[] { _to, _by, _toGroup }.Count(run.Has) != 1)
+            throw run.UsageError("Specify one of --to, --by and --to-group.");
         var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
         await EnsureNoMembersAsync(run, admin, group);
         var committed = await admin.ListGroupOffsetsAsync(group, run.Token);
         var resets = new List<PlannedOffsetReset>();
         var topics = run.Has(_topics) ? run.Get(_topics) : committed.Keys.Select(static partition => partition.Topic);
-        foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal))
-            resets.AddRange(await PlanAsync(run, admin, topic, committed));
+        if (run.Get(_toGroup) is { } source)
+        {
+            resets = await PlanCopyAsync(run, admin, source, committed);
+        }
+        else
+        {
+            foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal))
+                resets.AddRange(await PlanAsync(run, admin, topic, committed));
+        }
+
         if (resets.Count == 0)
             throw new CliException(
                 ExitCode.NotFound,
@@ -106,10 +121,39 @@ internal sealed class GroupSeek : Verb
                     $"Stop the group's consumers first. List them: raftlog group describe {Phrases.ShellArgument(group)}"
                 );
         }
-        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && run.Has(_topics))
+        catch (RaftLogException e)
+            when (e.ErrorCode == ErrorCode.GroupIdNotFound && (run.Has(_topics) || run.Has(_toGroup)))
         {
             run.Terminal.WriteInfo($"Group {group} does not exist yet.");
         }
+    }
+
+    private async Task<List<PlannedOffsetReset>> PlanCopyAsync(
+        Invocation run,
+        AdminClient admin,
+        string source,
+        IReadOnlyDictionary<TopicPartition, long> committed
+    )
+    {
+        var resets = (await admin.ListGroupOffsetsAsync(source, run.Token))
+            .Where(offset => !run.Has(_topics) || run.Get(_topics).Contains(offset.Key.Topic))
+            .Where(offset => !run.Has(_partitions) || run.Get(_partitions).Contains(offset.Key.Partition))
+            .OrderBy(static offset => offset.Key.Topic, StringComparer.Ordinal)
+            .ThenBy(static offset => offset.Key.Partition)
+            .Select(offset => new PlannedOffsetReset(
+                offset.Key,
+                committed.TryGetValue(offset.Key, out var from) ? from : null,
+                offset.Value
+            ))
+            .ToList();
+        return resets.Count > 0
+            ? resets
+            : throw new CliException(
+                ExitCode.NotFound,
+                $"Cannot copy the offsets of group {source}.",
+                "That group has no committed offsets for the selected partitions.",
+                "List the committed offsets: raftlog group lag"
+            );
     }
 
     private async Task<IEnumerable<PlannedOffsetReset>> PlanAsync(
