@@ -6,10 +6,18 @@ internal sealed class ClusterCommand : Command
     public ClusterCommand()
         : base("cluster", "Inspect the cluster, and manage brokers and replica placement.")
     {
-        Add(new ClusterStatus());
+        Add(new ClusterStatus { Aliases = { "info" } });
         Add(new ClusterHealth());
         Add(new ClusterNodes());
         Add(new ClusterRaft());
+        Add(
+            new Command("config", "Show and change broker configs at run time.")
+            {
+                new ClusterConfigGet(),
+                new ClusterConfigSet(),
+                new ClusterConfigUnset(),
+            }
+        );
         Add(
             new Command("node", "Drain or remove a broker, or make it a metadata voter.")
             {

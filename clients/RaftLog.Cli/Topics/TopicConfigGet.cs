@@ -36,12 +36,15 @@ internal sealed class TopicConfigGet : Verb
     internal static IEnumerable<Row> RowsOf(IEnumerable<KeyValuePair<string, ConfigValue>> configs) =>
         configs
             .OrderBy(static config => config.Key, StringComparer.Ordinal)
-            .Select(static config => new Row
-            {
-                { "name", config.Key },
-                { "value", CellOf(config.Key, config.Value) },
-                { "source", JsonNamingPolicy.KebabCaseLower.ConvertName(config.Value.Source.ToString()) },
-            });
+            .Select(static config => RowOf(config.Key, config.Value));
+
+    internal static Row RowOf(string name, ConfigValue config) =>
+        new()
+        {
+            { "name", name },
+            { "value", CellOf(name, config) },
+            { "source", JsonNamingPolicy.KebabCaseLower.ConvertName(config.Source.ToString()) },
+        };
 
     /// <exception cref="CliException">The topic has no such config.</exception>
     internal static ConfigValue Find(IReadOnlyDictionary<string, ConfigValue> configs, string topic, string name) =>

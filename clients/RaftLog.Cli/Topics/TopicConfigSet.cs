@@ -17,7 +17,5 @@ internal sealed class TopicConfigSet : TopicConfigChange
         ) => Add(_configs);
 
     protected override Dictionary<string, string?> ChangesOf(Invocation run) =>
-        TopicConfigs
-            .RequireUnique(run, run.Get(_configs))
-            .ToDictionary(static config => config.Key, static string? (config) => config.Value);
+        TopicConfigs.ToChanges(run, run.Get(_configs));
 }

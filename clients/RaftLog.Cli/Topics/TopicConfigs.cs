@@ -32,4 +32,10 @@ internal static class TopicConfigs
 
         return unique;
     }
+
+    /// <inheritdoc cref="RequireUnique"/>
+    internal static Dictionary<string, string?> ToChanges(
+        Invocation run,
+        IEnumerable<KeyValuePair<string, string>> configs
+    ) => RequireUnique(run, configs).ToDictionary(static config => config.Key, static string? (config) => config.Value);
 }
