@@ -36,7 +36,14 @@ internal static class CliProgram
                 return (int)ExitCode.Success;
             }
 
-            var parseResult = tree.ParseArguments(arguments is ["--version"] ? ["version"] : arguments);
+            var parseResult = tree.ParseArguments(
+                arguments switch
+                {
+                    ["--version"] => ["version"],
+                    ["help", .. var command] => [.. command, "--help"],
+                    _ => arguments,
+                }
+            );
             if (parseResult.Action is HelpAction || arguments.Length == 0)
             {
                 cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(HelpText.Of(parseResult.CommandResult.Command)));

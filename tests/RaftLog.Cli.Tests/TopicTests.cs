@@ -27,6 +27,19 @@ public class TopicTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_regex_selects_whole_names_and_no_internal_topic()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await scene.CreateAsync($"old-{scene.Orders}");
+
+        Assert.Equal(6, (await scene.DoAsync("consume -r .*orders --until end")).Lines.Length);
+        await scene.DoAsync("topic delete -r orders.* --yes");
+
+        Assert.Equal([$"old-{scene.Orders}"], (await scene.DoAsync("topic list -q -r .*orders")).Lines);
+        (await scene.RunAsync("topic delete -r __.* --dry-run")).Fails(ExitCode.NotFound, "No topic matches");
+    }
+
+    [Fact]
     public async Task Describe_has_offsets_replicas_and_sizes()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);

@@ -31,7 +31,7 @@ internal sealed class BenchConsume : Verb
     {
         var (client, limit) = (await run.ConnectAsync(), run.Get(_records));
         await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
-        await using var reader = SizeAndTimeDeserializer.CreateReader(client, run.Get(_topic));
+        await using var reader = SizeAndTimeDeserializer.CreateReader(run, client, run.Get(_topic));
         var statistics = new BenchStatistics(run.Terminal);
         await foreach (var record in reader.ReadAsync(Position.Earliest, Position.End, run.Token))
         {

@@ -19,7 +19,7 @@ internal sealed class BenchRoundtrip()
         BenchWorkload workload
     )
     {
-        await using var reader = SizeAndTimeDeserializer.CreateReader(client, workload.Topic);
+        await using var reader = SizeAndTimeDeserializer.CreateReader(run, client, workload.Topic);
         var warmedUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Row? result = null;
         await ConcurrentLoops.RunAsync([WriteAsync, ReadAsync], run.Token);

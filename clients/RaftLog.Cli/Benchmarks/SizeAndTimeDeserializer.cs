@@ -8,12 +8,19 @@ namespace RaftLog.Cli.Benchmarks;
 internal sealed class SizeAndTimeDeserializer : IDeserializer<(int Bytes, long Due)>
 {
     internal static Reader<(int Bytes, long Due), (int Bytes, long Due)> CreateReader(
+        Invocation run,
         RaftLogClient client,
         string topic
     ) =>
-        client.CreateReader<(int Bytes, long Due), (int Bytes, long Due)>(
+        client.CreateReader(
             topic,
-            new() { KeyDeserializer = new SizeAndTimeDeserializer(), ValueDeserializer = new SizeAndTimeDeserializer() }
+            run.ClientSettings.Apply(
+                new ReaderOptions<(int Bytes, long Due), (int Bytes, long Due)>
+                {
+                    KeyDeserializer = new SizeAndTimeDeserializer(),
+                    ValueDeserializer = new SizeAndTimeDeserializer(),
+                }
+            )
         );
 
     public (int Bytes, long Due) Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>

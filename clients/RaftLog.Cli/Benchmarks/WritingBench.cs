@@ -118,8 +118,10 @@ internal abstract class WritingBench : Verb
             await client.Admin.CreateTopicAsync(topic, ct: run.Token);
             isCreated = true;
             run.Terminal.WriteInfo($"Writing {plan}.");
-            await using var producer = client.CreateProducer<byte[]?, byte[]>(
-                new() { Linger = _defaults.Linger, DisposeTimeout = DisposeTimeout }
+            await using var producer = client.CreateProducer(
+                run.ClientSettings.Apply(
+                    new ProducerOptions<byte[]?, byte[]> { Linger = _defaults.Linger, DisposeTimeout = DisposeTimeout }
+                )
             );
             await workload.WarmUpAsync(producer, run.Token);
             run.Output.Item(Kind, await MeasureAsync(run, client, producer, workload));

@@ -47,15 +47,12 @@ internal static class Failures
         var what = failure.Where is null
             ? $"{failure.Operation} failed."
             : $"{failure.Operation} failed at {failure.Where}.";
-        return new CliException(
-            ExitCodeOf(code),
-            what,
-            $"{ReplaceOptionNames(failure.Problem.Description)} ({name})",
-            ReplaceOptionNames(advice)
-        )
-        {
-            Code = name,
-        };
+        var why =
+            code == ErrorCode.UnknownTopicOrPartition
+            && failure.Problem.Description.Contains("does not host", StringComparison.Ordinal)
+                ? "The topic or partition does not exist."
+                : ReplaceOptionNames(failure.Problem.Description);
+        return new CliException(ExitCodeOf(code), what, $"{why} ({name})", ReplaceOptionNames(advice)) { Code = name };
     }
 
     /// <summary>Replaces client option names in a message with CLI flags.</summary>
@@ -93,7 +90,7 @@ internal static class Failures
         code switch
         {
             ErrorCode.NetworkException =>
-                "Check --bootstrap-servers, and that a broker is running at that address. To start one on this machine: raftlog dev",
+                "A broker is down, or unreachable at its advertised address. See: raftlog cluster health",
             ErrorCode.UnknownTopicOrPartition => "List the topics: raftlog topic list",
             ErrorCode.BrokerNotAvailable => "List the brokers: raftlog cluster nodes",
             ErrorCode.TransactionalIdNotFound => "List the transactional ids: raftlog txn list",

@@ -22,5 +22,14 @@ internal sealed class GlobalOptions
 
     internal Option<bool> DryRun { get; } = new("--dry-run") { Description = "Preview changes without applying them." };
 
-    internal IEnumerable<Option> All => [Output, Quiet, Verbose, NoColor, Timeout, Yes, DryRun];
+    internal Option<string[]> ClientSettings { get; } =
+        Values.Repeatable(
+            "--client-setting",
+            "NAME=VALUE",
+            $"A Kafka client setting. Can be repeated. The names are {Cli.ClientSettings.Names}.",
+            Values.NotEmpty,
+            "-X"
+        );
+
+    internal IEnumerable<Option> All => [Output, Quiet, Verbose, NoColor, Timeout, Yes, DryRun, ClientSettings];
 }

@@ -63,6 +63,9 @@ internal sealed class Invocation : IAsyncDisposable
     /// <exception cref="CliException">The connection settings are invalid.</exception>
     internal Connection Connection => _connection ??= new Connection(this, ConnectionSettings.Resolve(this));
 
+    /// <exception cref="CliException">A value of <c>-X</c> is invalid.</exception>
+    internal ClientSettings ClientSettings => field ??= new ClientSettings(this);
+
     internal T Get<T>(Option<T> option) => _parseResult.GetValue(option)!; // T carries the nullability
 
     internal T Get<T>(Argument<T> argument) => _parseResult.GetValue(argument)!; // T carries the nullability

@@ -23,20 +23,14 @@ internal static class UsageErrors
     private static string? FindReason(ParseResult parseResult)
     {
         var command = parseResult.CommandResult.Command;
+        List<string> names = [.. command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name)];
+        // The options that follow an unknown command cannot be judged.
+        if (command is not Verb && parseResult.UnmatchedTokens is [not ['-', ..] and var word, ..])
+            return $"Unknown command '{word}'.{Hint(command, word, names)}";
         if (UnknownOption(parseResult) is { } option)
-        {
-            var known = HelpText.OptionsOf(command).Select(static o => o.Name);
-            return $"Unknown option {option}.{Hint(option, known)}";
-        }
-
+            return $"Unknown option {option}.{Hint(command, option, HelpText.OptionsOf(command).Select(static o => o.Name))}";
         if (command is not Verb)
-        {
-            List<string> names = [.. command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name)];
-            return parseResult.UnmatchedTokens is [var word, ..]
-                ? $"Unknown command '{word}'.{Hint(word, names)}"
-                : $"Specify one of these commands: {string.Join(", ", names)}.";
-        }
-
+            return $"Specify one of these commands: {string.Join(", ", names)}.";
         if (parseResult.UnmatchedTokens.Count > 0)
             return $"Too many arguments. Usage: {HelpText.UsageOf(command)}";
         return parseResult.Errors.Count == 0
@@ -47,6 +41,11 @@ internal static class UsageErrors
                     $"{missing.Argument.Name.ToUpperInvariant()} is missing.",
                 { SymbolResult: OptionResult { Tokens.Count: 0, Implicit: false } bare } =>
                     $"{bare.Option.Name} needs a value.",
+                // rpk and kcat use -o for the offset.
+                {
+                    SymbolResult: OptionResult { Option.Name: "--output" }
+                        or { Parent: OptionResult { Option.Name: "--output" } }
+                } output => output.Message + Hint(command, "--offset", []),
                 var other => other.Message,
             };
     }
@@ -70,6 +69,8 @@ internal static class UsageErrors
             ?.Value.Split('=')[0];
     }
 
-    private static string Hint(string typed, IEnumerable<string> known) =>
-        Spelling.Closest(typed, known) is { } near ? $" Did you mean {near}?" : "";
+    private static string Hint(Command command, string typed, IEnumerable<string> known) =>
+        ForeignSyntax.FindHint(command, typed) is { } hint ? $" {hint}"
+        : Spelling.Closest(typed, known) is { } near ? $" Did you mean {near}?"
+        : "";
 }

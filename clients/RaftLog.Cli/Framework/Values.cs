@@ -109,20 +109,14 @@ internal static class Values
     /// value 0.
     /// </summary>
     internal static Option<T> Choice<T>(string name, string description, params string[] aliases)
-        where T : struct, Enum
-    {
-        var words = Enum.GetValues<T>()
-            .ToDictionary(
-                static value => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString()),
-                StringComparer.OrdinalIgnoreCase
-            );
-        return Of(name, string.Join('|', words.Keys), description, Parse, aliases);
+        where T : struct, Enum => Of(name, string.Join('|', WordsOf<T>().Keys), description, ParseChoice<T>, aliases);
 
-        T Parse(string text) =>
-            words.TryGetValue(text, out var value)
-                ? value
-                : throw new FormatException($"one of {string.Join(", ", words.Keys)}");
-    }
+    /// <summary>Parses an enum member in kebab case. Kafka's spelling with underscores is accepted too.</summary>
+    internal static T ParseChoice<T>(string text)
+        where T : struct, Enum =>
+        WordsOf<T>().TryGetValue(text.Replace('_', '-'), out var value)
+            ? value
+            : throw new FormatException($"one of {string.Join(", ", WordsOf<T>().Keys)}");
 
     internal static long ParseNumber(string text, long min, long max = long.MaxValue) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
@@ -154,8 +148,23 @@ internal static class Values
             ? new(name, value)
             : throw new FormatException("NAME=VALUE");
 
+    /// <summary>Parses <c>orders-0</c>, as Kafka writes a partition, or <c>orders/0</c>.</summary>
+    internal static TopicPartition ParsePartition(string text) =>
+        (text.Contains('/') ? text.IndexOf('/') : text.LastIndexOf('-')) is > 0 and var separator
+        && int.TryParse(text.AsSpan(separator + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            ? new TopicPartition(text[..separator], partition)
+            : throw new FormatException("a topic and a partition number, such as orders-0");
+
     internal static string NotEmpty(string text) =>
         text.Length > 0 ? text : throw new FormatException("at least one character");
+
+    private static Dictionary<string, T> WordsOf<T>()
+        where T : struct, Enum =>
+        Enum.GetValues<T>()
+            .ToDictionary(
+                static value => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString()),
+                StringComparer.OrdinalIgnoreCase
+            );
 
     private static T[] ReadAll<T>(string name, ArgumentResult result, Func<string, T> parse) =>
         [.. result.Tokens.Select(token => Read(name, result, token, parse))];

@@ -9,12 +9,12 @@ namespace RaftLog.Cli.Records;
 internal sealed class Consume : Verb
 {
     private const string FormatHelp =
-        @"A template such as '%k\t%v\n', with %t topic, %p partition, %o offset, %k key, %v value, %h headers, %d timestamp, %T timestamp in epoch milliseconds. Default: '%v\n'.";
+        @"A template such as '%k\t%v\n', with %t topic, %p partition, %o offset, %k key, %v value, %h headers, %d timestamp, %T timestamp in epoch milliseconds, %K key size, %V value size. %k and %v may be followed by {hex} or {base64}. Default: '%v\n'.";
 
     /// <summary>The capacity of the queue between the topic readers and the printer.</summary>
     private const int RecordsAheadMax = 1024;
 
-    private readonly Argument<string[]> _topics = Values.NamesArgument("topic", "The topics.");
+    private readonly TopicSelection _selection = new("The topics.");
     private readonly Option<string?> _group = Values.Text(
         "--group",
         "GROUP",
@@ -29,7 +29,20 @@ internal sealed class Consume : Verb
         "--until",
         "The end position (exclusive), in the same format as --from. Default: wait for new records until Ctrl-C."
     );
-    private readonly Option<int?> _count = Values.Number("--count", "Stop after N records.", 1, int.MaxValue, "-n");
+    private readonly Option<bool> _fromBeginning = new("--from-beginning")
+    {
+        Description = "The same as --from start.",
+        Hidden = true,
+    };
+    private readonly Option<int?> _count = Values.Number(
+        "--count",
+        "Stop after N records.",
+        1,
+        int.MaxValue,
+        "-n",
+        "--max-messages",
+        "--num"
+    );
     private readonly Option<int[]> _partitions = Partitions.Option("Read only this partition.");
     private readonly Option<Regex?> _grep = Values.Of<Regex?>(
         "--grep",
@@ -56,12 +69,15 @@ internal sealed class Consume : Verb
             "raftlog consume orders --until end",
             "raftlog consume orders --from -1 --until end -o wide",
             @"raftlog consume orders --grep 'order [0-2]' -n 3 -f '%p@%o %k %v\n'",
-            "raftlog consume orders -g billing -n 3"
+            "raftlog consume orders -g billing --until end",
+            @"raftlog consume --regex 'orders.*' -n 3 -f '%t %V %v{hex}\n'"
         )
     {
-        Add(_topics, NameKind.Topic);
+        Add(_selection.Topics, NameKind.Topic);
+        Add(_selection.Regex);
         Add(_group, NameKind.Group);
         Add(_from);
+        Add(_fromBeginning);
         Add(_until);
         Add(_count);
         Add(_partitions);
@@ -75,9 +91,11 @@ internal sealed class Consume : Verb
         var (group, from) = (run.Get(_group), run.Get(_from) ?? PositionSpec.Start);
         if (run.Has(_format) && !run.Output.IsHumanReadable)
             throw run.UsageError("--format cannot be combined with --output json, jsonl or yaml.");
-        if (group is not null && (run.Has(_until) || run.Has(_partitions)))
+        if (run.Get(_fromBeginning) && from != PositionSpec.Start)
+            throw run.UsageError("--from-beginning cannot be combined with --from.");
+        if (group is not null && run.Has(_partitions))
             throw run.UsageError(
-                "--until and --partition cannot be combined with --group, because the group assigns the partitions. Use --count to limit the output."
+                "--partition cannot be combined with --group, because the group assigns the partitions."
             );
         if (group is not null && run.Has(_grep) && !run.IsDryRun)
             throw run.UsageError(
@@ -88,10 +106,8 @@ internal sealed class Consume : Verb
                 "With --group, --from must be start, end or a time. To set specific offsets: raftlog group seek"
             );
 
+        string[] topics = [.. (await _selection.DescribeAsync(run)).Select(static topic => topic.Name)];
         var client = await run.ConnectAsync();
-        string[] topics = [.. run.Get(_topics).Distinct()];
-        foreach (var topic in topics)
-            await client.Admin.DescribeTopicAsync(topic, run.Token);
         var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue);
         run.Output.Begin("RecordList");
         // Position is not null when a group is given: the options were validated above.
@@ -117,7 +133,6 @@ internal sealed class Consume : Verb
         }
     }
 
-    /// <summary>Acknowledges records only after flushing them, so none is lost if the output fails.</summary>
     private async Task ReadInGroupAsync(
         Invocation run,
         RaftLogClient client,
@@ -127,7 +142,7 @@ internal sealed class Consume : Verb
         RecordPrinter printer
     )
     {
-        await using var consumer = client.CreateConsumer(
+        var options = run.ClientSettings.Apply(
             new ConsumerOptions<byte[], byte[]>
             {
                 GroupId = group,
@@ -137,20 +152,26 @@ internal sealed class Consume : Verb
                 Isolation = run.Get(_isolation),
             }
         );
-        await foreach (var batch in consumer.ReadBatchesAsync(run.Token))
-        {
-            var printed = 0;
-            while (printed < batch.Count && !printer.IsLimitReached)
-                printer.Print(batch[printed++]);
-            run.Output.Flush();
-            for (var i = 0; i < printed; i++)
-                consumer.Acknowledge(batch[i]);
-            if (!printer.IsLimitReached)
-                continue;
-            await consumer.CommitAsync(run.Token);
-            return;
-        }
+        var end = run.Get(_until) is { } until
+            ? await GroupEndOffsets.ResolveAsync(client, options, until, run.Token)
+            : null;
+        var blocked = await Task.WhenAll(
+            topics.Select(topic => FindBlockedPartitionsAsync(run, client, topic, run.Token))
+        );
+        await using var consumer = client.CreateConsumer(options);
+        await new GroupConsumption(run, consumer, printer, end).RunAsync();
+        if (!printer.IsLimitReached)
+            ReportBlocked(run, blocked);
     }
+
+    private static void ReportBlocked(Invocation run, TransactionBlockedPartitions?[] byTopic) =>
+        run.Terminal.WriteInfo(
+            byTopic
+                .OfType<TransactionBlockedPartitions>()
+                .Select(blocked =>
+                    $"The output is incomplete. {blocked.Message} See: {run.WithConnectionFlags(blocked.Command)}"
+                )
+        );
 
     private async Task ReadWithoutGroupAsync(
         Invocation run,
@@ -181,13 +202,7 @@ internal sealed class Consume : Verb
         }
 
         if (!printer.IsLimitReached)
-            run.Terminal.WriteInfo(
-                blockedByTopic
-                    .OfType<TransactionBlockedPartitions>()
-                    .Select(blocked =>
-                        $"The output is incomplete. {blocked.Message} See: {run.WithConnectionFlags(blocked.Command)}"
-                    )
-            );
+            ReportBlocked(run, blockedByTopic);
 
         async Task ReadAllAsync()
         {
@@ -203,7 +218,7 @@ internal sealed class Consume : Verb
                 blockedByTopic[index] = await FindBlockedPartitionsAsync(run, client, topic, cancellation.Token);
                 await using var reader = client.CreateReader(
                     topic,
-                    new ReaderOptions<byte[], byte[]> { Isolation = run.Get(_isolation) }
+                    run.ClientSettings.Apply(new ReaderOptions<byte[], byte[]> { Isolation = run.Get(_isolation) })
                 );
                 await foreach (var record in reader.ReadAsync(from, until, cancellation.Token))
                     await records.Writer.WriteAsync(record, cancellation.Token);

@@ -30,38 +30,48 @@ internal static class InputLines
 
     /// <summary>
     /// Yields each line as soon as it is complete, without LF or CRLF. Empty lines are skipped but still advance the
-    /// line number.
+    /// line number. With a <paramref name="delimiter"/>, only that delimiter ends a line.
     /// </summary>
     /// <exception cref="CliException">A line is too long, or the text does not match its byte order mark.</exception>
     internal static async IAsyncEnumerable<(long Number, byte[] Line)> ReadAsync(
         Stream input,
+        byte[]? delimiter,
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        var reader = await SkipBomAsync(PipeReader.Create(input, ReaderOptions), ct);
+        var ending = delimiter ?? [(byte)'\n'];
+        var reader = await SkipBomAsync(
+            PipeReader.Create(input, ReaderOptions),
+            mayBeBinary: delimiter is not null,
+            ct
+        );
         var (number, searched) = (0L, 0L);
         while (true)
         {
             var read = await NextAsync(reader, ct);
             var rest = read.Buffer;
-            while (rest.Slice(searched).PositionOf((byte)'\n') is { } end)
+            while (Find(rest.Slice(searched), ending) is { } end)
             {
                 number++;
-                if (TrimCarriageReturn(rest.Slice(0, end)) is { Length: > 0 } line)
+                if (ToLine(rest.Slice(0, end)) is { Length: > 0 } line)
                     yield return (number, line);
-                (rest, searched) = (rest.Slice(rest.GetPosition(1, end)), 0);
+                (rest, searched) = (rest.Slice(rest.GetPosition(ending.Length, end)), 0);
             }
 
             if (read.IsCompleted)
             {
-                if (TrimCarriageReturn(rest) is { Length: > 0 } last)
+                if (ToLine(rest) is { Length: > 0 } last)
                     yield return (number + 1, last);
                 yield break;
             }
 
-            CheckLength(searched = rest.Length, $"Line {number + 1}");
+            // The next read may complete a delimiter.
+            searched = Math.Max(0, rest.Length - ending.Length + 1);
+            CheckLength(rest.Length, $"Line {number + 1}");
             reader.AdvanceTo(rest.Start, rest.End);
         }
+
+        byte[] ToLine(ReadOnlySequence<byte> line) => delimiter is null ? TrimCarriageReturn(line) : line.ToArray();
     }
 
     /// <summary>Reads the entire input unchanged.</summary>
@@ -78,7 +88,7 @@ internal static class InputLines
         }
     }
 
-    private static async Task<PipeReader> SkipBomAsync(PipeReader reader, CancellationToken ct)
+    private static async Task<PipeReader> SkipBomAsync(PipeReader reader, bool mayBeBinary, CancellationToken ct)
     {
         while (true)
         {
@@ -96,7 +106,7 @@ internal static class InputLines
             }
 
             var bomEncoding = Array.Find(BomEncodings, encoding => head.AsSpan().StartsWith(encoding.Preamble));
-            if (bomEncoding is null && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0])
+            if (bomEncoding is null && !mayBeBinary && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0])
                 throw EncodingError("Every second byte is zero, as in UTF-16 without a byte order mark.");
             reader.AdvanceTo(read.Buffer.GetPosition(bomEncoding?.Preamble.Length ?? 0));
             return bomEncoding is null or UTF8Encoding
@@ -120,6 +130,9 @@ internal static class InputLines
             throw EncodingError("The input does not match the encoding of its byte order mark.");
         }
     }
+
+    private static SequencePosition? Find(ReadOnlySequence<byte> text, byte[] delimiter) =>
+        new SequenceReader<byte>(text).TryReadTo(out ReadOnlySequence<byte> before, delimiter) ? before.End : null;
 
     private static byte[] TrimCarriageReturn(ReadOnlySequence<byte> line) =>
         line.ToArray() switch

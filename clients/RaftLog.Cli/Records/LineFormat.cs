@@ -8,7 +8,7 @@ namespace RaftLog.Cli.Records;
 /// </summary>
 internal sealed class LineFormat
 {
-    private readonly List<(char Field, byte[] Text)> _parts;
+    private readonly List<RecordTemplate.Part> _parts;
 
     /// <exception cref="FormatException">The template cannot be used to split lines.</exception>
     internal LineFormat(string template)
@@ -37,7 +37,7 @@ internal sealed class LineFormat
         ReadOnlySpan<byte> rest = line;
         for (var i = 0; i < _parts.Count; i++)
         {
-            var (field, text) = _parts[i];
+            var (field, text, encoding) = _parts[i];
             if (field == '\0')
             {
                 rest = rest.StartsWith(text) ? rest[text.Length..] : throw MissingTextError(text);
@@ -50,10 +50,11 @@ internal sealed class LineFormat
                 : rest.IndexOf(_parts[i + 1].Text);
             if (length < 0)
                 throw MissingTextError(_parts[i + 1].Text);
+            var bytes = encoding?.Decode(rest[..length]) ?? rest[..length].ToArray();
             record = field switch
             {
-                'k' => record with { Key = length == 0 ? null : rest[..length].ToArray() },
-                'v' => record with { Value = rest[..length].ToArray() },
+                'k' => record with { Key = length == 0 ? null : bytes },
+                'v' => record with { Value = bytes },
                 _ => record with
                 {
                     Partition = int.TryParse(

@@ -1,5 +1,4 @@
 using System.Text;
-using RaftLog.Cli.Topics;
 using RaftLog.Records;
 
 namespace RaftLog.Cli.Records;
@@ -9,7 +8,7 @@ internal sealed class Produce : Verb
 {
     private const string FormatHelp =
         @"The input format. lines (default): each line is a value. raw: the entire input is one value. json: each line is a record as printed by consume -o jsonl. Or a line template such as '%k\t%v', "
-        + "with %k for the key, %v for the value and %p for the partition. A template without %v produces tombstones.";
+        + "with %k for the key, %v for the value and %p for the partition. %k and %v may be followed by {hex} or {base64}. A template without %v produces tombstones.";
 
     private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
     private readonly Option<string?> _key = Values.Text(
@@ -31,6 +30,17 @@ internal sealed class Produce : Verb
         0,
         int.MaxValue,
         "-p"
+    );
+    private readonly Option<bool> _repartition = new("--repartition")
+    {
+        Description = "Ignore the partitions in the input, and partition by key.",
+    };
+    private readonly Option<byte[]?> _delimiter = Values.Of<byte[]?>(
+        "--delimiter",
+        "TEXT",
+        @"The text between records, such as '\0' or ';;'. Default: a line break.",
+        RecordTemplate.Unescape,
+        "-D"
     );
     private readonly Option<string?> _file = Values.Text("--file", "FILE", "Read this file instead of stdin.");
     private readonly Option<InputFormat?> _format = Values.Of<InputFormat?>(
@@ -55,13 +65,21 @@ internal sealed class Produce : Verb
         Add(_key);
         Add(_headers);
         Add(_partition);
+        Add(_repartition);
         Add(_file);
         Add(_format);
+        Add(_delimiter);
         Add(_compression);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
+        if (run.Get(_repartition) && run.Has(_partition))
+            throw run.UsageError("--repartition cannot be combined with --partition.");
+        if (run.Has(_delimiter) && run.Get(_format) is { ReadLine: null })
+            throw run.UsageError(
+                "--delimiter cannot be combined with --format raw, which sends the input as one record."
+            );
         var topic = run.Get(_topic);
         await using var file = run.Get(_file) is { } path and not "-"
             ? UserFile.Open("--file", run.CliEnvironment.FullPath(path))
@@ -100,7 +118,11 @@ internal sealed class Produce : Verb
         try
         {
             if (highest > 0)
-                Partitions.Check(topic, highest, (await client.Admin.DescribeTopicAsync(topic, ct)).Partitions.Count);
+                RecordSink.CheckPartition(
+                    topic,
+                    highest,
+                    (await client.Admin.DescribeTopicAsync(topic, ct)).Partitions.Count
+                );
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
         {
@@ -135,12 +157,23 @@ internal sealed class Produce : Verb
             yield break;
         }
 
-        await foreach (var (number, line) in InputLines.ReadAsync(input, run.Token))
+        await foreach (
+            var (number, line) in InputLines.ReadAsync(
+                input,
+                run.Has(_delimiter) ? run.Get(_delimiter) : null,
+                run.Token
+            )
+        )
         {
             OutgoingRecord record;
             try
             {
                 record = read(line);
+            }
+            catch (FormatException) when (line.AsSpan().Trim(" \t\r\n"u8).IsEmpty)
+            {
+                // A blank line that is not a record is skipped like an empty line.
+                continue;
             }
             catch (FormatException e)
             {
@@ -159,7 +192,7 @@ internal sealed class Produce : Verb
             parsed with
             {
                 Key = parsed.Key ?? key,
-                Partition = partition ?? parsed.Partition,
+                Partition = run.Get(_repartition) ? null : partition ?? parsed.Partition,
                 Headers = parsed.Headers is null ? headers : [.. parsed.Headers, .. headers],
             };
     }

@@ -48,6 +48,11 @@ internal static class RecordJson
     /// <exception cref="FormatException">The line is not a valid record.</exception>
     internal static OutgoingRecord Read(byte[] line)
     {
+        // The parser does not validate the strings inside an object that is used verbatim.
+        if (!Utf8.IsValid(line))
+            throw new FormatException(
+                "The line is not valid Unicode in UTF-8. Save the input as UTF-8, or put binary data in valueBase64."
+            );
         try
         {
             using var document = JsonDocument.Parse(line, new JsonDocumentOptions { AllowDuplicateProperties = false });
@@ -128,6 +133,12 @@ internal static class RecordJson
     private static DateTimeOffset TimeOf(JsonElement time) =>
         time.ValueKind switch
         {
+            // As seconds these are the years 1973 to 2286. As milliseconds, retention would delete the record at once.
+            JsonValueKind.Number
+                when time.TryGetInt64(out var seconds) && seconds is >= 100_000_000 and < 10_000_000_000 =>
+                throw new FormatException(
+                    $"The timestamp {seconds} looks like epoch seconds, but must be milliseconds: {seconds}000. Write a time in 1970 as ISO 8601."
+                ),
             JsonValueKind.Number
                 when time.TryGetInt64(out var milliseconds)
                     && milliseconds >= 0

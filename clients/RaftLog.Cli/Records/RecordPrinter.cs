@@ -16,7 +16,7 @@ namespace RaftLog.Cli.Records;
 /// <param name="limit">The maximum number of records to print.</param>
 internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Regex? pattern, long limit)
 {
-    internal const string Fields = "tpokvhdT";
+    internal const string Fields = "tpokvhdTKV";
 
     private static readonly RecordTemplate Plain = RecordTemplate.Parse(@"%v\n", Fields);
     private static readonly RecordTemplate Wide = RecordTemplate.Parse(@"%t/%p@%o\t%d\t%k\t%h\t%v\n", Fields);
@@ -45,12 +45,14 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
             return;
         }
 
-        foreach (var (field, text) in _template.Parts)
+        foreach (var (field, text, encoding) in _template.Parts)
         {
             if (field == '\0')
                 run.Output.Raw.Write(text);
+            else if (_isOneLine && field == 'v' && record.Value is null)
+                run.Output.Raw.Write("(tombstone)"u8);
             else
-                Write(BytesOf(field, record));
+                Write(encoding?.Encode(BytesOf(field, record)) ?? BytesOf(field, record));
         }
     }
 
@@ -71,6 +73,8 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
             ],
             't' => Encoding.UTF8.GetBytes(record.Topic),
             'd' => Encoding.UTF8.GetBytes(DisplayFormat.Time(record.Timestamp)),
+            'K' => BytesOf(record.Key?.Length ?? -1),
+            'V' => BytesOf(record.Value?.Length ?? -1),
             'p' => BytesOf(record.Partition),
             'o' => BytesOf(record.Offset),
             _ => BytesOf(record.Timestamp.ToUnixTimeMilliseconds()),

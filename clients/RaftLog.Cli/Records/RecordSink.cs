@@ -17,9 +17,19 @@ internal sealed class RecordSink
     private readonly SortedDictionary<int, (long Records, long First, long Last)> _written = [];
     private RaftLogException? _failure;
     private long _records;
+    private int? _partitions;
 
     internal static Option<CompressionCodec> CompressionOption() =>
         Values.Choice<CompressionCodec>("--compression", "The compression codec. Default: none.", "-z");
+
+    /// <inheritdoc cref="Partitions.Check"/>
+    internal static void CheckPartition(string topic, int partition, int count) =>
+        Partitions.Check(
+            topic,
+            partition,
+            count,
+            "Choose an existing partition, or ignore the input's partitions with --repartition."
+        );
 
     /// <summary>The result of <c>--dry-run</c>.</summary>
     internal static Row Planned(string topic, long records) =>
@@ -43,23 +53,27 @@ internal sealed class RecordSink
         IAsyncEnumerable<OutgoingRecord> records
     )
     {
-        var partitions = (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
         var sink = new RecordSink();
         var producer = client.CreateProducer(
-            new ProducerOptions<byte[], byte[]>
-            {
-                Compression = compression,
-                DeliveryTimeout = client.Options.CallTimeout,
-                DisposeTimeout = ShutdownGracePeriod,
-            }
+            run.ClientSettings.Apply(
+                new ProducerOptions<byte[], byte[]>
+                {
+                    Compression = compression,
+                    DeliveryTimeout = client.Options.CallTimeout,
+                    DisposeTimeout = ShutdownGracePeriod,
+                }
+            )
         );
-        var sending = sink.SendAsync(run, producer, topic, partitions, records);
+        var sending = sink.SendAsync(run, client, producer, topic, records);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Records before an invalid line still get their full delivery timeout.
         await producer.FlushAsync(run.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await producer.DisposeAsync();
         sink.DrainCompleted();
+        // A topic that cannot be used fails the command without a result.
+        if (sink._partitions is null && sending.Exception?.InnerException is RaftLogException)
+            await sending;
         var succeeded = sending.IsCompletedSuccessfully && sink._failure is null;
         sink.Print(run, topic, succeeded);
         if (succeeded)
@@ -77,17 +91,19 @@ internal sealed class RecordSink
 
     private async Task SendAsync(
         Invocation run,
+        RaftLogClient client,
         Producer<byte[], byte[]> producer,
         string topic,
-        int partitions,
         IAsyncEnumerable<OutgoingRecord> records
     )
     {
         var progress = () => $"{DisplayFormat.Count(_records, "record")} written";
         await foreach (var record in records)
         {
+            // The lookup may create the topic, so it waits for the first record.
+            _partitions ??= (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
             if (record.Partition is { } partition)
-                Partitions.Check(topic, partition, partitions);
+                CheckPartition(topic, partition, _partitions.Value);
 
             // In Kafka, a negative timestamp means that there is none.
             var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;

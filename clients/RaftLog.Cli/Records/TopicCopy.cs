@@ -75,7 +75,10 @@ internal sealed class TopicCopy : Verb
 
         // Pass the offsets checked above: the reader would cap an end or time position at the last stable offset. The
         // start stays Earliest, so that the reader skips records that retention deletes during the copy.
-        await using var reader = from.CreateReader<byte[], byte[]>(source);
+        await using var reader = from.CreateReader(
+            source,
+            run.ClientSettings.Apply(new ReaderOptions<byte[], byte[]>())
+        );
         var first = start == PositionSpec.Start ? Position.Earliest : Position.AtOffsets(starts);
         var records = reader
             .ReadAsync(first, Position.AtOffsets(ends), run.Token)

@@ -1,6 +1,6 @@
 namespace RaftLog.Cli.Topics;
 
-/// <summary>The --partition option and its validation.</summary>
+/// <summary>The --partition option, and the validation of partition numbers.</summary>
 internal static class Partitions
 {
     internal static Option<int[]> Option(string description) =>
@@ -12,15 +12,27 @@ internal static class Partitions
             "-p"
         );
 
+    /// <inheritdoc cref="Check"/>
+    internal static async Task<PartitionDescription> DescribeAsync(
+        AdminClient admin,
+        TopicPartition name,
+        CancellationToken ct
+    )
+    {
+        var partitions = (await admin.DescribeTopicAsync(name.Topic, ct)).Partitions;
+        Check(name.Topic, name.Partition, partitions.Count);
+        return partitions[name.Partition];
+    }
+
     /// <exception cref="CliException">The topic has no such partition.</exception>
-    internal static void Check(string topic, int partition, int count)
+    internal static void Check(string topic, int partition, int count, string? advice = null)
     {
         if (partition >= count)
             throw new CliException(
                 ExitCode.NotFound,
                 $"Topic {topic} has no partition {partition}.",
                 $"It has {DisplayFormat.Count(count, "partition")}, numbered from 0.",
-                $"raftlog topic describe {topic}"
+                advice ?? $"raftlog topic describe {topic}"
             );
     }
 }

@@ -35,8 +35,8 @@ internal sealed class PositionSpec
     internal static PositionSpec Parse(string text) =>
         text switch
         {
-            "start" => Start,
-            "end" => End,
+            "start" or "earliest" or "beginning" or "oldest" => Start,
+            "end" or "latest" or "newest" => End,
             ['@', .. var digits] when TryParseCount(digits, out var offset) => new PositionSpec(_ => offset),
             ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec(end => end - count),
             ['-', .. var span] when Units.TryParseMilliseconds(span, out var milliseconds) => new PositionSpec(

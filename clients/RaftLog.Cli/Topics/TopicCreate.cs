@@ -19,7 +19,8 @@ internal sealed class TopicCreate : Verb
         "The replication factor. Default: the cluster's default.",
         1,
         short.MaxValue,
-        "-r"
+        "-r",
+        "--replication-factor"
     );
     private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Repeatable(
         "--config",

@@ -3,25 +3,24 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic delete</c></summary>
 internal sealed class TopicDelete : Verb
 {
-    private readonly Argument<string[]> _topics = Values.NamesArgument(
-        "topic",
-        "The topics. If one of them does not exist, none is deleted."
-    );
+    private readonly TopicSelection _selection = new("The topics. If one of them does not exist, none is deleted.");
 
     public TopicDelete()
         : base(
             "delete",
             "Delete topics with all their records.",
             "raftlog topic delete orders",
-            "raftlog topic delete orders --dry-run"
-        ) => Add(_topics, NameKind.Topic);
+            "raftlog topic delete --regex 'orders.*' --dry-run"
+        )
+    {
+        Add(_selection.Topics, NameKind.Topic);
+        Add(_selection.Regex);
+    }
 
     internal override async Task RunAsync(Invocation run)
     {
+        var topics = await _selection.DescribeAsync(run);
         var client = await run.ConnectAsync();
-        var topics = new List<TopicDescription>();
-        foreach (var name in run.Get(_topics).Distinct())
-            topics.Add(await client.Admin.DescribeTopicAsync(name, run.Token));
         var sizes = await ReplicaSizes.ReadAsync(run, client.Admin, topics);
         await run.ConfirmAndApplyAsync("TopicDelete", await Task.WhenAll(topics.Select(PlanAsync)));
 

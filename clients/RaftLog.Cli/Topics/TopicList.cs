@@ -1,8 +1,17 @@
+using RaftLog.Client.Consuming;
+
 namespace RaftLog.Cli.Topics;
 
 /// <summary><c>raftlog topic list</c></summary>
 internal sealed class TopicList : Verb
 {
+    private readonly Option<TopicPattern?> _regex = Values.Of<TopicPattern?>(
+        "--regex",
+        "REGEX",
+        "List only the topics whose whole name matches, such as 'orders-.*'.",
+        TopicSelection.ParsePattern,
+        "-r"
+    );
     private readonly Option<bool> _internal = new("--internal")
     {
         Description = "Include internal topics such as __consumer_offsets.",
@@ -18,6 +27,7 @@ internal sealed class TopicList : Verb
     {
         Aliases.Add("ls");
         Add(_internal);
+        Add(_regex);
     }
 
     internal override async Task RunAsync(Invocation run)
@@ -26,6 +36,7 @@ internal sealed class TopicList : Verb
         var topics = await admin
             .DescribeTopicsAsync(run.Token)
             .Where(topic => !topic.IsInternal || run.Get(_internal))
+            .Where(topic => run.Get(_regex)?.IsMatch(topic.Name) != false)
             .ToListAsync(run.Token);
         var sizes =
             run.Terminal.IsQuiet && run.Output.IsHumanReadable
@@ -34,9 +45,11 @@ internal sealed class TopicList : Verb
         run.Output.List(
             "TopicList",
             topics.Select(topic => RowOf(topic, sizes)),
-            run.WithConnectionFlags(
-                "There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"
-            )
+            run.Has(_regex)
+                ? "No topic matches --regex."
+                : run.WithConnectionFlags(
+                    "There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"
+                )
         );
     }
 

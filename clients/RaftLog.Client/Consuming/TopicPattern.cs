@@ -40,6 +40,8 @@ internal sealed class TopicPattern
 
     internal TimeSpan RefreshInterval { get; }
 
+    internal bool IsMatch(string topic) => _regex.IsMatch(topic);
+
     /// <summary>The sorted names of the matching topics that are not internal.</summary>
     internal string[] Match(MetadataResponse all) =>
         [
@@ -47,7 +49,7 @@ internal sealed class TopicPattern
                 .Topics.Where(static t => !t.IsInternal && t.ErrorCode != ErrorCode.UnknownTopicOrPartition)
                 .Select(static t => t.Name)
                 .OfType<string>()
-                .Where(name => _regex.IsMatch(name))
+                .Where(IsMatch)
                 .Order(StringComparer.Ordinal),
         ];
 }

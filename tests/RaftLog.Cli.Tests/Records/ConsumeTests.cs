@@ -30,7 +30,7 @@ public class ConsumeTests(LiveCluster live)
     [InlineData("--grep (", "a regular expression")]
     [InlineData("-f %x", "%t %p %o %k %v")]
     [InlineData("-f %v -o yaml", "cannot be combined with --output")]
-    [InlineData("-g a --until end", "cannot be combined with --group")]
+    [InlineData("-g a -p 0", "cannot be combined with --group")]
     [InlineData("-g a --grep b", "would commit records that were not printed")]
     [InlineData("-g a --from @3", "raftlog group seek")]
     public async Task Ambiguous_input_is_rejected(string words, string reason) =>

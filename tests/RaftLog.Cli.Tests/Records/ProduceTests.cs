@@ -18,7 +18,7 @@ public class ProduceTests(LiveCluster live)
         byte[] bytes = [.. isMarked ? encoding.Preamble : [], .. encoding.GetBytes($"é\r\n\r\n{longLine}\n last ")];
 
         var lines = await InputLines
-            .ReadAsync(new MemoryStream(bytes), TestContext.Current.CancellationToken)
+            .ReadAsync(new MemoryStream(bytes), delimiter: null, TestContext.Current.CancellationToken)
             .ToListAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(

@@ -30,15 +30,17 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         run.Terminal.WriteVerbose(
             settings.All.Select(static set => $"{set.Key.Key}: {set.Value.Value} (from {set.Value.Source})")
         );
-        return _clientOptions = new RaftLogClientOptions
-        {
-            BootstrapServers = settings.BootstrapServers,
-            ClientId = "raftlog-cli",
-            Tls = settings.HasTls ? ReadTls() : null,
-            Sasl = settings.Mechanism is { } mechanism ? await ReadSaslAsync(mechanism) : null,
-            CallTimeout = run.Timeout > CallTimeout ? run.Timeout.Value : CallTimeout,
-            LoggerFactory = new TerminalLog(run.Terminal, run.Terminal.IsVerbose ? LogLevel.Debug : LogLevel.None),
-        };
+        return _clientOptions = run.ClientSettings.Apply(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = settings.BootstrapServers,
+                ClientId = "raftlog-cli",
+                Tls = settings.HasTls ? ReadTls() : null,
+                Sasl = settings.Mechanism is { } mechanism ? await ReadSaslAsync(mechanism) : null,
+                CallTimeout = run.Timeout > CallTimeout ? run.Timeout.Value : CallTimeout,
+                LoggerFactory = new TerminalLog(run.Terminal, run.Terminal.IsVerbose ? LogLevel.Debug : LogLevel.None),
+            }
+        );
     }
 
     /// <summary>Returns a connected client. Each broker is tried once, so a wrong address fails fast.</summary>
@@ -57,7 +59,10 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         {
             var what =
                 $"Cannot {(failure.ExitCode == ExitCode.NotAuthorized ? "authenticate to" : "reach")} {settings.BootstrapServers}.";
-            throw new CliException(failure.ExitCode, what, failure.Reason, failure.Advice) { Code = failure.Code };
+            var advice = e is { ErrorCode: ErrorCode.NetworkException, Problem.Remedy: null }
+                ? "Check --bootstrap-servers, and that a broker is running at that address. To start one on this machine: raftlog dev"
+                : failure.Advice;
+            throw new CliException(failure.ExitCode, what, failure.Reason, advice) { Code = failure.Code };
         }
     }
 

@@ -11,7 +11,10 @@ internal sealed class ConnectionOptions
                 "--bootstrap-servers",
                 "HOST:PORT",
                 "Comma-separated broker addresses. Default: localhost:9092.",
-                "-b"
+                "-b",
+                "--bootstrap-server",
+                "--brokers",
+                "--broker-list"
             )
         );
 

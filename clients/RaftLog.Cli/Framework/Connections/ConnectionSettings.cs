@@ -30,7 +30,7 @@ internal sealed class ConnectionSettings
     /// <summary>The settings that have a value.</summary>
     internal IReadOnlyDictionary<Setting, (string Value, string Source)> All => _values;
 
-    internal string BootstrapServers => this[_options.BootstrapServers] ?? DefaultServers;
+    internal string BootstrapServers => WithoutPlaintextScheme(this[_options.BootstrapServers] ?? DefaultServers);
 
     internal bool HasTls =>
         this[_options.Tls] is not null
@@ -178,10 +178,18 @@ internal sealed class ConnectionSettings
                 && url is { Scheme: "http" or "https", UserInfo: "" }
                 ? null
                 : "must be a URL such as http://localhost:9644, without credentials";
-        return setting != _options.BootstrapServers || IsValidBrokerList(value)
+        if (
+            setting == _options.BootstrapServers
+            && value.ToUpperInvariant().Split("://") is ["SSL" or "SASL_SSL" or "SASL_PLAINTEXT", _, ..]
+        )
+            return "must be HOST:PORT without a security protocol; use --tls and --sasl-user instead";
+        return setting != _options.BootstrapServers || IsValidBrokerList(WithoutPlaintextScheme(value))
             ? null
             : "must be a list of addresses such as localhost:9092 or node1:9092,node2:9092";
     }
+
+    private static string WithoutPlaintextScheme(string servers) =>
+        servers.Replace("PLAINTEXT://", "", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsValidBrokerList(string servers)
     {

@@ -1,0 +1,67 @@
+using RaftLog.Cli.Topics;
+using RaftLog.Client.Reading;
+
+namespace RaftLog.Cli.Records;
+
+/// <summary>
+/// The offsets at which <c>consume --group --until</c> stops. They are fixed when the command starts.
+/// </summary>
+internal sealed class GroupEndOffsets(AdminClient admin, string group)
+{
+    private readonly Dictionary<TopicPartition, long> _ends = [];
+    private readonly HashSet<TopicPartition> _unfinished = [];
+
+    /// <summary>The partitions that the group has yet to read to their end offset.</summary>
+    internal IReadOnlyCollection<TopicPartition> Unfinished => _unfinished;
+
+    internal static async Task<GroupEndOffsets> ResolveAsync(
+        RaftLogClient client,
+        ConsumerOptions<byte[], byte[]> options,
+        PositionSpec until,
+        CancellationToken ct
+    )
+    {
+        var offsets = new GroupEndOffsets(client.Admin, options.GroupId);
+        foreach (var topic in options.Topics)
+        {
+            var starts = await PositionSpec.Start.ResolveOffsetsAsync(client.Admin, topic, ct);
+            var position = await until.ToPositionAsync(client.Admin, topic, [], ct);
+            foreach (
+                var (number, end) in await OffsetLookup.FindAsync(
+                    client,
+                    topic,
+                    position,
+                    ct,
+                    [.. starts.Keys],
+                    options.Isolation
+                )
+            )
+            {
+                var name = new TopicPartition(topic, number);
+                offsets._ends[name] = end;
+                // With a later start position even an empty partition needs a commit, or the next run would skip the
+                // records that arrive in between.
+                if (end > starts.GetValueOrDefault(number) || !options.StartAt.IsEarliest(number))
+                    offsets._unfinished.Add(name);
+            }
+        }
+
+        return offsets;
+    }
+
+    /// <summary>Records a position. Returns true if it is at the end, as in a partition that was added later.</summary>
+    internal bool Reach(TopicPartition partition, long position)
+    {
+        if (position < _ends.GetValueOrDefault(partition))
+            return false;
+        _unfinished.Remove(partition);
+        return true;
+    }
+
+    /// <summary>Records the progress of the group's other members.</summary>
+    internal async Task ReadCommittedOffsetsAsync(CancellationToken ct)
+    {
+        foreach (var (partition, offset) in await admin.ListGroupOffsetsAsync(group, ct))
+            Reach(partition, offset);
+    }
+}

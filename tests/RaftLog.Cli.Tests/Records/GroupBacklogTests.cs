@@ -1,0 +1,86 @@
+using RaftLog.Cli.Tests.Operating;
+
+namespace RaftLog.Cli.Tests.Records;
+
+/// <summary>Reading, listing and copying a group's backlog.</summary>
+public class GroupBacklogTests(LiveCluster live)
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_group_reads_to_a_position_commits_it_and_exits_0()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await scene.DoAsync("produce orders -p 0", "later");
+
+        Assert.Equal(
+            ["order 3", "order 4", "order 5"],
+            (await scene.DoAsync("consume orders -g billing --until @2")).Lines.Order()
+        );
+        Assert.Equal(["later"], (await scene.DoAsync("consume orders -g billing --until end")).Lines);
+        Assert.Empty((await scene.DoAsync("consume orders -g billing --until end")).Lines);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_group_stops_at_an_open_transaction_and_passes_an_aborted_one()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+
+        var blocked = await scene.DoAsync("consume orders -g billing --until end");
+        await scene.DoAsync("txn abort payments --yes");
+        var rest = await scene.Shell.UntilAsync(scene.Own("consume orders -g billing --until @99"), static outcome =>
+            outcome.ExitCode == ExitCode.Success
+        );
+
+        Assert.Equal(3, blocked.Lines.Length);
+        Assert.Contains("The output is incomplete.", blocked.Error, StringComparison.Ordinal);
+        Assert.Empty(rest.Lines);
+        Assert.Equal(4, (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values.Max());
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Two_members_share_the_backlog_and_both_exit()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+
+        var members = await Task.WhenAll(
+            Enumerable.Range(0, 2).Select(_ => scene.DoAsync("consume orders -g billing --until end"))
+        );
+
+        Assert.Equal(
+            Enumerable.Range(0, 6).Select(static i => $"order {i}"),
+            members.SelectMany(static member => member.Lines).Order()
+        );
+    }
+
+    [Fact]
+    public async Task A_new_group_that_starts_at_the_end_gets_the_records_of_its_next_run()
+    {
+        var scene = new CliScenario(live);
+        await scene.CreateAsync(scene.Orders);
+
+        await scene.DoAsync("consume orders -g billing --from end --until end");
+        await scene.DoAsync("produce orders", "new");
+
+        Assert.Equal(["new"], (await scene.DoAsync("consume orders -g billing --from end --until end")).Lines);
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_groups_offsets_is_listed_with_its_lag()
+    {
+        var scene = await CliScenario.SetAsync(live);
+
+        await scene.DoAsync("group seek payments --to-group billing -p 0 -p 2 --yes");
+
+        await scene.Shell.UntilAsync("group list", list =>
+            list.Rows.Any(row => row.Split(' ') is [var group, _, _, "0", "2"] && group == scene.Payments)
+        );
+        (await scene.RunAsync("group seek payments --to-group alice --yes")).Fails(
+            ExitCode.NotFound,
+            "no committed offsets"
+        );
+    }
+}
