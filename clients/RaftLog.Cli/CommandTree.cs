@@ -6,6 +6,7 @@ using RaftLog.Cli.Completion;
 using RaftLog.Cli.Debugging;
 using RaftLog.Cli.Explaining;
 using RaftLog.Cli.Groups;
+using RaftLog.Cli.Monitoring;
 using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Records;
@@ -63,6 +64,17 @@ internal sealed class CommandTree : CliRootCommand
                 new TopicDiscardCorrupt(),
                 new TopicCopy(),
                 new TopicDelete(),
+                // rpk has these two verbs under topic.
+                new Produce { Hidden = true },
+                new Consume { Hidden = true },
+            }
+        );
+        Add(
+            new Command("partition", "Reassign a partition, or change its leader.")
+            {
+                new PartitionReassign(),
+                new PartitionTransferLeader(),
+                new PartitionElectLeader(),
             }
         );
         Add(new Produce());
@@ -79,6 +91,7 @@ internal sealed class CommandTree : CliRootCommand
             }
         );
         Add(new ClusterCommand());
+        Add(new Top());
         Add(
             new Command("explain", "Diagnose a stalled partition, a lagging group or slow produce requests.")
             {

@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Tests;
 public class CompletionTests(LiveCluster live)
 {
     [Theory]
-    [InlineData(":top", "topic")]
+    [InlineData(":top", "topic top")]
     [InlineData("topic config :", "get set unset")]
     [InlineData("topic create a :--re", "--replicas")]
     [InlineData("consume :--pro", "--profile")]

@@ -120,6 +120,15 @@ debugging() {
     gives '[.items[0].gaps[].missing | sub(".*/"; "")]' '["metrics.txt","readyz.txt","restartz.txt"]' debug bundle --file "$work/bundle.zip"
 }
 
+configs_and_partitions() {
+  raftlog cluster config set log.cleaner.backoff.ms=30s &&
+    soon gives '[.items[] | .value, .source]' '["30000","cluster"]' cluster config get log.cleaner.backoff.ms &&
+    raftlog cluster config unset log.cleaner.backoff.ms &&
+    raftlog partition reassign orders-0 --to 1 --yes &&
+    gives '[.items[0].partitions[].result]' '["not-needed"]' partition elect-leader orders-0 &&
+    gives '[.items[0].topics[].topic]' '["orders"]' top orders --interval 100ms
+}
+
 check "cluster" cluster
 
 # The producer writes until it is fenced, and never commits.
@@ -130,6 +139,7 @@ become_tool org.apache.kafka.tools.ProducerPerformance --topic payments --num-re
 check "topic" topics
 check "produce, consume, copy and trim" records
 check "group" groups
+check "cluster config, partition and top" configs_and_partitions
 check "txn" transactions
 check "user" users
 check "acl" permissions

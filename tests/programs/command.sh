@@ -59,6 +59,7 @@ config_is_checked() {
   [ $? = 2 ] && grep -F '"source": "wrong.yaml:3:3"' result || ! cat result
 }
 check "explain reads the admin API" soon prints '"endOffset": 100000' explain partition numbers/0 --for 100ms -o json
+check "top reads the admin API" soon prints '"broker": 1' top --interval 100ms -o json
 check "a profile is written and read" profile_is_kept
 check "bench counts its latencies" prints '"latencyMs": [0-9]' bench roundtrip --records 20 -o json
 check "a bundle lacks nothing" bundle_is_written

@@ -330,6 +330,13 @@ public sealed class AdminClient : IRaftLogAdminClient
         return partitions.Count == 0 ? Task.CompletedTask : _placement.ElectPreferredAsync(partitions, ct);
     }
 
+    /// <inheritdoc cref="PlacementAdmin.ElectAsync"/>
+    internal Task<Dictionary<TopicPartition, Problem?>> ElectLeadersAsync(
+        IEnumerable<TopicPartition>? partitions,
+        bool isUnclean,
+        CancellationToken ct
+    ) => _placement.ElectAsync(partitions, isUnclean, ct);
+
     /// <inheritdoc/>
     public async IAsyncEnumerable<AclRule> ListAclsAsync(
         AclFilter? filter = null,

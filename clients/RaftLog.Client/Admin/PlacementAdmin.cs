@@ -3,6 +3,8 @@ namespace RaftLog.Client.Admin;
 /// <summary>Implements the reassignment and leader election operations of <see cref="AdminClient"/>.</summary>
 internal sealed class PlacementAdmin(AdminCalls calls)
 {
+    private const sbyte UncleanElection = 1;
+
     internal async Task<Dictionary<TopicPartition, Reassignment>> ListAsync(CancellationToken ct)
     {
         var response = await calls
@@ -39,21 +41,7 @@ internal sealed class PlacementAdmin(AdminCalls calls)
     internal Task ElectPreferredAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) =>
         calls.RequestAnyAsync<ElectLeadersRequest, ElectLeadersResponse>(
             calls.NewDeadline("Electing preferred leaders"),
-            new ElectLeadersRequest
-            {
-                TimeoutMs = calls.TimeoutMs,
-                TopicPartitions =
-                [
-                    .. partitions
-                        .Distinct()
-                        .GroupBy(static p => p.Topic, static p => p.Partition)
-                        .Select(static t => new ElectLeadersRequest.TopicPartitionsRow
-                        {
-                            Topic = t.Key,
-                            Partitions = [.. t],
-                        }),
-                ],
-            },
+            ElectionOf(partitions),
             static (response, _) =>
                 AdminCalls.ProblemOf(response.ErrorCode)
                 ?? AdminCalls.FirstProblem(
@@ -64,6 +52,45 @@ internal sealed class PlacementAdmin(AdminCalls calls)
                 ),
             ct
         );
+
+    /// <summary>Returns each partition's error; null for a partition that has a new leader.</summary>
+    internal async Task<Dictionary<TopicPartition, Problem?>> ElectAsync(
+        IEnumerable<TopicPartition>? partitions,
+        bool isUnclean,
+        CancellationToken ct
+    )
+    {
+        var request = ElectionOf(partitions);
+        request.ElectionType = isUnclean ? UncleanElection : default;
+        var response = await calls
+            .ReadAnyAsync<ElectLeadersRequest, ElectLeadersResponse>(
+                calls.NewDeadline("Electing leaders"),
+                request,
+                static r => AdminCalls.ProblemOf(r.ErrorCode),
+                ct
+            )
+            .ConfigureAwait(false);
+        return (
+            from topic in response.ReplicaElectionResults
+            from row in topic.PartitionResult
+            select (
+                new TopicPartition(topic.Topic, row.PartitionId),
+                AdminCalls.ProblemOf(row.ErrorCode, row.ErrorMessage)
+            )
+        ).ToDictionary();
+    }
+
+    /// <param name="partitions">Null for all partitions that need an election.</param>
+    private ElectLeadersRequest ElectionOf(IEnumerable<TopicPartition>? partitions) =>
+        new()
+        {
+            TimeoutMs = calls.TimeoutMs,
+            TopicPartitions = partitions
+                ?.Distinct()
+                .GroupBy(static p => p.Topic, static p => p.Partition)
+                .Select(static t => new ElectLeadersRequest.TopicPartitionsRow { Topic = t.Key, Partitions = [.. t] })
+                .ToList(),
+        };
 
     private Task AlterAsync(
         string operation,

@@ -9,6 +9,7 @@ internal static class OperatorScenario
             ["cluster health"] = new() { More = ["--wait"] }, // other tests create topics
             ["cluster node drain"] = new() { OwnBrokers = 4, Prepare = After("cluster health --wait") },
             ["cluster node remove"] = new() { OwnBrokers = 4, Prepare = RetireFourthAsync },
+            ["top"] = new() { HidesWhatIsForbidden = true, More = ["--interval", "10ms"] },
             ["cluster features list"] = new() { HidesWhatIsForbidden = true },
             ["explain partition"] = new() { More = ["--for", "100ms"] },
             ["explain group"] = new() { More = ["--for", "100ms"] },
