@@ -1,5 +1,6 @@
 # Three brokers on Kubernetes 1.28 or later. Push the image of docs/operating/installing.md to your registry, and create the secret that the brokers share:
 #   kubectl create secret generic raftlog --from-literal=cluster.secret="$(openssl rand -hex 32)"
+# docs/operating/kubernetes.md covers scaling, and the Helm chart for TLS, SASL and external clients.
 
 apiVersion: v1
 kind: ConfigMap
@@ -11,16 +12,17 @@ data:
       dataDir: /var/lib/raftlog/data
     cluster:
       secretFile: /run/secrets/raftlog/cluster.secret
-      listener: { address: 0.0.0.0 }
+      listener: { address: 0.0.0.0, advertised: "raftlog-{node.id}.raftlog-brokers:9093" }
       seeds:
         - { id: 0, address: raftlog-0.raftlog-brokers:9093 }
         - { id: 1, address: raftlog-1.raftlog-brokers:9093 }
         - { id: 2, address: raftlog-2.raftlog-brokers:9093 }
     listeners:
-      # Clients in other namespaces need the fully qualified name: raftlog-{node.id}.raftlog-brokers.NAMESPACE.svc.cluster.local
+      # Clients in other namespaces need a NetworkPolicy rule and the fully qualified name: raftlog-{node.id}.raftlog-brokers.NAMESPACE.svc.cluster.local
       - { name: external, address: 0.0.0.0, port: 9092, advertised: "raftlog-{node.id}.raftlog-brokers:9092" }
-    # The kubelet's probes come from outside of the pod. Any pod can then read metrics and health.
-    admin: { address: 0.0.0.0, port: 9644, insecure: true }
+    # Probes and Prometheus connect from outside the pod. The admin API and the console, which can read and write records,
+    # accept only loopback connections: kubectl exec and kubectl port-forward.
+    admin: { address: 0.0.0.0, port: 9644, insecure: true, anonymousLoopback: true }
     topicDefaults: { default.replication.factor: 3, min.insync.replicas: 2 }
     autoCreateTopics: false
 ---
@@ -37,6 +39,7 @@ spec:
   ports:
     - { name: kafka, port: 9092 }
     - { name: brokers, port: 9093 }
+    - { name: admin, port: 9644 }
 ---
 # The bootstrap service: bootstrap.servers=raftlog:9092 leads to any broker that is ready.
 apiVersion: v1
@@ -58,6 +61,28 @@ spec:
   selector:
     matchLabels: { app: raftlog }
 ---
+# Brokers reach every port, this namespace reaches the Kafka port, and Prometheus's namespace reaches the admin port.
+# Probes, kubectl exec and kubectl port-forward need no rule. The network plugin must enforce NetworkPolicies.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: raftlog
+spec:
+  podSelector:
+    matchLabels: { app: raftlog }
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: { app: raftlog }
+    - ports: [{ port: 9092 }]
+      from:
+        - podSelector: {}
+    - ports: [{ port: 9644 }]
+      from:
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: monitoring }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -72,6 +97,7 @@ spec:
   template:
     metadata:
       labels: { app: raftlog }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "9644" }
     spec:
       # Up to 300 s for preStop, and 15 s after SIGTERM, in which the broker transfers its leaderships and drains.
       # To stop the whole cluster: kubectl scale statefulset raftlog --replicas=0. If its pods then wait for each other, run
@@ -79,23 +105,55 @@ spec:
       terminationGracePeriodSeconds: 330
       # Service link variables such as RAFTLOG_PORT are not broker configuration.
       enableServiceLinks: false
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        fsGroup: 1000
+        # Avoids changing the owner of every segment at each start.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       # Two brokers on one machine would be lost together.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app: raftlog }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: { app: raftlog }
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: raftlog }
       containers:
         - name: broker
           image: registry.example.com/raftlog:0.2.0
           command: [/usr/local/bin/raftlog-broker, --config, /etc/raftlog/broker.yaml]
+          # The memory limit is the broker's budget (docs/operating/limits.md). A CPU limit would delay Raft heartbeats.
+          resources:
+            requests: { cpu: 1, memory: 2Gi }
+            limits: { memory: 2Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           env:
             # raftlog-2 is node 2, for as long as its volume lives.
             - name: RAFTLOG__NODE__ID
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
+            # Kubernetes 1.35 and later copy this label from the node. Without the label, the broker has no rack.
+            - name: RAFTLOG__NODE__RACK
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: brokers, containerPort: 9093 }
@@ -104,15 +162,18 @@ spec:
           startupProbe:
             httpGet: { path: /healthz, port: admin }
             periodSeconds: 5
+            timeoutSeconds: 5
             failureThreshold: 360
           livenessProbe:
             httpGet: { path: /healthz, port: admin }
+            timeoutSeconds: 5
             # A broker that hangs has 30 s to exit, preStop included.
             terminationGracePeriodSeconds: 30
-          # A rolling update proceeds to the next broker when this one serves clients.
+          # A rolling update proceeds to the next broker when this one serves clients. An isolated broker leaves the bootstrap service.
           readinessProbe:
             httpGet: { path: /readyz, port: admin }
             periodSeconds: 5
+            timeoutSeconds: 5
           # A rolling update or node drain waits until this broker is safe to stop, for at most 300 s.
           lifecycle:
             preStop:
@@ -122,11 +183,14 @@ spec:
             - { name: data, mountPath: /var/lib/raftlog }
             - { name: configuration, mountPath: /etc/raftlog }
             - { name: secret, mountPath: /run/secrets/raftlog }
+            - { name: tmp, mountPath: /tmp }
       volumes:
         - name: configuration
           configMap: { name: raftlog }
         - name: secret
           secret: { secretName: raftlog }
+        - name: tmp
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -66,7 +66,8 @@ public class DeploymentSamplesTests
 
         var yaml = Text(objects["ConfigMap"].Single(), "data", BrokerConfiguration.DefaultFileName);
         var replicas = int.Parse(Text(set, "spec", "replicas"), CultureInfo.InvariantCulture);
-        for (var id = 0; id < replicas; id++)
+        // The last pod is the one that scaling adds.
+        for (var id = 0; id <= replicas; id++)
         {
             var options = Valid("kubernetes.yaml", yaml, id);
             Assert.Equal(
