@@ -10,7 +10,6 @@ namespace RaftLog.Chaos.Transactions;
 internal sealed class WorkerGroups : IDisposable
 {
     private const int WorkersOfGroup = 2;
-    private static readonly TimeSpan CompileMax = TimeSpan.FromMinutes(2);
 
     private readonly int _brokers;
     private readonly TextWriter _log;
@@ -26,7 +25,7 @@ internal sealed class WorkerGroups : IDisposable
             new StreamWriter(Path.Combine(cluster.Work, "workers.log")) { AutoFlush = true }
         );
         List<(string Group, string[] Command)> clients = [("confluent", [Programs.Self, ConfluentWorker.Mode])];
-        if (CompileJava(cluster.Work) is { } java)
+        if (JavaPrograms.Compile("JavaWorker", cluster.Work) is { } java)
             clients.Add(("java", java));
         else
             verdict.Skip(
@@ -99,45 +98,5 @@ internal sealed class WorkerGroups : IDisposable
         foreach (var mesh in _networks.Values)
             mesh.Dispose();
         _log.Dispose();
-    }
-
-    /// <summary>Compiles the Java worker and returns its command line; null if a prerequisite is missing.</summary>
-    private static string[]? CompileJava(string folder)
-    {
-        if (Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") is not { Length: > 0 } kafka)
-            return null;
-        if (Programs.Find("java") is not { } java || Programs.Find("javac") is not { } javac)
-            return null;
-        var libs = Path.Combine(kafka, "libs");
-        var classes = string.Join(
-            Path.PathSeparator,
-            [folder, .. Directory.GetFiles(libs, "kafka-clients-*.jar"), .. Directory.GetFiles(libs, "slf4j-api-*.jar")]
-        );
-        using var compiler = ClientProcess.Start(
-            javac,
-            [
-                "-J-XX:TieredStopAtLevel=1",
-                "-cp",
-                classes,
-                "-d",
-                folder,
-                Path.Combine(AppContext.BaseDirectory, "Clients", "JavaWorker.java"),
-            ]
-        );
-        if (!compiler.WaitForEnd(CompileMax))
-            throw new TimeoutException("javac does not end.");
-        return compiler.Succeeded
-            ?
-            [
-                java,
-                "-Xmx128m",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-XX:-UsePerfData",
-                "-cp",
-                classes,
-                "JavaWorker",
-            ]
-            : throw new InvalidOperationException($"JavaWorker.java does not compile: {compiler.Outcome}");
     }
 }
