@@ -4,11 +4,12 @@ using RaftLog.Chaos.Clusters;
 using RaftLog.Chaos.Groups;
 using RaftLog.Chaos.Limits;
 using RaftLog.Chaos.Operations;
+using RaftLog.Chaos.Racks;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|follower-fetch|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -205,6 +206,7 @@ try
         case "operations":
             await new OperationsSuite(
                 args[1],
+                args.ElementAtOrDefault(4),
                 args.Length > 2 ? args[2] : "docs/operating/runbook.md",
                 Number(3, 1),
                 verdict
@@ -213,11 +215,16 @@ try
         case "securing":
             await new SecuringSuite(
                 args[1],
+                args.ElementAtOrDefault(3),
                 "docs/operating/runbook.md",
                 "docs/operating/security/securing-a-live-cluster.md",
                 Number(2, 1),
                 verdict
             ).RunAsync();
+            break;
+        case "follower-fetch":
+            using (var suite = new FollowerFetchSuite(broker, verdict))
+                await suite.RunAsync(Number(2, 1));
             break;
         case "clients":
             await new ClientsSuite(broker, Number(2, 5), verdict).RunAsync();

@@ -35,6 +35,7 @@ internal sealed class ClusterByCommands : IDisposable
                 ["PATH"] =
                     $"{_work.FullName}:{Path.GetDirectoryName(Path.GetFullPath(broker))}:{Environment.GetEnvironmentVariable("PATH")}",
                 ["DIR"] = DataDir,
+                ["RAFTLOG_ADMIN_URL"] = $"http://127.0.0.1:{_ports["ADMIN"]}2",
             }
         );
     }
@@ -43,19 +44,22 @@ internal sealed class ClusterByCommands : IDisposable
     internal string DataDir => Path.Combine(_work.FullName, "cluster");
 
     /// <summary>
-    /// Creates the cluster. If Kafka's tools are missing, records that in the verdict and returns null.
+    /// Creates the cluster. If the CLI is missing, records that in the verdict and returns null.
     /// </summary>
-    internal static ClusterByCommands? Create(string broker, double slack, Verdict verdict)
+    internal static ClusterByCommands? Create(string broker, string? cli, double slack, Verdict verdict)
     {
+        if ((cli ?? Programs.Find("raftlog")) is not { } found)
+        {
+            verdict.Skip(
+                "the commands of the operations page",
+                "they need raftlog, as the last argument or in the PATH"
+            );
+            return null;
+        }
+
         var work = Directory.CreateTempSubdirectory("raftlog-operations-");
-        if (KafkaTools.Provide(work.FullName))
-            return new ClusterByCommands(broker, work, slack, verdict);
-        verdict.Skip(
-            "the commands of the operations page",
-            "they need Java, and Kafka's tools in the PATH or its folder in RAFTLOG_KAFKA"
-        );
-        work.Delete(recursive: true);
-        return null;
+        File.CreateSymbolicLink(Path.Combine(work.FullName, "raftlog"), Path.GetFullPath(found));
+        return new ClusterByCommands(broker, work, slack, verdict);
     }
 
     /// <summary>Returns the bootstrap addresses.</summary>

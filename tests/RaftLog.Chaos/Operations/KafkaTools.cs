@@ -5,13 +5,7 @@ internal static class KafkaTools
 {
     private static readonly (string Script, string Class)[] Tools =
     [
-        ("kafka-topics.sh", "org.apache.kafka.tools.TopicCommand"),
-        ("kafka-acls.sh", "org.apache.kafka.tools.AclCommand"),
-        ("kafka-configs.sh", "kafka.admin.ConfigCommand"),
-        ("kafka-cluster.sh", "org.apache.kafka.tools.ClusterTool"),
-        ("kafka-metadata-quorum.sh", "org.apache.kafka.tools.MetadataQuorumCommand"),
         ("kafka-leader-election.sh", "org.apache.kafka.tools.LeaderElectionCommand"),
-        ("kafka-reassign-partitions.sh", "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"),
     ];
 
     /// <summary>

@@ -8,10 +8,11 @@ namespace RaftLog.Chaos.Operations;
 /// serving.
 /// </summary>
 /// <param name="broker">The executable.</param>
+/// <param name="cli">The CLI; null to find it in the PATH.</param>
 /// <param name="page">The page's file.</param>
 /// <param name="slack">Multiplies the time limits.</param>
 /// <param name="verdict">Collects the check results.</param>
-internal sealed class OperationsSuite(string broker, string page, double slack, Verdict verdict)
+internal sealed class OperationsSuite(string broker, string? cli, string page, double slack, Verdict verdict)
 {
     private const string FirstOfOne = "One broker";
 
@@ -19,7 +20,7 @@ internal sealed class OperationsSuite(string broker, string page, double slack, 
 
     internal async Task RunAsync()
     {
-        using var cluster = ClusterByCommands.Create(broker, slack, verdict);
+        using var cluster = ClusterByCommands.Create(broker, cli, slack, verdict);
         if (cluster is null)
             return;
         BackgroundClients? customers = null;

@@ -8,11 +8,19 @@ namespace RaftLog.Chaos.Operations;
 /// the migration section, and ends with authenticated clients only.
 /// </summary>
 /// <param name="broker">The executable.</param>
+/// <param name="cli">The CLI; null to find it in the PATH.</param>
 /// <param name="operations">The page that creates the cluster.</param>
 /// <param name="page">The page that secures the cluster.</param>
 /// <param name="slack">Multiplies the time limits.</param>
 /// <param name="verdict">Collects the check results.</param>
-internal sealed class SecuringSuite(string broker, string operations, string page, double slack, Verdict verdict)
+internal sealed class SecuringSuite(
+    string broker,
+    string? cli,
+    string operations,
+    string page,
+    double slack,
+    Verdict verdict
+)
 {
     private const string Formed = "From one broker to three";
     private const string Moving = "Clients move";
@@ -21,7 +29,7 @@ internal sealed class SecuringSuite(string broker, string operations, string pag
 
     internal async Task RunAsync()
     {
-        using var cluster = ClusterByCommands.Create(broker, slack, verdict);
+        using var cluster = ClusterByCommands.Create(broker, cli, slack, verdict);
         if (cluster is null)
             return;
         BackgroundClients? open = null,

@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# Runs the raftlog commands of the operations manual that the runbook suites do not: users, ACLs, quotas, features, and
+# the recovery from a lost majority.
+#   tests/programs/manual.sh BROKER CLI
+set -u
+. "$(dirname "$0")/common.sh"
+broker=$(realpath "$broker") cli=$(realpath "${2:?name the CLI: raftlog}")
+manual=$(cd "$(dirname "$0")/../../docs/operating" && pwd)
+needs jq python3
+cd "$work" || exit
+read -r -a ports < <(free_ports 9)
+echo admin-secret-of-the-manual >admin.password
+echo billing-secret >billing.password
+cat >broker.yaml <<END
+node: { dataDir: "data-{node.id}" }
+cluster: { seeds: "1@127.0.0.1:${ports[3]},2@127.0.0.1:${ports[4]},3@127.0.0.1:${ports[5]}" }
+listeners: [{ address: 127.0.0.1, security: saslPlaintext }]
+security: { authorizer: acl, administrator: { name: admin, passwordFile: admin.password } }
+END
+
+# --yes answers the prompts.
+raftlog() {
+  timeout 120 "$cli" "$@" --yes -b "127.0.0.1:${ports[0]}" --admin-url "http://127.0.0.1:${ports[6]}" --sasl-user admin --sasl-password-file admin.password
+}
+gives() { raftlog "${@:2}" -o json | tee /dev/stderr | jq -en "input | $1"; }
+
+start() {
+  local id
+  for id; do
+    : >"$id.log"
+    "$broker" --set node.id="$id" --set listeners.0.port="${ports[id - 1]}" --set admin.port="${ports[id + 5]}" >>"$id.log" 2>&1 &
+    pids[id]=$!
+  done
+  for id; do await_broker "${pids[id]}" "$id.log"; done
+}
+
+# follow PAGE VERB: runs each command of the page's code blocks that starts with VERB.
+follow() {
+  local lines line
+  mapfile -t lines < <(grep "^ *raftlog $2" "$manual/$1")
+  for line in "${lines[@]}"; do echo "$line" && eval "$line" || return; done
+  [ ${#lines[@]} -gt 0 ]
+}
+
+needs_no_java_tool() { ! grep -rnE '^ *(\w+=")?kafka-[a-z-]+|kafka-[a-z-]+\.sh' "$manual" --include='*.md'; }
+fill() { raftlog topic create orders -r 3 && soon raftlog partition transfer-leader orders-0 --to 1 && seq 100 | raftlog produce orders; }
+has_all_records() { raftlog consume orders --until end | diff <(seq 100) -; }
+
+check "no command of the manual is one of Kafka's tools" needs_no_java_tool
+start 1 2 3
+check "a topic has records on broker 1" fill
+check "authentication.md" follow security/authentication.md user
+check "acls.md" follow security/acls.md acl
+check "only the consumer's ACLs remain" soon gives '[.items[].principal] | unique == ["User:billing"]' acl list
+check "quotas.md" follow security/quotas.md quota
+check "upgrading.md" follow upgrading.md "cluster features"
+
+# Broker 2 loses its disk, and broker 3 is never replaced.
+{ kill -9 "${pids[@]}" && wait; } 2>/dev/null
+check "lost-majority.md: the metadata is recovered" follow lost-majority.md "broker metadata"
+rm -r data-2 data-3
+start 1
+start 2
+check "lost-majority.md: the lost voter is removed" follow lost-majority.md "cluster node remove"
+check "the two remaining brokers vote" soon gives '[.items[] | [.id, .votes]] == [[1, true], [2, true]]' cluster nodes
+check "lost-majority.md: the unclean election" soon follow lost-majority.md "partition elect-leader"
+check "lost-majority.md: the reassignment" follow lost-majority.md "partition reassign"
+check "no record of broker 1 is lost" has_all_records
+finish
