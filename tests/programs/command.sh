@@ -96,7 +96,7 @@ pwsh_reads_lines() {
   for group in billing "bill of fare" "bill's"; do raftlog consume numbers -n 1 -g "$group" >/dev/null || return; done
   ln -s "$(command -v raftlog)" raftlog.exe # as on Windows
   diff <(printf '%s\n' topic topic --output "json jsonl" consume numbers numbers numbers numbers numbers billing) <(tab_in_pwsh \
-    "echo hello | raftlog to" "./raftlog.exe to" "raftlog topic list --ou" "raftlog topic list -o j" "raftlog con^ numbers" \
+    "echo hello | raftlog topi" "./raftlog.exe topi" "raftlog topic list --ou" "raftlog topic list -o j" "raftlog con^ numbers" \
     "$raftlog consume ^ -n 1" "$raftlog consume 'num" "$raftlog consume \"num^\"" "$raftlog -b $servers,$servers consume num" \
     "$raftlog produce --key 'two words' num" "$raftlog group describe bill")
 }
