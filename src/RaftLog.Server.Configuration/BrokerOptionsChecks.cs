@@ -104,7 +104,7 @@ public static class BrokerOptionsChecks
         CheckNames(options, errors);
         CheckAdvertised(options, errors);
         CheckPorts(options, errors);
-        AdminChecks.AddErrors(options.Admin, errors);
+        AdminChecks.AddErrors(options, errors);
         CheckTiming(options, errors);
         if (options.Storage.WalSize is > 0 and < (256 << 10) and var walSize)
             errors.Add("storage.walSize", $"must be 0 or at least 256KiB, is {walSize} bytes");

@@ -94,6 +94,9 @@ public static class ClusterFeatures
     /// <summary>The first format level at which brokers use a write-ahead log, which earlier releases ignore.</summary>
     public const int WalLevel = 6;
 
+    /// <summary>A broker that supports this level serves consumers as a follower (ADR 0033).</summary>
+    public const int FollowerFetchLevel = 6;
+
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
     [

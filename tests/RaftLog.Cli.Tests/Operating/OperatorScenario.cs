@@ -12,6 +12,7 @@ internal static class OperatorScenario
             ["cluster maintenance enable"] = new() { OwnBrokers = 3 },
             ["cluster balancer enable"] = new() { OwnBrokers = 1 },
             ["cluster balancer exclude"] = new() { OwnBrokers = 3 },
+            ["top"] = new() { HidesWhatIsForbidden = true, More = ["--interval", "10ms"] },
             ["cluster features list"] = new() { HidesWhatIsForbidden = true },
             ["explain partition"] = new() { More = ["--for", "100ms"] },
             ["explain group"] = new() { More = ["--for", "100ms"] },
