@@ -62,8 +62,15 @@ public sealed class ApisTests
         69 ConsumerGroupDescribe 0-1 flexible 0
         74 ListConfigResources 0-1 flexible 0
         75 DescribeTopicPartitions 0 flexible 0
+        76 ShareGroupHeartbeat 1 flexible 0
+        77 ShareGroupDescribe 1 flexible 0
+        78 ShareFetch 1-2 flexible 0
+        79 ShareAcknowledge 1-2 flexible 0
         80 AddRaftVoter 0-1 flexible 0
         81 RemoveRaftVoter 0 flexible 0
+        90 DescribeShareGroupOffsets 0-1 flexible 0
+        91 AlterShareGroupOffsets 0 flexible 0
+        92 DeleteShareGroupOffsets 0 flexible 0
         """;
 
     [Fact]

@@ -97,7 +97,10 @@ public sealed class SchemaTests
     {
         public void Compare(Type type, JsonElement schemaFields, string path)
         {
-            var declared = DeclaredField.Of(type);
+            var declared = DeclaredField
+                .Of(type)
+                .Where(field => field.Attribute.Tag < FieldAttribute.FirstExtensionTag)
+                .ToList();
             var expected =
                 schemaFields.ValueKind == JsonValueKind.Undefined
                     ? []

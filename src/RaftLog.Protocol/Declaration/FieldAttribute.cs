@@ -10,6 +10,9 @@ namespace RaftLog.Protocol;
 [AttributeUsage(AttributeTargets.Property, Inherited = false)]
 public sealed class FieldAttribute(string versions) : Attribute
 {
+    /// <summary>The first tag of fields that only RaftLog knows. Kafka numbers its tags from 0.</summary>
+    public const int FirstExtensionTag = 10_000;
+
     /// <summary>The message versions that carry the field.</summary>
     public string Versions { get; } = versions;
 

@@ -1,0 +1,42 @@
+namespace RaftLog.Protocol.Messages;
+
+/// <summary>
+/// Key of record type 14 in <c>__consumer_offsets</c>. Identifies a share group member.
+/// </summary>
+[WireRecord("0", RecordType = 14)]
+public sealed partial class ShareGroupCurrentMemberAssignmentKey
+{
+    [Field("0")]
+    public partial string GroupId { get; set; }
+
+    [Field("0")]
+    public partial string MemberId { get; set; }
+}
+
+/// <summary>
+/// Value of record type 14 in <c>__consumer_offsets</c>. The member's epoch and partitions.
+/// </summary>
+[WireRecord("0", Flexible = "0+", RecordType = 14)]
+public sealed partial class ShareGroupCurrentMemberAssignmentValue
+{
+    [Field("0+")]
+    public partial int MemberEpoch { get; set; }
+
+    [Field("0+")]
+    public partial int PreviousMemberEpoch { get; set; }
+
+    [Field("0+")]
+    public partial sbyte State { get; set; }
+
+    [Field("0+")]
+    public partial List<TopicPartitions> AssignedPartitions { get; set; }
+
+    public sealed partial class TopicPartitions
+    {
+        [Field("0+")]
+        public partial Guid TopicId { get; set; }
+
+        [Field("0+")]
+        public partial List<int> Partitions { get; set; }
+    }
+}

@@ -1,0 +1,48 @@
+namespace RaftLog.Protocol.Messages;
+
+/// <summary>
+/// Key of record type 15 in <c>__consumer_offsets</c>. Identifies a share group.
+/// </summary>
+[WireRecord("0", RecordType = 15)]
+public sealed partial class ShareGroupStatePartitionMetadataKey
+{
+    [Field("0")]
+    public partial string GroupId { get; set; }
+}
+
+/// <summary>
+/// Value of record type 15 in <c>__consumer_offsets</c>. The topics in which the group may have delivery state.
+/// </summary>
+[WireRecord("0", Flexible = "0+", RecordType = 15)]
+public sealed partial class ShareGroupStatePartitionMetadataValue
+{
+    [Field("0+")]
+    public partial List<TopicPartitionsInfo> InitializingTopics { get; set; }
+
+    [Field("0+")]
+    public partial List<TopicPartitionsInfo> InitializedTopics { get; set; }
+
+    [Field("0+")]
+    public partial List<TopicInfo> DeletingTopics { get; set; }
+
+    public sealed partial class TopicPartitionsInfo
+    {
+        [Field("0+")]
+        public partial Guid TopicId { get; set; }
+
+        [Field("0+")]
+        public partial string TopicName { get; set; }
+
+        [Field("0+")]
+        public partial List<int> Partitions { get; set; }
+    }
+
+    public sealed partial class TopicInfo
+    {
+        [Field("0+")]
+        public partial Guid TopicId { get; set; }
+
+        [Field("0+")]
+        public partial string TopicName { get; set; }
+    }
+}
