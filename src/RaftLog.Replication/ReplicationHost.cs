@@ -5,6 +5,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Partitions.Delivery;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Time;
 using RaftLog.Storage.Disks;
@@ -419,6 +420,9 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         Stop();
         Deadlines.Dispose();
     }
+
+    /// <summary>Lets the partitions deliver records to share groups.</summary>
+    public void ServeShareGroups(IShareHost host) => _partitionServices.ServeShareGroups(host, Partitions);
 
     /// <summary>Triggers background fsyncs of entries acknowledged from memory.</summary>
     internal void TickLogs(long nowMs)

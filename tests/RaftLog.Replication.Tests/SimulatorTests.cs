@@ -69,6 +69,16 @@ public sealed class SimulatorTests
     }
 
     [Fact]
+    public void Share_groups_finish_every_record_under_faults()
+    {
+        var outcome = Cluster.RunShares(1, 4000);
+
+        Assert.Null(outcome.Violation);
+        Assert.True(outcome.Statistics.Reached("share: outcome checked") > 0);
+        Assert.Equal(outcome.TraceHash, Cluster.RunShares(1, 4000).TraceHash);
+    }
+
+    [Fact]
     public void A_seed_replays_exactly() =>
         Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);
 

@@ -43,10 +43,10 @@ public sealed partial class Cluster
     /// <summary>Null except in an outage run.</summary>
     private readonly MetadataGroup? _metadata;
 
-    private Cluster(ulong seed, TextWriter? trace, bool isOutage)
+    private Cluster(ulong seed, TextWriter? trace, bool isOutage, bool keepsData = false)
     {
         _world = new World(isOutage ? ~seed : seed, trace);
-        _swarm = new Swarm(seed, _world.Random, isOutage);
+        _swarm = new Swarm(seed, _world.Random, isOutage, keepsData);
         trace?.WriteLine(_swarm);
         _invariants = new Invariants(_world, _swarm, _machines) { ReplicaFailed = RestartLater };
         _network = new Network(_world, _swarm, _invariants);
@@ -223,6 +223,7 @@ public sealed partial class Cluster
 
             GoOnFrom(node);
             _reassignments.Opened(node);
+            _shares?.Opened(node);
             if (node.Incarnation != 1)
                 return;
             if (node.Id > _swarm.InitialVoters && !node.IsWitness)

@@ -26,7 +26,7 @@ internal sealed class Swarm
         FaultKind.RolledBack,
     ];
 
-    internal Swarm(ulong seed, DeterministicRandom random, bool isOutage)
+    internal Swarm(ulong seed, DeterministicRandom random, bool isOutage, bool keepsData = false)
     {
         IsOutage = isOutage;
         HasTransactions = !isOutage && seed >= FirstWideSeed && seed % 2 == 0;
@@ -68,6 +68,18 @@ internal sealed class Swarm
         // replica.
         if (HasWitness && random.Chance(0.5))
             MinInSync = (InitialVoters / 2) + 1;
+        if (keepsData)
+        {
+            Array.Clear(MemoryGroups);
+            Faults =
+            [
+                .. Faults.Where(static kind =>
+                    kind is FaultKind.FailedSync or FaultKind.FullDisk || !DiskFaults.Contains(kind)
+                ),
+                FaultKind.Transfer,
+            ];
+        }
+
         if (isOutage)
         {
             (Groups, InitialVoters, Forms, MinInSync, FirstStartsMs) = (

@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Partitions.Delivery;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Transactions;
@@ -68,6 +69,7 @@ public sealed class Partition : IReplicaListener
         Compaction = new PartitionCompaction(this, Replica, state, services, partitionServices.Cleaner);
         _lags = new FollowerLagContribution(Replica, partitionServices.Lags);
         _watchers = new PartitionWatchers(this);
+        Shares = new PartitionShares(this, state.Shares, services, partitionServices);
         AdvanceTransactions();
         _status = new PublishedStatus(CurrentStatus());
         _isRefilling = Replica.Node.IsSuspect && Replica.Health < ReplicaHealth.Failed;
@@ -151,6 +153,9 @@ public sealed class Partition : IReplicaListener
     /// records that they deleted or aborted.
     /// </summary>
     public Offset CompactionHorizon => Compaction.Horizon;
+
+    /// <summary>The delivery state of the share groups that read this partition.</summary>
+    public PartitionShares Shares { get; }
 
     internal PartitionCompaction Compaction { get; }
 
@@ -430,6 +435,7 @@ public sealed class Partition : IReplicaListener
             _newestLeader = (Replica.LeaderId, Replica.Node.Term);
         var current = CurrentStatus();
         _status.Write(current);
+        Shares.RoundEnded();
         if (
             !_settled.Task.IsCompleted
             && (

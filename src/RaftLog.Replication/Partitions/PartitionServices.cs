@@ -1,3 +1,5 @@
+using RaftLog.Replication.Partitions.Delivery;
+
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>The services and state that a broker's partitions share, and that other Raft groups do not need.</summary>
@@ -9,6 +11,16 @@ internal sealed class PartitionServices
     internal PendingReports Reports { get; } = new();
 
     internal FollowerLags Lags { get; } = new();
+
+    /// <summary>Null until the broker serves share groups.</summary>
+    internal IShareHost? ShareHost { get; private set; }
+
+    internal void ServeShareGroups(IShareHost host, IEnumerable<Partition> open)
+    {
+        ShareHost = host;
+        foreach (var partition in open)
+            partition.Shares.Resume();
+    }
 
     /// <summary>The batches rejected because their partition was not open yet.</summary>
     internal required UnopenedPartitionRejections Unopened { get; init; }

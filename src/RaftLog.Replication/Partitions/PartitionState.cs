@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Shares;
 using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Partitions;
@@ -16,7 +17,8 @@ namespace RaftLog.Replication.Partitions;
 /// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table
 /// (<see cref="ProducerTable.WriteTo"/>). Version 2 is written only when sections follow: <c>u8 tag, i32 length,
 /// bytes</c>. Tag 1 holds the aborted transactions (<see cref="AbortedHistory.WriteTo"/>), and tag 2 the last
-/// compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat.
+/// compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat. Tag 4 holds a
+/// <see cref="ShareCommand"/> with the whole delivery state.
 /// </remarks>
 internal sealed class PartitionState : IReplicatedState
 {
@@ -25,6 +27,7 @@ internal sealed class PartitionState : IReplicatedState
     private const byte TransactionsSection = 1;
     private const byte CompactionSection = 2;
     private const byte UndecidedSection = 3;
+    private const byte SharesSection = 4;
     private const int SectionHeadBytes = 1 + 4;
 
     private readonly Queue<(LogIndex Index, Offset Start)> _uncommittedStarts = new();
@@ -43,6 +46,8 @@ internal sealed class PartitionState : IReplicatedState
 
     internal CompactionOrders Compaction { get; } = new();
 
+    internal ShareTable Shares { get; } = new();
+
     /// <inheritdoc/>
     public Offset CleanedByAll => Compaction.MarkedEnd;
 
@@ -58,6 +63,7 @@ internal sealed class PartitionState : IReplicatedState
     /// <inheritdoc/>
     public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
+        Shares.LimitTo(entry.BaseOffset);
         switch (entry.Kind)
         {
             case EntryKind.Data:
@@ -112,13 +118,17 @@ internal sealed class PartitionState : IReplicatedState
     }
 
     /// <inheritdoc/>
-    public long SnapshotBytes => Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes + Compaction.Last.Length;
+    public long SnapshotBytes =>
+        Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes + Compaction.Last.Length + Shares.SnapshotBytes;
 
     /// <inheritdoc/>
     public void WriteSnapshot(IBufferWriter<byte> output)
     {
         var span = output.GetSpan(9);
-        span[0] = Producers.HasTransactions || !Compaction.Last.IsEmpty ? SnapshotVersionWithSections : SnapshotVersion;
+        span[0] =
+            Producers.HasTransactions || !Compaction.Last.IsEmpty || Shares.IsUsed
+                ? SnapshotVersionWithSections
+                : SnapshotVersion;
         BinaryPrimitives.WriteInt64LittleEndian(span[1..], _appendedStart.Value);
         output.Advance(9);
         Producers.WriteTo(output);
@@ -131,6 +141,13 @@ internal sealed class PartitionState : IReplicatedState
                 BeginSection(output, UndecidedSection, UndecidedRange.Bytes);
                 range.WriteTo(output);
             }
+        }
+
+        if (Shares.IsUsed)
+        {
+            var checkpoint = Shares.ToCheckpoint();
+            BeginSection(output, SharesSection, checkpoint.Length);
+            output.Write(checkpoint);
         }
 
         if (Compaction.Last.IsEmpty)
@@ -146,6 +163,7 @@ internal sealed class PartitionState : IReplicatedState
         _uncommittedStarts.Clear();
         Transactions.Clear();
         Compaction.Clear();
+        Shares.Clear();
         _appendedStart = default;
         if (snapshot.IsEmpty)
             return;
@@ -173,6 +191,9 @@ internal sealed class PartitionState : IReplicatedState
         {
             case [TrimCommand.Type, ..]:
                 ReplayTrim(index, TrimCommand.Read(command));
+                break;
+            case [ShareCommand.Type, ..]:
+                Shares.Replay(command);
                 break;
             case [CompactionOrder.Type, ..]:
                 Transactions.EndTransactionsBefore(Compaction.Replay(index, command).End);
@@ -213,6 +234,8 @@ internal sealed class PartitionState : IReplicatedState
                 Transactions.Restore(lastIndex, section);
             else if (sections[0] == CompactionSection)
                 Compaction.Replay(lastIndex, section);
+            else if (sections[0] == SharesSection)
+                Shares.Replay(section);
             else if (sections[0] == UndecidedSection)
                 Transactions.AddUndecided(UndecidedRange.Read(section));
             else

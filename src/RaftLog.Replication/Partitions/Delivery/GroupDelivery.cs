@@ -1,0 +1,82 @@
+using RaftLog.Primitives;
+using RaftLog.Replication.Shares;
+
+namespace RaftLog.Replication.Partitions.Delivery;
+
+/// <summary>
+/// Runs one <see cref="SharePartition"/> until a reset, a deletion or the end of the term. Pump only unless noted.
+/// </summary>
+internal sealed class GroupDelivery
+{
+    private readonly ShareLeader _leader;
+    private volatile ShareProgress _progress;
+    private bool _isTouched = true;
+    private bool _isClosed;
+
+    internal GroupDelivery(ShareLeader leader, string groupId, ShareState stored)
+    {
+        _leader = leader;
+        State = new SharePartition(groupId, stored, leader.ContextOf(groupId, ownWaiting: 0));
+        Fetches = new ShareFetchQueue(leader, this);
+        DeadLetters = new DeadLetterQueue(leader, this);
+        _progress = State.Describe();
+    }
+
+    internal SharePartition State { get; }
+
+    internal ShareFetchQueue Fetches { get; }
+
+    internal DeadLetterQueue DeadLetters { get; }
+
+    /// <summary>The progress as of the last pump round. Thread-safe.</summary>
+    internal ShareProgress Progress => _progress;
+
+    /// <summary>The index of the command that stores the group's start offset; null until it is proposed.</summary>
+    internal LogIndex? StartIndex { get; set; }
+
+    /// <summary>
+    /// Nothing is delivered before the start offset is committed. Otherwise a new leader could choose a later start,
+    /// and skip records that were delivered but never acknowledged.
+    /// </summary>
+    internal bool MayDeliver => StartIndex <= _leader.Partition.Replica.CommitIndex && !_leader.Commits.IsStalled;
+
+    /// <summary>Brings the state up to date with the clocks, the configs and the log start offset.</summary>
+    internal void Advance()
+    {
+        var before = State.Totals.Trimmed;
+        State.Advance(_leader.ContextOf(State.GroupId, State.WaitingCount));
+        if (State.Totals.Trimmed - before is > 0 and var trimmed)
+            ShareLog.RecordsTrimmed(_leader.Logger, trimmed, _leader.Partition.Name, State.GroupId);
+        _isTouched = true;
+    }
+
+    /// <summary>
+    /// Runs work on the pump. If this instance is closed by then, disposes the work's input. Thread-safe.
+    /// </summary>
+    internal void Post(Action work, IDisposable? input = null) =>
+        _leader.Partition.Shares.Post(input is null ? null : _ => input.Dispose(), (_, failed) =>
+        {
+            if (_isClosed)
+            {
+                failed.Send(ShareResult.NotLeader);
+                return;
+            }
+
+            Advance();
+            work();
+        });
+
+    internal void RoundEnded()
+    {
+        if (_isTouched)
+            _progress = State.Describe(DeadLetters.Failure);
+        _isTouched = false;
+        Fetches.WakeWaiters();
+    }
+
+    internal void Close()
+    {
+        _isClosed = true;
+        Fetches.Close();
+    }
+}

@@ -1,0 +1,36 @@
+using RaftLog.Replication.Shares;
+
+namespace RaftLog.Replication.Partitions.Delivery;
+
+/// <summary>The broker services that share delivery needs. Called on pumps and I/O threads; must not block.</summary>
+public interface IShareHost
+{
+    /// <summary>Returns a group's current settings for a partition.</summary>
+    ShareSettings SettingsOf(Partition partition, string groupId);
+
+    /// <summary>Starts writing dead letters, and calls <paramref name="completed"/> once, on any thread.</summary>
+    void WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed);
+}
+
+/// <summary>Records that need dead letters.</summary>
+/// <param name="Partition">The source partition.</param>
+/// <param name="GroupId">The share group in which the records failed.</param>
+/// <param name="Ranges">The failed offsets, in order.</param>
+/// <param name="Batches">
+/// The batches with those offsets, valid until the write completes. Retention or compaction may have removed records.
+/// </param>
+/// <param name="Failures">The number of consecutive writes that have failed.</param>
+public sealed record FailedRecords(
+    Partition Partition,
+    string GroupId,
+    IReadOnlyList<ShareRange> Ranges,
+    IReadOnlyList<ReadOnlyMemory<byte>> Batches,
+    int Failures
+);
+
+/// <summary>The result of a dead-letter write.</summary>
+/// <param name="IsWritten">True if all letters are committed.</param>
+/// <param name="Failure">
+/// The reason to try again. If nothing is written and there is no failure, the group no longer has a dead-letter topic.
+/// </param>
+public readonly record struct DeadLetterOutcome(bool IsWritten, string? Failure = null);

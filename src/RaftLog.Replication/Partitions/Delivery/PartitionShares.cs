@@ -1,0 +1,181 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Shares;
+
+namespace RaftLog.Replication.Partitions.Delivery;
+
+/// <summary>
+/// Delivers a partition's records to share groups (ADR 0034). Public members are thread-safe. Each callback is called
+/// once, outside the pump, and must not block.
+/// </summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage(
+    "Design",
+    "CA1001",
+    Justification = "The end of the term disposes the leader."
+)]
+public sealed class PartitionShares
+{
+    private readonly Partition _partition;
+    private readonly ShareTable _table;
+    private readonly ReplicationServices _services;
+    private readonly PartitionServices _shared;
+    private volatile ShareLeader? _leader;
+
+    internal PartitionShares(
+        Partition partition,
+        ShareTable table,
+        ReplicationServices services,
+        PartitionServices shared
+    ) => (_partition, _table, _services, _shared) = (partition, table, services, shared);
+
+    /// <summary>
+    /// The progress of each group as of the last pump round. Empty unless this replica delivers records.
+    /// </summary>
+    public IReadOnlyList<ShareProgress> Progress => _leader?.Describe() ?? [];
+
+    /// <summary>
+    /// Succeeds once <see cref="Progress"/> is that of a leader, and all outcomes so far are committed.
+    /// </summary>
+    public void Synchronize(Action<ShareResult> completed) =>
+        Post(completed, static (leader, reply) => leader.Commits.Await(reply));
+
+    /// <summary>
+    /// Locks records for a member. The caller disposes the fetch after the callback, whatever the result.
+    /// </summary>
+    public void Acquire(ShareFetch fetch, Action<ShareResult> completed) =>
+        Post(fetch.GroupId, completed, (_, group, reply) => group.Fetches.Add(fetch, reply));
+
+    /// <summary>Releases the records of a fetch whose response will not be sent.</summary>
+    public void Undo(ShareFetch fetch) => Post(fetch.GroupId, null, (_, group, _) => group.State.Undo(fetch.Records));
+
+    /// <summary>
+    /// Applies all the acknowledgements, which must not overlap, or none. Succeeds after their commit.
+    /// </summary>
+    public void Acknowledge(
+        string groupId,
+        string member,
+        IReadOnlyList<Acknowledgement> acknowledgements,
+        Action<ShareResult> completed
+    ) =>
+        Post(groupId, completed, (leader, group, reply) =>
+            Reply(leader, reply, group.State.Acknowledge(member, acknowledgements))
+        );
+
+    /// <summary>Releases all locks of a member whose share session has ended.</summary>
+    public void ReleaseAll(string groupId, string member) =>
+        Post(groupId, null, (_, group, _) => group.State.ReleaseAll(member));
+
+    /// <summary>Creates, replaces or deletes a group's delivery state.</summary>
+    /// <param name="groupId">The share group.</param>
+    /// <param name="expectedEpoch">
+    /// The current state epoch, or 0 if the group has no state. Any other value fails with FENCED_STATE_EPOCH, so a
+    /// delayed or repeated call cannot undo a later one.
+    /// </param>
+    /// <param name="start">The new start offset, which is clamped to the log; null deletes the state.</param>
+    /// <param name="completed">Receives the result after the commit.</param>
+    public void Reset(string groupId, long expectedEpoch, Offset? start, Action<ShareResult> completed) =>
+        Post(completed, (leader, reply) => Reply(leader, reply, leader.Reset(groupId, expectedEpoch, start)));
+
+    /// <summary>
+    /// Creates a group's state at the first record at or after a time, or else at the high watermark.
+    /// </summary>
+    public void StartAtTime(string groupId, long timestampMs, Action<ShareResult> completed) =>
+        new ShareLogReader(_partition, _services).FindOffset(timestampMs, start =>
+        {
+            if (start is null)
+                completed(new ShareResult(ErrorCode.KafkaStorageError));
+            else
+                Reset(groupId, expectedEpoch: 0, start, completed);
+        });
+
+    /// <summary>
+    /// Runs work on the leader's pump. On any other replica, the callback receives an error. Thread-safe.
+    /// </summary>
+    internal void Post(Action<ShareResult>? completed, Action<ShareLeader, ShareReply> work) =>
+        _partition.Replica.Post(new Operation(this, new ShareReply(_partition.Replica, completed), work));
+
+    /// <summary>Makes a leader resume its timers and dead letters without waiting for a request. Thread-safe.</summary>
+    internal void Resume()
+    {
+        if (_table.IsUsed && _shared.ShareHost is not null && _partition.Status.CanServe)
+            Post(null, static (_, _) => { });
+    }
+
+    /// <summary>
+    /// Proposes the whole state, so that compaction may drop all earlier share commands. Must precede every compaction
+    /// order. Pump only.
+    /// </summary>
+    internal bool TryCheckpoint() =>
+        !_table.IsUsed || ShareCommits.TryPropose(_partition.Replica, _services, _table.ToCheckpoint()) is not null;
+
+    /// <summary>Called after the partition has published its status.</summary>
+    internal void RoundEnded()
+    {
+        if (CurrentLeader() is { } leader)
+            leader.RoundEnded();
+        else
+            Resume();
+    }
+
+    private static void Reply(ShareLeader leader, ShareReply reply, ShareResult result)
+    {
+        if (result.IsOk)
+            leader.Commits.Await(reply);
+        else
+            reply.Send(result);
+    }
+
+    private void Post(
+        string groupId,
+        Action<ShareResult>? completed,
+        Action<ShareLeader, GroupDelivery, ShareReply> work
+    ) => Post(completed, (leader, reply) =>
+        {
+            if (leader.Find(groupId) is not { } group)
+            {
+                reply.Send(new ShareResult(ErrorCode.GroupIdNotFound));
+                return;
+            }
+
+            group.Advance();
+            work(leader, group, reply);
+        });
+
+    private bool Leads(Term term) => _partition.Replica.CanServe && _partition.Replica.Node.Term == term;
+
+    private ShareLeader? CurrentLeader()
+    {
+        if (_leader is { } leader && !Leads(leader.Term))
+        {
+            _leader = null;
+            leader.Dispose();
+        }
+
+        return _leader;
+    }
+
+    /// <summary>
+    /// Reads use the published status, so deliveries start only once that status is of the current term.
+    /// </summary>
+    private ShareLeader? TryBeginLeading() =>
+        _partition.Status is { CanServe: true } status && Leads(status.LeaderEpoch) && _shared.ShareHost is { } host
+            ? _leader = new ShareLeader(_partition, _table, host, _services)
+            : null;
+
+    private sealed class Operation(PartitionShares shares, ShareReply reply, Action<ShareLeader, ShareReply> work)
+        : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica)
+        {
+            if ((shares.CurrentLeader() ?? shares.TryBeginLeading()) is { } leader)
+                work(leader, reply);
+            else
+                Abandon(replica);
+        }
+
+        internal override void Abandon(RaftReplica replica) => reply.Send(ShareResult.NotLeader);
+
+        internal override void OnException(RaftReplica replica) => Abandon(replica);
+    }
+}

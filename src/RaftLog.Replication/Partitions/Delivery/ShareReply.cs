@@ -1,0 +1,21 @@
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Shares;
+
+namespace RaftLog.Replication.Partitions.Delivery;
+
+/// <summary>Passes a result to a callback after the pump round, so that no request completes on the pump.</summary>
+internal sealed class ShareReply(RaftReplica replica, Action<ShareResult>? completed) : IDeferred
+{
+    private ShareResult? _result;
+
+    /// <summary>Only the first result counts. Pump only.</summary>
+    internal void Send(ShareResult result = default)
+    {
+        if (_result is not null || completed is null)
+            return;
+        _result = result;
+        replica.Defer(this);
+    }
+
+    void IDeferred.Deliver() => completed?.Invoke(_result.GetValueOrDefault());
+}

@@ -1,0 +1,17 @@
+using RaftLog.Primitives;
+
+namespace RaftLog.Replication.Shares;
+
+/// <summary>The inputs of a <see cref="SharePartition"/> that change over time.</summary>
+/// <param name="Settings">The current configs.</param>
+/// <param name="UnixMs">The wall clock, for due times, which must keep their meaning on the next leader.</param>
+/// <param name="UptimeMs">The monotonic clock, for locks.</param>
+/// <param name="LogStartOffset">The first offset that retention has left.</param>
+/// <param name="WaitingElsewhere">The number of waiting records in the partition's other groups.</param>
+internal readonly record struct ShareContext(
+    ShareSettings Settings,
+    long UnixMs,
+    long UptimeMs,
+    Offset LogStartOffset,
+    long WaitingElsewhere
+);

@@ -1,0 +1,404 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+
+namespace RaftLog.Replication.Shares;
+
+/// <summary>
+/// Decides one share group's deliveries from one partition. This is the leader's working copy of a
+/// <see cref="ShareState"/>, plus the locks. It is pure: time and log contents are passed in, and
+/// <see cref="TakeUpdate"/> returns the outcomes to replicate. Call <see cref="Advance"/> before a decision.
+/// </summary>
+/// <remarks>
+/// Each offset below the cursor is finished or in exactly one of four maps.
+/// <code>
+/// cursor, available → locked     acquired
+/// cursor            → waiting    scheduled by its header
+/// locked            → finished   accepted
+/// locked            → available  released or expired; through waiting if there is a delay
+/// locked            → archiving  rejected or out of attempts; finished once the dead letter is committed
+/// </code>
+/// </remarks>
+internal sealed class SharePartition
+{
+    /// <summary>Bounds the search for a range that is not on its last delivery.</summary>
+    private const int SkippedRangesMax = 64;
+
+    private readonly RangeMap _available = new();
+    private readonly RangeMap _locked = new();
+    private readonly RangeMap _waiting = new();
+    private readonly RangeMap _archiving = new();
+    private readonly PriorityQueue<ShareRange, long> _dueTimes = new();
+    private readonly Dictionary<string, Offset> _lastDeliveries = new(StringComparer.Ordinal);
+    private readonly List<ShareRange> _changes = [];
+    private ShareContext _context;
+    private ShareTotals _totals;
+    private Offset _cursor;
+    private long _nextExpiryMs = long.MaxValue;
+
+    internal SharePartition(string groupId, ShareState state, in ShareContext context)
+    {
+        (GroupId, Epoch, _cursor, _context) = (groupId, state.Epoch, state.Cursor, context);
+        foreach (var range in state.Unfinished.Ranges)
+            Place(range);
+    }
+
+    internal string GroupId { get; }
+
+    internal long Epoch { get; }
+
+    internal ShareSettings Settings => _context.Settings;
+
+    internal ShareTotals Totals => _totals;
+
+    internal long WaitingCount => _waiting.Count;
+
+    /// <summary>The failed records that need a dead letter.</summary>
+    internal IReadOnlyCollection<ShareRange> Archiving => _archiving.Ranges;
+
+    /// <summary>True if there are outcomes to replicate.</summary>
+    internal bool HasChanges => _changes.Count > 0;
+
+    /// <summary>
+    /// The uptime at which a lock may expire or a record becomes due; <see cref="long.MaxValue"/> for never.
+    /// </summary>
+    internal long NextDeadlineMs =>
+        _dueTimes.TryPeek(out _, out var dueMs)
+            ? Math.Min(_nextExpiryMs, dueMs - _context.UnixMs + _context.UptimeMs)
+            : _nextExpiryMs;
+
+    /// <summary>The lowest offset that may still be read for a delivery.</summary>
+    internal Offset FirstUndelivered => Offset.Min(_cursor, Offset.Min(_available.First, _waiting.First));
+
+    private Offset StartOffset => Offset.Min(FirstUndelivered, Offset.Min(_locked.First, _archiving.First));
+
+    private long InFlightRoom => Settings.InFlightMax - _locked.Count - _archiving.Count;
+
+    private long WaitingRoom => Settings.WaitingMax - _context.WaitingElsewhere - _waiting.Count;
+
+    /// <summary>The waiting records of other groups do not stop a group that has none.</summary>
+    private bool IsWaitingFull => _waiting.Count > 0 && WaitingRoom <= 0;
+
+    /// <summary>
+    /// Expires locks, makes due records available, and finishes the records that retention has deleted.
+    /// </summary>
+    internal void Advance(in ShareContext context)
+    {
+        _context = context;
+        if (_nextExpiryMs <= context.UptimeMs)
+            ExpireLocks();
+        if (FirstUndelivered < context.LogStartOffset)
+            Trim(context.LogStartOffset);
+        while (_dueTimes.TryPeek(out var due, out var dueMs) && dueMs <= context.UnixMs)
+        {
+            _dueTimes.Dequeue();
+            _waiting.Remove(due.First, due.End).ForEach(Place);
+        }
+    }
+
+    /// <summary>Returns the next offsets that a fetch may acquire, which may lie beyond the log end, or null.</summary>
+    internal ShareRange? FindNext(Acquisition fetch)
+    {
+        if (InFlightRoom <= 0)
+            return null;
+
+        // A member works on one last delivery at a time, so that its crash fails only one record permanently.
+        var allowsLastDelivery = fetch.IsResponseEmpty && !_lastDeliveries.ContainsKey(fetch.Member);
+        var from = fetch.Position;
+        for (var skipped = 0; skipped < SkippedRangesMax && _available.AtOrAfter(from) is { } range; skipped++)
+        {
+            if (allowsLastDelivery || !Settings.IsBeforeLastDelivery(range))
+                return range.Clip(from, range.End);
+            from = range.End;
+        }
+
+        return from <= _cursor && InFlightRoom > _available.Count && !IsWaitingFull
+            ? new ShareRange(_cursor, RangeMap.Unbounded)
+            : null;
+    }
+
+    /// <summary>
+    /// Locks records for a fetch, and settles the undeliverable and scheduled offsets that it passes.
+    /// </summary>
+    /// <param name="fetch">The fetch.</param>
+    /// <param name="runs">The result of a read that started at the fetch's position.</param>
+    internal void Acquire(Acquisition fetch, List<LogRun> runs)
+    {
+        var index = 0;
+        while (FindNext(fetch) is { } next && next.First < runs[^1].End)
+        {
+            while (runs[index].End <= next.First)
+                index++;
+            if (!TryAcquire(fetch, next.Clip(next.First, runs[index].End), runs[index]))
+                break;
+        }
+
+        fetch.Position = runs[^1].End;
+    }
+
+    /// <summary>Applies all the acknowledgements, which must not overlap, or none.</summary>
+    internal ShareResult Acknowledge(string member, IReadOnlyList<Acknowledgement> acknowledgements)
+    {
+        foreach (var acknowledgement in acknowledgements)
+        {
+            if (Check(member, acknowledgement) is { IsOk: false } rejection)
+                return rejection;
+        }
+
+        foreach (var (first, end, type, delayMs) in acknowledgements)
+        {
+            foreach (var range in Unlock(first, end))
+            {
+                if (type == AcknowledgeType.Renew)
+                    Lock(range);
+                else if (type == AcknowledgeType.Release)
+                    Retry(range, delayMs);
+                else if (type == AcknowledgeType.Reject)
+                    Fail(range, DeliveryStatus.Rejected);
+                else
+                    Finish(range);
+                _totals.Accepted += type == AcknowledgeType.Accept ? range.Count : 0;
+            }
+        }
+
+        return default;
+    }
+
+    /// <summary>Releases a member's locks because its share session has ended.</summary>
+    internal void ReleaseAll(string member) =>
+        UnlockWhere(range => range.Member == member).ForEach(range => Retry(range));
+
+    /// <summary>Releases records that never reached the member, without counting the delivery.</summary>
+    internal void Undo(Acquisition fetch)
+    {
+        foreach (var range in fetch.Ranges)
+        {
+            if (_locked.AtOrAfter(range.First)?.Clip(range.First, range.End) != range)
+                continue;
+            Unlock(range.First, range.End);
+            Place(new(range.First, range.End) { DeliveryCount = (short)(range.DeliveryCount - 1) });
+        }
+    }
+
+    /// <summary>Finishes failed records whose dead letters are committed, or are no longer wanted.</summary>
+    internal void Archived(IEnumerable<ShareRange> ranges, bool isWritten)
+    {
+        foreach (var range in ranges.SelectMany(range => _archiving.Remove(range.First, range.End)))
+        {
+            Finish(range);
+            if (isWritten)
+                _totals.DeadLettered += range.Count;
+            else
+                _totals.Discarded += range.Count;
+        }
+    }
+
+    /// <summary>Returns the outcomes since the last call.</summary>
+    internal ShareUpdate TakeUpdate()
+    {
+        var start = StartOffset;
+        List<ShareRange> changes =
+        [
+            .. _changes.Where(change => change.End > start).Select(change => change.Clip(start, change.End)),
+        ];
+        _changes.Clear();
+        return new ShareUpdate(GroupId, Epoch, start, changes);
+    }
+
+    internal ShareProgress Describe(string? deadLetterFailure = null) =>
+        new(GroupId, Epoch, StartOffset, _cursor)
+        {
+            Available = _available.Count,
+            Locked = _locked.Count,
+            Waiting = _waiting.Count,
+            Archiving = _archiving.Count,
+            IsInFlightFull = InFlightRoom <= 0,
+            IsWaitingFull = IsWaitingFull,
+            DeadLetterFailure = deadLetterFailure,
+            Totals = _totals,
+        };
+
+    /// <summary>
+    /// Handles the first offsets of a range that lies within one run. Returns false if the fetch is full.
+    /// </summary>
+    private bool TryAcquire(Acquisition fetch, ShareRange range, in LogRun run)
+    {
+        if (run.Batch.IsEmpty)
+        {
+            Finish(Claim(fetch, range));
+        }
+        else if (range.DeliveryCount == 0 && run.DueMs > _context.UnixMs)
+        {
+            Record(Claim(fetch, range.Take(Math.Max(1, WaitingRoom))) with { DeadlineMs = run.DueMs });
+        }
+        else
+        {
+            range = range.Take(Math.Min(InFlightRoom, fetch.Admit(range, run.Batch, Settings)));
+            if (range.Count == 0)
+                return false;
+            _totals.Redelivered += range.DeliveryCount > 0 ? range.Count : 0;
+            range = Claim(fetch, range) with
+            {
+                Member = fetch.Member,
+                DeliveryCount = (short)(range.DeliveryCount + 1),
+            };
+            fetch.Add(Lock(range), run.Batch);
+        }
+
+        return true;
+    }
+
+    /// <summary>Takes a range from the available records or from the cursor.</summary>
+    private ShareRange Claim(Acquisition fetch, ShareRange range)
+    {
+        if (range.First == _cursor)
+            _cursor = range.End;
+        else
+            _available.Remove(range.First, range.End);
+        fetch.Position = range.End;
+        return range;
+    }
+
+    private ShareResult Check(string member, in Acknowledgement acknowledgement)
+    {
+        var (first, end, type, delayMs) = acknowledgement;
+        if (type == AcknowledgeType.Release && delayMs > Settings.DelayMsMax)
+            return new(
+                ErrorCode.InvalidRequest,
+                $"The release delay of {delayMs} ms exceeds the topic's retention of {Settings.DelayMsMax} ms. Use a shorter delay, or raise retention.ms."
+            );
+        if (type == AcknowledgeType.Renew && !Settings.AllowsRenewal)
+            return new(
+                ErrorCode.InvalidRecordState,
+                "The group does not allow lock renewal. Set its config share.renew.acknowledge.enable to true."
+            );
+
+        // As in Kafka, offsets below the start offset are ignored.
+        for (var next = Offset.Max(first, StartOffset); next < end; )
+        {
+            // A range wholly beyond the cursor is a lost lock: the previous leader may have delivered it.
+            if (next >= _cursor && first < _cursor && _locked.Count > 0)
+                return new(
+                    ErrorCode.InvalidRequest,
+                    $"The acknowledged range continues to offset {end - 1}, but delivery has only reached offset {_cursor - 1}."
+                );
+            if (_locked.AtOrAfter(next) is not { } held || held.First > next || held.Member != member)
+                return new(
+                    ErrorCode.InvalidRecordState,
+                    $"The member holds no lock on offset {next}. The lock may have expired, or the partition's leader may have changed."
+                );
+            next = held.End;
+        }
+
+        return default;
+    }
+
+    private ShareRange Lock(ShareRange range)
+    {
+        range = range with { DeadlineMs = _context.UptimeMs + Settings.LockDurationMs };
+        _locked.Add(range);
+        _nextExpiryMs = Math.Min(_nextExpiryMs, range.DeadlineMs);
+        if (range.Member is { } member && range.DeliveryCount >= Settings.DeliveryCountLimit)
+            _lastDeliveries[member] = range.First;
+        return range;
+    }
+
+    private List<ShareRange> Unlock(Offset first, Offset end)
+    {
+        var ranges = _locked.Remove(first, end);
+        foreach (var range in ranges)
+        {
+            if (
+                range.Member is { } member
+                && _lastDeliveries.TryGetValue(member, out var last)
+                && last >= first
+                && last < end
+            )
+                _lastDeliveries.Remove(member);
+        }
+
+        return ranges;
+    }
+
+    private List<ShareRange> UnlockWhere(Func<ShareRange, bool> isSelected) =>
+        [.. _locked.Ranges.Where(isSelected).ToList().SelectMany(range => Unlock(range.First, range.End))];
+
+    private void ExpireLocks()
+    {
+        foreach (var range in UnlockWhere(range => range.DeadlineMs <= _context.UptimeMs))
+        {
+            _totals.Expired += range.Count;
+            Retry(range);
+        }
+
+        _nextExpiryMs = _locked.Count == 0 ? long.MaxValue : _locked.Ranges.Min(static range => range.DeadlineMs);
+    }
+
+    /// <summary>Locked records stay, because their member can still process them.</summary>
+    private void Trim(Offset logStart)
+    {
+        var lost = _waiting.Remove(Offset.Zero, logStart);
+        if (lost.Count > 0)
+        {
+            _dueTimes.Clear();
+            _dueTimes.EnqueueRange(_waiting.Ranges.Select(static range => (range, range.DeadlineMs)));
+        }
+
+        lost.AddRange(_available.Remove(Offset.Zero, logStart));
+        if (_cursor < logStart)
+            lost.Add(new ShareRange(_cursor, logStart));
+        _cursor = Offset.Max(_cursor, logStart);
+        _totals.Trimmed += lost.Sum(static range => range.Count);
+        lost.ForEach(Finish);
+    }
+
+    private void Retry(ShareRange range, long delayMs = -1)
+    {
+        if (delayMs < 0)
+            delayMs = Settings.BackoffMsAfter(range.DeliveryCount);
+
+        // The clock is rounded down to a millisecond, so one more keeps the delay from ending early.
+        if (range.DeliveryCount < Settings.DeliveryCountLimit)
+            Record(range with { Member = null, DeadlineMs = delayMs == 0 ? 0 : _context.UnixMs + delayMs + 1 });
+        else
+            Fail(range, DeliveryStatus.Exhausted);
+    }
+
+    private void Fail(ShareRange range, DeliveryStatus cause)
+    {
+        if (Settings.HasDeadLetters)
+        {
+            Record(range with { Status = cause, Member = null, DeadlineMs = 0 });
+            return;
+        }
+
+        _totals.Discarded += range.Count;
+        Finish(range);
+    }
+
+    private void Finish(ShareRange range) =>
+        new ShareRange(range.First, range.End) { Status = DeliveryStatus.Finished }.AppendTo(_changes);
+
+    private void Record(ShareRange range)
+    {
+        range.AppendTo(_changes);
+        Place(range);
+    }
+
+    /// <summary>Puts an unfinished, unlocked range into its map.</summary>
+    private void Place(ShareRange range)
+    {
+        if (range.Status != DeliveryStatus.Pending)
+        {
+            _archiving.Add(range);
+        }
+        else if (range.DeadlineMs > _context.UnixMs)
+        {
+            _waiting.Add(range);
+            _dueTimes.Enqueue(range, range.DeadlineMs);
+        }
+        else
+        {
+            _available.Add(range with { DeadlineMs = 0 });
+        }
+    }
+}

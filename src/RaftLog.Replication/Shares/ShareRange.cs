@@ -1,0 +1,67 @@
+using RaftLog.Primitives;
+
+namespace RaftLog.Replication.Shares;
+
+/// <summary>A record's outcome in one share group. The numbers are stored.</summary>
+public enum DeliveryStatus : byte
+{
+    /// <summary>The record still has to be delivered or acknowledged.</summary>
+    Pending = 0,
+
+    /// <summary>The record will not be delivered again.</summary>
+    Finished = 1,
+
+    /// <summary>A member rejected the record, and its dead letter is not committed yet.</summary>
+    Rejected = 2,
+
+    /// <summary>The record reached the delivery limit, and its dead letter is not committed yet.</summary>
+    Exhausted = 3,
+}
+
+/// <summary>Consecutive offsets with the same delivery state. Ranges are independent of batch boundaries.</summary>
+/// <param name="First">The first offset.</param>
+/// <param name="End">The exclusive end.</param>
+public readonly record struct ShareRange(Offset First, Offset End)
+{
+    /// <summary>The outcome so far.</summary>
+    public DeliveryStatus Status { get; init; }
+
+    /// <summary>The number of deliveries, including the current delivery of a locked range.</summary>
+    public short DeliveryCount { get; init; }
+
+    /// <summary>
+    /// The due time of a waiting range in Unix ms, or the expiry of a lock in ms of uptime; otherwise 0.
+    /// </summary>
+    public long DeadlineMs { get; init; }
+
+    /// <summary>The member that holds the lock, or null. Never stored.</summary>
+    public string? Member { get; init; }
+
+    /// <summary>The number of offsets.</summary>
+    public long Count => End - First;
+
+    /// <summary>
+    /// Returns the part between two offsets. Its <see cref="Count"/> is not positive if there is none.
+    /// </summary>
+    internal ShareRange Clip(Offset first, Offset end) =>
+        this with
+        {
+            First = Offset.Max(First, first),
+            End = Offset.Min(End, end),
+        };
+
+    /// <summary>Returns at most the first <paramref name="count"/> offsets.</summary>
+    internal ShareRange Take(long count) => this with { End = First + Math.Min(count, Count) };
+
+    /// <summary>True if <paramref name="next"/> follows directly and has the same state.</summary>
+    internal bool IsContinuedBy(in ShareRange next) => next == this with { First = End, End = next.End };
+
+    /// <summary>Appends this range to a list, or extends the list's last range.</summary>
+    internal void AppendTo(List<ShareRange> ranges)
+    {
+        if (ranges is [.., var last] && last.IsContinuedBy(this))
+            ranges[^1] = last with { End = End };
+        else
+            ranges.Add(this);
+    }
+}

@@ -1,0 +1,46 @@
+using System.Collections.Immutable;
+
+namespace RaftLog.Replication.Shares;
+
+/// <summary>The group and topic configs that govern one share group's deliveries from one partition.</summary>
+public sealed record ShareSettings
+{
+    /// <summary>The longest delay in a topic without time-based retention: ten years.</summary>
+    public const long DelayMsLimit = 3650L * 24 * 3600 * 1000;
+
+    /// <summary>The time after which an unacknowledged record is released.</summary>
+    public int LockDurationMs { get; init; } = 30_000;
+
+    /// <summary>The maximum number of deliveries of a record.</summary>
+    public int DeliveryCountLimit { get; init; } = 5;
+
+    /// <summary>The maximum number of records that are locked or await their dead letter.</summary>
+    public int InFlightMax { get; init; } = 2000;
+
+    /// <summary>The number of waiting records, over all groups of the partition, at which cursors stop.</summary>
+    public int WaitingMax { get; init; } = 100_000;
+
+    /// <summary>The delay after each failed delivery. The last delay repeats.</summary>
+    public ImmutableArray<long> RetryBackoffMs { get; init; } = [];
+
+    /// <summary>The longest delay that a member may request.</summary>
+    public long DelayMsMax { get; init; } = DelayMsLimit;
+
+    /// <summary>True for read_committed.</summary>
+    public bool OnlyStable { get; init; }
+
+    /// <summary>True if members may renew locks (KIP-1222).</summary>
+    public bool AllowsRenewal { get; init; } = true;
+
+    /// <summary>True if failed records get a dead letter. Otherwise they are discarded.</summary>
+    public bool HasDeadLetters { get; init; }
+
+    /// <summary>True if the topic has opted in to <see cref="Records.DeliverAtHeader"/>.</summary>
+    public bool SchedulesByHeader { get; init; }
+
+    internal long BackoffMsAfter(int deliveryCount) =>
+        RetryBackoffMs.IsEmpty ? 0 : RetryBackoffMs[Math.Min(deliveryCount, RetryBackoffMs.Length) - 1];
+
+    /// <summary>True if the next delivery of an unlocked range is its last.</summary>
+    internal bool IsBeforeLastDelivery(in ShareRange range) => range.DeliveryCount + 1 >= DeliveryCountLimit;
+}

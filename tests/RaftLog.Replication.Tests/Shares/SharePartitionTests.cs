@@ -1,0 +1,185 @@
+using RaftLog.Protocol;
+using RaftLog.Replication.Shares;
+using static RaftLog.Replication.Shares.AcknowledgeType;
+
+namespace RaftLog.Replication.Tests.Shares;
+
+/// <summary>The leader's decisions, and the state that its commands leave on a follower.</summary>
+public sealed class SharePartitionTests
+{
+    private static readonly byte[] Batch = [0];
+
+    private readonly ShareTable _follower = new();
+    private ShareContext _context = new(new ShareSettings { HasDeadLetters = true }, 1000, 0, Offset.Zero, 0);
+    private List<LogRun> _log = [new(new Offset(10), Batch)];
+    private SharePartition _leader;
+
+    public SharePartitionTests() => _leader = new("g", new ShareState(1, Offset.Zero), _context);
+
+    [Fact]
+    public void A_lock_expires_unless_it_is_renewed()
+    {
+        Assert.Equal("0-9#1", Acquire());
+        Pass(29_999);
+        Acknowledge(0, 4, Renew);
+        Assert.Equal("", Acquire());
+
+        Pass(1);
+
+        Assert.Equal("5-9#2", Acquire(member: "b"));
+        Assert.Equal(ErrorCode.InvalidRecordState, Acknowledge(4, 5, Accept));
+        Assert.Equal(10, _leader.Describe().Locked);
+    }
+
+    [Fact]
+    public void A_new_leader_keeps_outcomes_counts_and_due_times_inside_a_batch()
+    {
+        Acquire();
+        Acknowledge(1, 2, Accept);
+        Acknowledge(3, 3, Release);
+        Acknowledge(4, 4, Release, delayMs: 500);
+        Acknowledge(5, 5, Reject);
+
+        FailOver();
+
+        Assert.Equal("0-0#1 3-3#2 6-9#1", Acquire());
+        Assert.Equal(5, Assert.Single(_leader.Archiving).First.Value);
+        Pass(500);
+        Assert.Equal("", Acquire());
+        Pass(1);
+        Assert.Equal("4-4#2", Acquire());
+    }
+
+    [Fact]
+    public void The_last_backoff_repeats_until_the_delivery_limit()
+    {
+        Configure(s => s with { RetryBackoffMs = [10, 100], DeliveryCountLimit = 4 });
+        _log = [new(new Offset(1), Batch)];
+        foreach (var delayMs in (int[])[10, 100, 100, 1000])
+        {
+            Assert.NotEmpty(Acquire());
+            Acknowledge(0, 0, Release);
+            Pass(delayMs);
+            Assert.Empty(Acquire());
+            Pass(1);
+        }
+
+        Assert.Equal(DeliveryStatus.Exhausted, Assert.Single(_leader.Archiving).Status);
+    }
+
+    [Fact]
+    public void A_member_holds_one_last_delivery_at_a_time_and_still_gets_other_records()
+    {
+        Configure(s => s with { DeliveryCountLimit = 2 });
+        Acquire(3);
+        _leader.ReleaseAll("a");
+
+        Assert.Equal(["0-0#2", "3-9#1", "1-1#2"], [Acquire(), Acquire(), Acquire(member: "b")]);
+    }
+
+    [Fact]
+    public void Scheduled_records_do_not_block_others_until_the_partition_has_too_many()
+    {
+        Configure(s => s with { WaitingMax = 4, InFlightMax = 3 });
+        _log =
+        [
+            new(new Offset(3), Batch, 2000),
+            new(new Offset(4), Batch),
+            new(new Offset(9), Batch, 9000),
+            new(new Offset(10), Batch),
+        ];
+
+        Assert.Equal("3-3#1", Acquire());
+        Assert.True(_leader.Describe() is { Waiting: 4, IsWaitingFull: true });
+        Pass(1000);
+        Assert.Equal("0-1#1", Acquire());
+    }
+
+    [Fact]
+    public void Offsets_without_records_are_finished_even_after_a_release()
+    {
+        Acquire();
+        Acknowledge(0, 9, Release);
+        _log = [new(new Offset(7)), new(new Offset(8), Batch), new(new Offset(12))];
+
+        Assert.Equal("7-7#2", Acquire());
+        Assert.Equal(1, _leader.Describe().LagAt(new Offset(12)));
+    }
+
+    [Fact]
+    public void Retention_finishes_and_counts_all_records_but_the_locked_ones()
+    {
+        Acquire(4);
+        Acknowledge(0, 1, Release, delayMs: 10);
+        _context = _context with { LogStartOffset = new Offset(6) };
+        Pass(100);
+
+        Assert.Equal(4, _leader.Totals.Trimmed);
+        Assert.Equal(ErrorCode.None, Acknowledge(2, 3, Accept));
+        Assert.Equal("6-9#1", Acquire());
+    }
+
+    [Fact]
+    public void A_lost_command_causes_only_a_redelivery()
+    {
+        Acquire();
+        Acknowledge(2, 3, Accept);
+        _leader.TakeUpdate();
+        Acknowledge(5, 9, Accept);
+
+        FailOver();
+
+        Assert.Equal("0-4#1", Acquire());
+    }
+
+    [Fact]
+    public void Offsets_beyond_the_end_of_a_restored_log_are_delivered_again()
+    {
+        Acquire();
+        Acknowledge(1, 9, Accept);
+
+        FailOver(logEnd: 6);
+
+        Assert.Equal("0-0#1 6-9#1", Acquire());
+    }
+
+    [Fact]
+    public void The_stored_format_is_fixed_and_every_truncation_is_rejected()
+    {
+        Acquire();
+        Acknowledge(0, 1, Accept);
+        Acknowledge(2, 2, Release, delayMs: 23);
+        FailOver();
+
+        var bytes = _follower.ToCheckpoint();
+
+        Assert.Equal("0301010101" + "0167010202" + "0001010000" + "000100018008", Convert.ToHexString(bytes));
+        Assert.All(Enumerable.Range(0, bytes.Length), length =>
+            Assert.Throws<InvalidDataException>(() => ShareCommand.Read(bytes.AsSpan(0, length)))
+        );
+    }
+
+    private void Configure(Func<ShareSettings, ShareSettings> change) =>
+        _leader.Advance(_context = _context with { Settings = change(_context.Settings) });
+
+    private void Pass(long ms) =>
+        _leader.Advance(_context = _context with { UnixMs = _context.UnixMs + ms, UptimeMs = _context.UptimeMs + ms });
+
+    private string Acquire(int count = 100, string member = "a")
+    {
+        var fetch = new Acquisition(member, count, completesBatches: false, isFirstInResponse: true);
+        _leader.Acquire(fetch, _log);
+        return string.Join(' ', fetch.Ranges.Select(static r => $"{r.First}-{r.End - 1}#{r.DeliveryCount}"));
+    }
+
+    private ErrorCode Acknowledge(long first, long last, AcknowledgeType type, long delayMs = -1) =>
+        _leader.Acknowledge("a", [new(new Offset(first), new Offset(last + 1), type, delayMs)]).Error;
+
+    private void FailOver(long logEnd = long.MaxValue)
+    {
+        _follower.Replay(new ShareCommand(IsCheckpoint: false, 1, [_leader.TakeUpdate()]).ToBytes());
+        _follower.Replay(_follower.ToCheckpoint());
+        _follower.LimitTo(new Offset(logEnd));
+        _leader = new("g", _follower.Groups.Single().Value, _context);
+    }
+}

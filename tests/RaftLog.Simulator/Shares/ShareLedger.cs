@@ -1,0 +1,115 @@
+using RaftLog.Records;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Shares;
+
+namespace RaftLog.Simulator.Shares;
+
+/// <summary>Checks the deliveries of one share group from one partition against what its members have done.</summary>
+internal sealed class ShareLedger(World world, int partition, string groupId, ShareSettings settings)
+{
+    private readonly Dictionary<(Term, Offset), ShareRange> _locks = [];
+    private readonly Dictionary<Offset, long> _confirmedAt = [];
+    private readonly HashSet<Offset> _delivered = [];
+    private readonly HashSet<Offset> _ended = [];
+
+    internal int Partition => partition;
+
+    internal string GroupId => groupId;
+
+    internal ShareSettings Settings => settings;
+
+    internal static IEnumerable<Offset> OffsetsOf(ShareRange range) =>
+        Enumerable.Range(0, (int)range.Count).Select(i => range.First + i);
+
+    internal void Acquired(Term term, long requestedAt, Acquisition records)
+    {
+        var sent = records.Batches.SelectMany(RecordsOf).ToHashSet();
+        foreach (var (range, offset) in records.Ranges.SelectMany(OffsetsOf, ValueTuple.Create))
+        {
+            Require(sent.Contains(offset), "AcquiredRecordsAreSent", offset);
+            Require(
+                _confirmedAt.GetValueOrDefault(offset, long.MaxValue) >= requestedAt,
+                "AcceptedRecordsNeverReturn",
+                offset
+            );
+            Require(range.DeliveryCount <= settings.DeliveryCountLimit, "DeliveriesAreLimited", offset);
+            Require(
+                !_locks.TryGetValue((term, offset), out var held)
+                    || Math.Abs(range.DeadlineMs - held.DeadlineMs) >= settings.LockDurationMs,
+                "OneLockPerRecord",
+                offset
+            );
+            _locks[(term, offset)] = range;
+            world.Statistics.Sometimes(_delivered.Add(offset) ? "share: delivered" : "share: redelivered");
+        }
+    }
+
+    /// <summary>Called when an acknowledgement reaches the broker.</summary>
+    internal void Acknowledging(Term term, string member, Acknowledgement acknowledgement)
+    {
+        var offset = acknowledgement.First;
+        if (acknowledgement.Type == AcknowledgeType.Accept)
+            _ended.Add(offset);
+        if (acknowledgement.Type != AcknowledgeType.Renew && _locks.GetValueOrDefault((term, offset)).Member == member)
+            _locks.Remove((term, offset));
+    }
+
+    internal void Confirmed(Acknowledgement acknowledgement)
+    {
+        if (acknowledgement.Type == AcknowledgeType.Accept && _confirmedAt.TryAdd(acknowledgement.First, world.Now))
+            world.Statistics.Sometimes("share: accepted");
+    }
+
+    internal void DeadLettered(IEnumerable<ShareRange> ranges)
+    {
+        _ended.UnionWith(ranges.SelectMany(OffsetsOf));
+        world.Statistics.Sometimes("share: dead letters written");
+    }
+
+    /// <summary>Checks every record that retention and compaction have left below the group's start offset.</summary>
+    internal void RequireEnded(Partition leader, Offset start)
+    {
+        for (var from = leader.Status.LogStartOffset; from < start; )
+        {
+            var read = leader.Read(from, 4096, atLeastOne: true, settings.OnlyStable);
+            if (read.Status == ReadStatus.NotInMemory)
+                read = leader.ReadFromDisk(from, 4096, atLeastOne: true, settings.OnlyStable);
+            using var lease = read.Batches ?? throw Violation("CommittedEntriesAreReadable", from);
+            foreach (var batch in lease.Batches)
+            {
+                var header = new RecordBatchHeader(batch.Span);
+                var isHidden =
+                    settings.OnlyStable
+                    && header.IsTransactional
+                    && read.Partition.AbortedBetween(from, lease.EndOffset)
+                        .Contains(header.ProducerId, header.BaseOffset);
+                foreach (var offset in RecordsOf(batch).Where(offset => offset >= from && offset < start))
+                {
+                    Require(isHidden || _ended.Contains(offset), "EveryRecordIsAcceptedOrDeadLettered", offset);
+                    Require(!isHidden || !_delivered.Contains(offset), "AbortedRecordsAreNotDelivered", offset);
+                    world.Statistics.Sometimes(isHidden ? "share: aborted record checked" : "share: outcome checked");
+                }
+            }
+
+            from = lease.EndOffset;
+        }
+    }
+
+    private static List<Offset> RecordsOf(ReadOnlyMemory<byte> batch)
+    {
+        using var reader = new RecordBatchReader(batch.Span, batch.Length);
+        List<Offset> offsets = [];
+        for (var records = reader.Records; !reader.Header.IsControl && records.MoveNext(); )
+            offsets.Add(reader.Header.BaseOffset + records.Current.OffsetDelta);
+        return offsets;
+    }
+
+    private void Require(bool holds, string claim, Offset offset)
+    {
+        if (!holds)
+            throw Violation(claim, offset);
+    }
+
+    private ViolationException Violation(string claim, Offset offset) =>
+        new(claim, $"share group {groupId}, partition {partition}, offset {offset}");
+}
