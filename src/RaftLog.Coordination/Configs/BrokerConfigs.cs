@@ -209,6 +209,7 @@ public static class BrokerConfigs
         GroupConsumerMinHeartbeatIntervalMs,
         GroupConsumerMinSessionTimeoutMs,
         GroupConsumerSessionTimeoutMs,
+        .. ShareConfigs.OfBrokers().Select(static definition => definition.Name),
     ];
 
     /// <summary>All broker configs.</summary>
@@ -221,6 +222,7 @@ public static class BrokerConfigs
             .. Limits(),
             .. Coordinators(),
             .. ConsumerGroups(),
+            .. ShareConfigs.OfBrokers(),
             .. Replication(),
             .. Cleaner(),
             .. TuningConfigs.Definitions(),

@@ -28,9 +28,10 @@ public readonly record struct SupportedFeature(string Name, short LevelMin, shor
 /// </item>
 /// <item><c>kraft.version</c> is absent: it gates AddRaftVoter and related APIs, which are specific to KRaft.</item>
 /// <item>
-/// <c>eligible.leader.replicas.version</c>, <c>share.version</c> and <c>streams.version</c> are absent, as are their
-/// APIs.
+/// <c>share.version</c> is finalized at 1, for share groups (KIP-932). A cluster bootstrapped below
+/// <see cref="SharesLevel"/> finalizes it with UpdateFeatures.
 /// </item>
+/// <item><c>eligible.leader.replicas.version</c> and <c>streams.version</c> are absent, as are their APIs.</item>
 /// </list>
 /// </remarks>
 public static class ClusterFeatures
@@ -60,6 +61,12 @@ public static class ClusterFeatures
     /// </summary>
     public const short TransactionVersionLevel = 2;
 
+    /// <summary><c>share.version</c></summary>
+    public const string ShareVersion = "share.version";
+
+    /// <summary>The level of <see cref="ShareVersion"/> a new cluster finalizes.</summary>
+    public const short ShareVersionLevel = 1;
+
     /// <summary>The oldest RaftLog format level this release can run.</summary>
     public const int FormatLevelMin = 1;
 
@@ -67,7 +74,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = TransactionsLevel;
+    public const int FormatLevelMax = SharesLevel;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -91,11 +98,15 @@ public static class ClusterFeatures
     /// <summary>The first format level that supports log compaction.</summary>
     public const int CompactionLevel = 5;
 
+    /// <summary>The first format level with group configs, share groups and their delivery state (ADR 0034).</summary>
+    public const int SharesLevel = 6;
+
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
     [
         new(GroupVersion, 0, GroupVersionLevel),
         new(MetadataVersion, MetadataVersionLevel, MetadataVersionLevel),
+        new(ShareVersion, 0, ShareVersionLevel),
         new(TransactionVersion, 0, TransactionVersionLevel),
     ];
 }

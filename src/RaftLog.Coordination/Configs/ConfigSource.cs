@@ -20,4 +20,7 @@ public enum ConfigSource : sbyte
 
     /// <summary>The default of this release.</summary>
     Default = 5,
+
+    /// <summary>Set on the group.</summary>
+    GroupOverride = 8,
 }

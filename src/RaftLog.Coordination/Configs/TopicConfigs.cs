@@ -97,7 +97,15 @@ public static class TopicConfigs
 
     /// <summary>All topic configs.</summary>
     public static ConfigRegistry Registry { get; } =
-        new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. CompatibilityOnly()]);
+        new([
+            .. Retention(),
+            .. Segments(),
+            .. Messages(),
+            .. Compaction(),
+            .. Replication(),
+            .. ShareConfigs.OfTopics(),
+            .. CompatibilityOnly(),
+        ]);
 
     private static ConfigDefinition[] Retention() =>
         [

@@ -124,6 +124,15 @@ public sealed record TopicSettings
     /// <summary><c>min.cleanable.dirty.ratio</c></summary>
     public required double MinCleanableDirtyRatio { get; init; }
 
+    /// <summary><c>errors.deadletterqueue.group.enable</c></summary>
+    public bool AcceptsDeadLetters { get; init; }
+
+    /// <summary><c>raftlog.share.scheduling.enable</c></summary>
+    public bool SchedulesByHeader { get; init; }
+
+    /// <summary>The age in ms at which retention may delete a record; <see cref="long.MaxValue"/> for never.</summary>
+    public long RecordAgeMsMax => DropsSegmentsByRetention && RetentionMs >= 0 ? RetentionMs : long.MaxValue;
+
     /// <summary><c>flush.messages</c>. Stored only; it does not affect durability.</summary>
     public required long FlushMessages { get; init; }
 
@@ -170,6 +179,8 @@ public sealed record TopicSettings
                 value(TopicConfigs.MinCleanableDirtyRatio),
                 CultureInfo.InvariantCulture
             ),
+            AcceptsDeadLetters = bool.Parse(value(ShareConfigs.TopicAcceptsDeadLetters)),
+            SchedulesByHeader = bool.Parse(value(ShareConfigs.TopicSchedulingEnable)),
             FlushMessages = Long(TopicConfigs.FlushMessages),
             FlushMs = Long(TopicConfigs.FlushMs),
             // Coordinator state is always fsynced, regardless of the default for ordinary topics (ADR 0006).

@@ -6,8 +6,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The base class of classic and consumer groups: validation of offset commits and deletions, offset expiry, and
-/// persistence. The protocols are implemented in the Classic and Consumer folders.
+/// The base class of all groups: validation of offset commits and deletions, offset expiry, and
+/// persistence. The protocols are implemented in the Classic, Consumer and Share folders.
 /// </summary>
 /// <param name="id">The group id.</param>
 public abstract class Group(string id)

@@ -1,11 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
+using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
+using RaftLog.Coordination.ConsumerGroups.Share;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>The state shared by both group protocols: groups, offsets, timers, and the decision being built.</summary>
+/// <summary>The state shared by all group protocols: groups, offsets, timers, and the decision being built.</summary>
 internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 {
     /// <summary>The groups by id.</summary>
@@ -18,6 +20,9 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
     internal GroupDecision Decision { get; } = new();
 
     internal CoordinatorSettings Settings { get; set; } = new();
+
+    /// <summary>Returns a group's configs.</summary>
+    internal Func<string, GroupSettings> SettingsOf { get; set; } = static _ => GroupSettings.Default;
 
     /// <summary>The topics available for assignment.</summary>
     internal TopicView Topics { get; set; } = TopicView.Empty;
@@ -46,4 +51,7 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 
     /// <summary>Returns the group if it exists and is a consumer group; otherwise null.</summary>
     internal ConsumerGroup? FindConsumer(string groupId) => Groups.GetValueOrDefault(groupId) as ConsumerGroup;
+
+    /// <summary>Returns the group if it exists and is a share group; otherwise null.</summary>
+    internal ShareGroup? FindShare(string groupId) => Groups.GetValueOrDefault(groupId) as ShareGroup;
 }

@@ -1,7 +1,9 @@
+using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.ConsumerGroups.Share;
 using RaftLog.Primitives;
 using RaftLog.Protocol.Messages;
 
@@ -51,6 +53,17 @@ public sealed class GroupMachine
         _offsets = new OffsetRules(_context, _rebalances);
         _administration = new GroupAdministration(_context, _offsets, _rebalances);
         _consumers = new ConsumerGroupRules(_context, _rebalances, _joins);
+        Shares = new ShareGroups(_context);
+    }
+
+    /// <summary>The decisions for share groups.</summary>
+    public ShareGroups Shares { get; }
+
+    /// <summary>Returns a group's configs. May change between decisions.</summary>
+    public Func<string, GroupSettings> SettingsOf
+    {
+        get => _context.SettingsOf;
+        set => _context.SettingsOf = value;
     }
 
     /// <summary>The coordinator settings. May change between decisions.</summary>
@@ -121,6 +134,9 @@ public sealed class GroupMachine
             or ResolvedPatternRecord:
                 ReplayConsumer(record);
                 break;
+            case ShareRecord share:
+                Shares.Replay(share);
+                break;
             default:
                 throw new InvariantBrokenException($"A record of kind {record?.GetType().Name} cannot be replayed.");
         }
@@ -158,6 +174,7 @@ public sealed class GroupMachine
         }
 
         _consumers.BeginLeading(now);
+        Shares.Members.BeginLeading(now);
         _context.Rebalancing.UnionWith(
             _context.Groups.Values.Where(static group => group.IsRebalancing).Select(static group => group.Id)
         );
@@ -313,11 +330,15 @@ public sealed class GroupMachine
 
     /// <summary>
     /// Handles DeleteGroups for one group. The response is a <see cref="DeleteGroupsResponse.DeletableGroupResult"/>.
+    /// For a share group it is a <see cref="ShareGroupView"/>, and the caller must first delete the delivery state.
     /// </summary>
     public GroupDecision DecideDelete(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
-        _administration.DecideDelete(caller, groupId);
+        if (_context.FindShare(groupId) is null)
+            _administration.DecideDelete(caller, groupId);
+        else
+            decision.Respond(caller.Handle, Shares.ViewOf(groupId, requiresEmpty: true));
         return decision;
     }
 
@@ -344,6 +365,7 @@ public sealed class GroupMachine
     {
         var decision = _context.Decision.Begin();
         _offsets.DecideTopicsDeleted(topics);
+        Shares.TopicsDeleted(topics);
         return decision;
     }
 
@@ -353,7 +375,8 @@ public sealed class GroupMachine
         var decision = _context.Decision.Begin();
         if (_toExpire.TryDequeue(out var groupId))
         {
-            if (now.IsDateTrusted && _context.TryFind(groupId, out var group))
+            // Share groups never expire, because that would orphan their delivery state.
+            if (now.IsDateTrusted && _context.TryFind(groupId, out var group) && group is not ShareGroup)
                 _offsets.DecideExpiry(group, now);
         }
         else if (_context.Timers.TryTakeDue(now.UptimeMs, out var timer))
@@ -407,6 +430,12 @@ public sealed class GroupMachine
         )
         {
             _consumers.Departures.TimedOut(timer.Kind, timer.GroupId, timer.MemberId, now);
+            return;
+        }
+
+        if (timer.Kind == GroupTimerKind.ShareSession)
+        {
+            Shares.Members.SessionTimedOut(timer.GroupId, timer.MemberId);
             return;
         }
 

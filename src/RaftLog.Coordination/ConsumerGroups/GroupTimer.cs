@@ -26,6 +26,9 @@ internal enum GroupTimerKind : byte
     /// </summary>
     ConsumerSync,
 
+    /// <summary>The session timeout of a share group member.</summary>
+    ShareSession,
+
     /// <summary>The periodic check for expired offsets in all groups.</summary>
     Retention,
 }

@@ -8,4 +8,7 @@ public enum GroupType : byte
 
     /// <summary>Server-side assignment (KIP-848).</summary>
     Consumer,
+
+    /// <summary>Members share partitions and acknowledge single records (KIP-932).</summary>
+    Share,
 }

@@ -11,6 +11,7 @@ public static class GroupTypeNames
         {
             GroupType.Classic => "classic",
             GroupType.Consumer => "consumer",
+            GroupType.Share => "share",
             _ => throw new InvariantBrokenException($"Unknown group type {type}."),
         };
 }

@@ -75,10 +75,8 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         {
             ConfigResourceType.Topic => DescribeTopic(image, resource, wanted, includeSynonyms, includeDocumentation),
             ConfigResourceType.Broker => DescribeBroker(image, resource, wanted, includeSynonyms, includeDocumentation),
-            ConfigResourceType.BrokerLogger or ConfigResourceType.ClientMetrics or ConfigResourceType.Group => new()
-            {
-                Resource = resource,
-            },
+            ConfigResourceType.Group => DescribeGroup(image, resource, wanted, includeSynonyms, includeDocumentation),
+            ConfigResourceType.BrokerLogger or ConfigResourceType.ClientMetrics => new() { Resource = resource },
             _ => Failed(resource, ErrorCode.InvalidRequest, $"Unsupported resource type: {(sbyte)resource.Type}"),
         };
     }
@@ -103,6 +101,24 @@ public sealed class ConfigDescriber(ConfigLookup lookup)
         }
 
         return new() { Resource = resource, Configs = TopicEntries(image, topic, wanted, synonyms, documentation) };
+    }
+
+    private ConfigDescription DescribeGroup(
+        MetadataImage image,
+        ConfigResource resource,
+        HashSet<string>? wanted,
+        bool synonyms,
+        bool documentation
+    )
+    {
+        if (resource.Name.Length == 0)
+            return Failed(resource, ErrorCode.InvalidRequest, "The group id must not be empty.");
+        var entries =
+            from definition in GroupConfigs.Registry.Definitions
+            where wanted is null || wanted.Contains(definition.Name)
+            let all = lookup.GroupCandidates(image, image.ConfigsOfGroup(resource.Name), definition)
+            select Entry(definition, new(all[0].Value, all[0].Source), false, synonyms ? all : [], documentation);
+        return new() { Resource = resource, Configs = [.. entries] };
     }
 
     private ImmutableArray<DescribedConfig> TopicEntries(

@@ -26,6 +26,7 @@ public readonly record struct EffectiveConfig(string? Value, ConfigSource Source
 public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
 {
     private readonly ConditionalWeakTable<TopicImage, CachedTopicSettings> _topicSettings = [];
+    private readonly ConditionalWeakTable<ImmutableSortedDictionary<string, string>, GroupSettings> _groupSettings = [];
 
     /// <summary>The broker that configs are resolved for.</summary>
     public NodeId Broker => broker;
@@ -131,6 +132,34 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         if (DefaultOf(definition) is { } value)
             candidates.Add(new(definition.Name, value, ConfigSource.Default));
         return candidates.ToImmutable();
+    }
+
+    /// <summary>
+    /// Returns a group's parsed configs. The broker configs that they depend on are static, so they are cached.
+    /// </summary>
+    public GroupSettings GroupSettings(MetadataImage image, string groupId) =>
+        _groupSettings.GetOrAdd(
+            image.ConfigsOfGroup(groupId),
+            static (own, lookup) => new GroupSettings(own, name => lookup.BrokerValue(MetadataImage.Empty, name)),
+            this
+        );
+
+    /// <summary>Returns the effective value of a broker config, or null if there is no such config.</summary>
+    public string? BrokerValue(MetadataImage image, string name) =>
+        BrokerConfigs.Registry.TryFind(name, out var definition) ? BrokerConfig(image, definition).Value : null;
+
+    /// <summary>Returns the candidates for a group config's value. The first is effective.</summary>
+    internal ImmutableArray<ConfigCandidate> GroupCandidates(
+        MetadataImage image,
+        ImmutableSortedDictionary<string, string> own,
+        ConfigDefinition definition
+    )
+    {
+        // A group inherits from broker configs as a topic does.
+        var inherited = TopicCandidates(image, topic: null, definition);
+        return own.TryGetValue(definition.Name, out var set)
+            ? [new(definition.Name, set.Trim(), ConfigSource.GroupOverride), .. inherited]
+            : inherited;
     }
 
     private string? DefaultOf(ConfigDefinition definition) =>

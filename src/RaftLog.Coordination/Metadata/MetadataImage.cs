@@ -80,6 +80,13 @@ public sealed record MetadataImage
     /// <summary>The configs set dynamically for all brokers.</summary>
     public ImmutableSortedDictionary<string, string> DefaultBrokerConfigs { get; internal init; } = NoConfigs;
 
+    /// <summary>The configs of the groups that set any, by group id.</summary>
+    public ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, string>> GroupConfigs
+    {
+        get;
+        internal init;
+    } = ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<string, string>>(StringComparer.Ordinal);
+
     /// <summary>The users that have SCRAM credentials, by name.</summary>
     public ImmutableSortedDictionary<string, UserImage> Users { get; internal init; } =
         ImmutableSortedDictionary.Create<string, UserImage>(StringComparer.Ordinal);
@@ -160,4 +167,8 @@ public sealed record MetadataImage
     /// <summary>A config set dynamically for one broker, or null.</summary>
     public string? FindBrokerConfig(NodeId broker, string name) =>
         BrokerConfigs.TryGetValue(broker.Value, out var configs) ? configs.GetValueOrDefault(name) : null;
+
+    /// <summary>Returns the configs that a group sets.</summary>
+    public ImmutableSortedDictionary<string, string> ConfigsOfGroup(string groupId) =>
+        GroupConfigs.GetValueOrDefault(groupId, NoConfigs);
 }

@@ -25,6 +25,7 @@ internal static class MetadataReplay
             ConfirmTopicDeletionsRecord r => Confirm(image, r.Node, r.TopicIds),
             SetTopicConfigsRecord r => SetTopicConfigs(image, r),
             SetBrokerConfigsRecord r => SetBrokerConfigs(image, r),
+            SetGroupConfigsRecord r => SetGroupConfigs(image, r),
             AllocateProducerIdsRecord r => Allocate(image, r),
             RetainDeletedTopicRecord r => Retain(image, r.Topic),
             PartitionStatesRecord r => PartitionReplay.Apply(image, r),
@@ -180,6 +181,13 @@ internal static class MetadataReplay
                 ? image.BrokerConfigs.Remove(record.Node.Value)
                 : image.BrokerConfigs.SetItem(record.Node.Value, after),
         };
+    }
+
+    private static MetadataImage SetGroupConfigs(MetadataImage image, SetGroupConfigsRecord record)
+    {
+        var others = image.GroupConfigs.Remove(record.GroupId);
+        var after = WithChanges(image.ConfigsOfGroup(record.GroupId), record.Changes);
+        return image with { GroupConfigs = after.IsEmpty ? others : others.Add(record.GroupId, after) };
     }
 
     private static MetadataImage Allocate(MetadataImage image, AllocateProducerIdsRecord record)

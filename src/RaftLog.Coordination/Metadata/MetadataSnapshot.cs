@@ -43,6 +43,8 @@ internal static class MetadataSnapshot
         AddConfigs(records, NodeId.None, image.DefaultBrokerConfigs);
         foreach (var (node, configs) in image.BrokerConfigs)
             AddConfigs(records, new NodeId(node), configs);
+        foreach (var (groupId, configs) in image.GroupConfigs)
+            records.Add(new SetGroupConfigsRecord(groupId, Changes(configs)));
         foreach (var topic in image.TopicsByName.Values)
         {
             var partitions = topic.Partitions.Select(static partition => partition.InitialVoters);

@@ -12,6 +12,7 @@ public class ConfigDefinitionTests
         "compression.lz4.level",
         "compression.zstd.level",
         "delete.retention.ms",
+        "errors.deadletterqueue.group.enable",
         "file.delete.delay.ms",
         "flush.messages",
         "flush.ms",
@@ -45,11 +46,16 @@ public class ConfigDefinitionTests
     ];
 
     [Fact]
-    public void Every_kafka_topic_config_is_there_and_only_one_of_our_own()
+    public void Every_kafka_topic_config_is_there_with_our_own()
     {
         var names = TopicConfigs.Registry.Definitions.Select(static d => d.Name);
 
-        Assert.Equal(KafkaTopicConfigs.Append("raftlog.durability").Order(StringComparer.Ordinal), names);
+        Assert.Equal(
+            KafkaTopicConfigs
+                .Concat(["raftlog.durability", "raftlog.share.scheduling.enable"])
+                .Order(StringComparer.Ordinal),
+            names
+        );
     }
 
     [Fact]

@@ -177,7 +177,6 @@ public class ConfigDescriberTests
     [Theory]
     [InlineData(ConfigResourceType.BrokerLogger)]
     [InlineData(ConfigResourceType.ClientMetrics)]
-    [InlineData(ConfigResourceType.Group)]
     public void Other_resources_are_empty_rather_than_errors(ConfigResourceType type)
     {
         var description = Describe(WithTopic(), new(type, "1"), null);

@@ -167,7 +167,7 @@ public sealed class RecordTests
     }
 
     [Theory]
-    [InlineData("000a" + "000167" + "00016d")]
+    [InlineData("0013" + "000167" + "00016d")]
     [InlineData("00ff" + "0001")]
     [InlineData("00")]
     [InlineData("")]

@@ -148,7 +148,7 @@ public class ClusterTests
             newer.Result[0].Message
         );
         Assert.Empty(newer.Records);
-        var unknown = machine.DecideUpdateFeatures([new("share.version", 1)], false).Result[0];
+        var unknown = machine.DecideUpdateFeatures([new("streams.version", 1)], false).Result[0];
         Assert.Equal(ErrorCode.InvalidUpdateVersion, unknown.Error);
         Assert.Single(machine.DecideUpdateFeatures([new("group.version", 0)], false).Records);
         Assert.Equal(

@@ -83,6 +83,10 @@ public class MetadataRecordCodecTests
             new(new("alice"), QuotaName.Default, null),
             [new(QuotaKeys.ProducerByteRate, 1024), new(QuotaKeys.RequestPercentage, null)]
         ),
+        new SetGroupConfigsRecord(
+            "mailers",
+            [new("share.delivery.count.limit", "3"), new("share.isolation.level", null)]
+        ),
     ];
 
     private static ReportedState State(int leader, int epoch) =>

@@ -87,6 +87,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     {
         if (request.GroupId.Length == 0)
             return ErrorCode.InvalidGroupId;
+        if (context.FindShare(request.GroupId) is not null)
+            return ErrorCode.InconsistentGroupProtocol;
         return
             request.SessionTimeoutMs < context.Settings.SessionTimeoutMsMin
             || request.SessionTimeoutMs > context.Settings.SessionTimeoutMsMax

@@ -7,15 +7,15 @@ internal sealed class ConsumerTimers(GroupContext context)
 {
     /// <summary>Restarts the member's session timer.</summary>
     internal void RestartSessionTimer(ConsumerGroup group, ConsumerMember member, in DecisionTime now) =>
-        Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(member), now);
+        Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(group, member), now);
 
     /// <summary>
     /// The timeout that expired for a member removed for this reason; 0 if the reason is not a timeout.
     /// </summary>
-    internal int WaitedMs(ConsumerMember member, GroupRebalanceReason reason) =>
+    internal int WaitedMs(ConsumerGroup group, ConsumerMember member, GroupRebalanceReason reason) =>
         reason switch
         {
-            GroupRebalanceReason.MemberExpired => SessionTimeoutMs(member),
+            GroupRebalanceReason.MemberExpired => SessionTimeoutMs(group, member),
             GroupRebalanceReason.RevocationTimedOut
             or GroupRebalanceReason.RejoinTimedOut
             or GroupRebalanceReason.SyncTimedOut => member.Metadata.RebalanceTimeoutMs,
@@ -65,8 +65,10 @@ internal sealed class ConsumerTimers(GroupContext context)
         StopAllButSession(group, memberId);
     }
 
-    private int SessionTimeoutMs(ConsumerMember member) =>
-        member.Metadata.Classic?.SessionTimeoutMs ?? context.Settings.Consumer.SessionTimeoutMs;
+    private int SessionTimeoutMs(ConsumerGroup group, ConsumerMember member) =>
+        member.Metadata.Classic?.SessionTimeoutMs
+        ?? context.SettingsOf(group.Id).ConsumerSessionTimeoutMs
+        ?? context.Settings.Consumer.SessionTimeoutMs;
 
     private void Set(
         ConsumerGroup group,

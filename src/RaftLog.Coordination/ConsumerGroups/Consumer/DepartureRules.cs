@@ -28,7 +28,7 @@ internal sealed class DepartureRules(
             timers.Stop(group, member.Id);
             context.Observer.MemberLeft(
                 MemberIdentity.Of(group, member),
-                new MemberDeparture(reason, timers.WaitedMs(member, reason)),
+                new MemberDeparture(reason, timers.WaitedMs(group, member, reason)),
                 group.MembersCount
             );
         }

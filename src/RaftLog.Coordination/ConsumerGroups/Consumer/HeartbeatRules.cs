@@ -322,7 +322,8 @@ internal sealed class HeartbeatRules(
     /// </summary>
     private int HeartbeatIntervalOf(ConsumerGroup group, ConsumerMember member)
     {
-        var usual = context.Settings.Consumer.HeartbeatIntervalMs;
+        var usual = context.SettingsOf(group.Id).ConsumerHeartbeatIntervalMs
+            ?? context.Settings.Consumer.HeartbeatIntervalMs;
         return member.Current.Assigned.Count == 0 && IsAwaitingTopic(group, member)
             ? Math.Min(usual, AwaitingTopicIntervalMs)
             : usual;

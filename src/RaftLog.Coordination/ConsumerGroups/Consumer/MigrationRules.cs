@@ -26,6 +26,8 @@ internal sealed class MigrationRules(
     internal GroupRequestError? TryBegin(string groupId, in DecisionTime now, out ConsumerGroup? group)
     {
         group = null;
+        if (context.FindShare(groupId) is not null)
+            return new GroupRequestError(ErrorCode.GroupIdNotFound, $"Group {groupId} is not a consumer group.");
         if (context.FindClassic(groupId) is not { State: not ClassicGroupState.Empty } classic)
         {
             // An empty classic group is replaced, not upgraded. This includes groups with only offsets or pending

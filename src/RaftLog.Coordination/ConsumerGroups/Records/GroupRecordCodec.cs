@@ -75,6 +75,7 @@ public static class GroupRecordCodec
                 },
                 Wire(pattern.Resolved, ConsumerGroupRecordCodec.WireOf)
             ),
+            ShareRecord { Key: var (type, key) } share => Pair(type, key, share.Value),
             _ => throw new InvariantBrokenException($"Cannot serialize a record of type {record?.GetType().Name}."),
         };
 
@@ -100,7 +101,7 @@ public static class GroupRecordCodec
             LegacyOffsetType => ReadLegacyOffset(body, value),
             OffsetType => ReadOffset(body, value),
             ClassicGroupType => ReadClassicGroup(body, value),
-            ConsumerGroupType => ReadConsumer<ConsumerGroupMetadataKey, ConsumerGroupMetadataValue>(
+            ConsumerGroupType => ReadPair<ConsumerGroupMetadataKey, ConsumerGroupMetadataValue>(
                 body,
                 value,
                 static (key, stored) =>
@@ -109,7 +110,7 @@ public static class GroupRecordCodec
                         stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
                     )
             ),
-            ConsumerMemberType => ReadConsumer<ConsumerGroupMemberMetadataKey, ConsumerGroupMemberMetadataValue>(
+            ConsumerMemberType => ReadPair<ConsumerGroupMemberMetadataKey, ConsumerGroupMemberMetadataValue>(
                 body,
                 value,
                 static (key, stored) =>
@@ -119,13 +120,13 @@ public static class GroupRecordCodec
                         stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
                     )
             ),
-            TargetEpochType => ReadConsumer<
+            TargetEpochType => ReadPair<
                 ConsumerGroupTargetAssignmentMetadataKey,
                 ConsumerGroupTargetAssignmentMetadataValue
             >(body, value, static (key, stored) =>
                 new TargetEpochRecord(key.GroupId, stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored))
             ),
-            TargetAssignmentType => ReadConsumer<
+            TargetAssignmentType => ReadPair<
                 ConsumerGroupTargetAssignmentMemberKey,
                 ConsumerGroupTargetAssignmentMemberValue
             >(body, value, static (key, stored) =>
@@ -135,7 +136,7 @@ public static class GroupRecordCodec
                     stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
                 )
             ),
-            CurrentAssignmentType => ReadConsumer<
+            CurrentAssignmentType => ReadPair<
                 ConsumerGroupCurrentMemberAssignmentKey,
                 ConsumerGroupCurrentMemberAssignmentValue
             >(body, value, static (key, stored) =>
@@ -145,7 +146,7 @@ public static class GroupRecordCodec
                     stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
                 )
             ),
-            ResolvedPatternType => ReadConsumer<ConsumerGroupRegularExpressionKey, ConsumerGroupRegularExpressionValue>(
+            ResolvedPatternType => ReadPair<ConsumerGroupRegularExpressionKey, ConsumerGroupRegularExpressionValue>(
                 body,
                 value,
                 static (key, stored) =>
@@ -155,7 +156,7 @@ public static class GroupRecordCodec
                         stored is null ? null : ConsumerGroupRecordCodec.StoredOf(stored)
                     )
             ),
-            _ => null,
+            var type => ShareRecord.Read(type, body, value),
         };
     }
 
@@ -268,7 +269,7 @@ public static class GroupRecordCodec
             : null;
     }
 
-    private static GroupRecord? ReadConsumer<TKey, TValue>(
+    internal static GroupRecord? ReadPair<TKey, TValue>(
         ReadOnlyMemory<byte> keyBytes,
         byte[]? value,
         Func<TKey, TValue?, GroupRecord> make

@@ -39,6 +39,14 @@ internal static class ClusterDecisions
                     image.FeaturesEpoch + 3
                 )
             );
+        if (formatLevelMax >= ClusterFeatures.SharesLevel)
+            records = records.Add(
+                new FeatureLevelRecord(
+                    ClusterFeatures.ShareVersion,
+                    ClusterFeatures.ShareVersionLevel,
+                    image.FeaturesEpoch + 4
+                )
+            );
         return new(voters.IsEmpty ? records : records.Add(new MetadataVotersRecord(voters)), MetadataResult.Done);
     }
 
@@ -172,16 +180,19 @@ internal static class ClusterDecisions
 
     private static FeatureUpdateResult CheckFeature(MetadataImage image, FeatureUpdate update)
     {
-        if (
-            update is { Name: ClusterFeatures.TransactionVersion, Level: > 0 }
-            && image.FormatLevel < ClusterFeatures.TransactionsLevel
-        )
+        var (formatLevel, subject) = update.Name switch
+        {
+            ClusterFeatures.TransactionVersion => (ClusterFeatures.TransactionsLevel, "transactions"),
+            ClusterFeatures.ShareVersion => (ClusterFeatures.SharesLevel, "share groups"),
+            _ => (0, ""),
+        };
+        if (update.Level > 0 && image.FormatLevel < formatLevel)
         {
             var behind = image
-                .Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.TransactionsLevel)
+                .Brokers.Values.Where(broker => broker.FormatLevelMax < formatLevel)
                 .Select(static broker => broker.Id);
             var reason =
-                $"not every broker supports transactions. First upgrade or unregister these brokers: {string.Join(", ", behind)}";
+                $"not every broker supports {subject}. First upgrade or unregister these brokers: {string.Join(", ", behind)}";
             return new(
                 update.Name,
                 ErrorCode.InvalidUpdateVersion,

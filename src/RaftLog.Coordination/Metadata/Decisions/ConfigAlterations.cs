@@ -15,6 +15,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup)
 {
     private readonly List<MetadataRecord> _records = [];
+    private readonly GroupConfigRules _groups = new(image, lookup);
 
     public Decision<ImmutableArray<AlterConfigsResult>> Alter(
         ImmutableArray<ResourceAlterations> requests,
@@ -123,11 +124,10 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             .ToList();
         if (nulls.Count > 0)
         {
-            var kind = target.Resource.Type == ConfigResourceType.Topic ? "topic" : "broker";
             return Reject(
                 target,
                 ErrorCode.InvalidConfig,
-                $"Null value not supported for {kind} configs: {string.Join(",", nulls)}"
+                $"Null value not supported for {target.Kind} configs: {string.Join(",", nulls)}"
             );
         }
 
@@ -164,12 +164,16 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         return new(target.Resource);
     }
 
-    private static AlterConfigsResult? Check(
+    private AlterConfigsResult? Check(
         Target target,
         ImmutableSortedDictionary<string, string> after,
         ImmutableArray<ConfigChange>.Builder changes
     )
     {
+        if (target.IsGroup)
+            return _groups.Check(after, changes) is { } invalid
+                ? Reject(target, ErrorCode.InvalidConfig, invalid)
+                : null;
         if (target.Topic is { } topic)
         {
             return TopicConfigRules.Check(after, topic.IsInternal) is { } wrongTopic
@@ -229,6 +233,11 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
                 return null;
             case ConfigResourceType.Broker:
                 return FindBroker(resource, out target);
+            case ConfigResourceType.Group when _groups.CheckGroup(resource.Name, _records.Count) is { } problem:
+                return Reject(resource, ErrorCode.InvalidRequest, problem);
+            case ConfigResourceType.Group:
+                target = new(resource, GroupConfigs.Registry, image.ConfigsOfGroup(resource.Name), null, NodeId.None);
+                return null;
             default:
                 return Reject(resource, ErrorCode.InvalidRequest, $"Unknown resource type {(sbyte)resource.Type}");
         }
@@ -293,7 +302,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
 
     private static AlterConfigsResult Unknown(Target target, string name)
     {
-        if (target.Topic is null && TuningConfigs.IsRejected(name))
+        if (target.Resource.Type == ConfigResourceType.Broker && TuningConfigs.IsRejected(name))
         {
             return Reject(
                 target,
@@ -302,11 +311,10 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             );
         }
 
-        var kind = target.Topic is null ? "broker" : "topic";
         return Reject(
             target,
             ErrorCode.InvalidConfig,
-            $"Unknown {kind} config name: {name}{target.Registry.SuggestionFor(name)}"
+            $"Unknown {target.Kind} config name: {name}{target.Registry.SuggestionFor(name)}"
         );
     }
 
@@ -325,7 +333,13 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         NodeId Node
     )
     {
+        public bool IsGroup => Resource.Type == ConfigResourceType.Group;
+
+        public string Kind => Resource.Type.ToString().ToLowerInvariant();
+
         public MetadataRecord RecordOf(ImmutableArray<ConfigChange> changes) =>
-            Topic is null ? new SetBrokerConfigsRecord(Node, changes) : new SetTopicConfigsRecord(Topic.Id, changes);
+            IsGroup ? new SetGroupConfigsRecord(Resource.Name, changes)
+            : Topic is null ? new SetBrokerConfigsRecord(Node, changes)
+            : new SetTopicConfigsRecord(Topic.Id, changes);
     }
 }

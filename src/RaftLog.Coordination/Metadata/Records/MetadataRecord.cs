@@ -76,6 +76,9 @@ public enum MetadataRecordType
 
     /// <summary><see cref="SetQuotasRecord"/></summary>
     SetQuotas = 23,
+
+    /// <summary><see cref="SetGroupConfigsRecord"/></summary>
+    SetGroupConfigs = 48,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

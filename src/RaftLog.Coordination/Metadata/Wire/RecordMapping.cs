@@ -13,7 +13,7 @@ internal static class RecordMapping
     /// </summary>
     public const short WrittenVersion = 0;
 
-    public static bool IsKnown(uint type) => type is >= 1 and <= (uint)MetadataRecordType.SetQuotas;
+    public static bool IsKnown(uint type) => type >= 1 && Enum.IsDefined((MetadataRecordType)type);
 
     public static IWireMessage ToLayout(MetadataRecord record)
     {
@@ -55,6 +55,8 @@ internal static class RecordMapping
                         }),
                     ],
                 };
+            case SetGroupConfigsRecord r:
+                return SetGroupConfigsLayout.Of(r);
             case SetBrokerConfigsRecord r:
                 return new SetBrokerConfigsLayout
                 {
@@ -131,6 +133,8 @@ internal static class RecordMapping
                 return FromLayout(Keep(ConfirmTopicDeletionsLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.SetTopicConfigs:
                 return FromLayout(Keep(SetTopicConfigsLayout.Read(ref reader, version), out layout));
+            case MetadataRecordType.SetGroupConfigs:
+                return Keep(SetGroupConfigsLayout.Read(ref reader, version), out layout).ToRecord();
             case MetadataRecordType.SetBrokerConfigs:
                 return FromLayout(Keep(SetBrokerConfigsLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.AllocateProducerIds:

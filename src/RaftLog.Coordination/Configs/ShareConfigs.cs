@@ -1,0 +1,76 @@
+using static RaftLog.Coordination.Configs.Define;
+
+namespace RaftLog.Coordination.Configs;
+
+/// <summary>The broker and topic configs that concern share groups.</summary>
+public static class ShareConfigs
+{
+    /// <summary>The topic config <c>errors.deadletterqueue.group.enable</c>.</summary>
+    public const string TopicAcceptsDeadLetters = "errors.deadletterqueue.group.enable";
+
+    /// <summary>The topic config <c>raftlog.share.scheduling.enable</c>.</summary>
+    public const string TopicSchedulingEnable = "raftlog.share.scheduling.enable";
+
+    /// <summary>The broker config <c>errors.deadletterqueue.topic.name.prefix</c>.</summary>
+    public const string DeadLetterPrefix = "errors.deadletterqueue.topic.name.prefix";
+
+    /// <summary>The broker config <c>errors.deadletterqueue.auto.create.topics.enable</c>.</summary>
+    public const string DeadLetterAutoCreate = "errors.deadletterqueue.auto.create.topics.enable";
+
+    internal const string MembersMax = "group.share.max.size";
+    internal const string SessionsMax = "group.share.max.share.sessions";
+    internal const string WaitingMax = "raftlog.share.partition.max.waiting.records";
+
+    internal static ConfigDefinition[] OfTopics() =>
+        [
+            Boolean(
+                TopicAcceptsDeadLetters,
+                false,
+                "Whether brokers may write share groups' dead letters to this topic."
+            ),
+            Boolean(
+                TopicSchedulingEnable,
+                false,
+                "Whether share groups receive a record only at the time in its raftlog-deliver-at header. RaftLog only."
+            ),
+        ];
+
+    internal static ConfigDefinition[] OfBrokers() =>
+        [
+            .. DefaultAndBounds(GroupConfigs.ShareHeartbeatIntervalMs, 5000, 15_000),
+            .. DefaultAndBounds(GroupConfigs.ShareSessionTimeoutMs, 45_000, 60_000),
+            .. DefaultAndBounds(GroupConfigs.ShareLockDurationMs, 15_000, 60_000),
+            .. DefaultAndBounds(GroupConfigs.ShareDeliveryCountLimit, 2, 10),
+            .. DefaultAndBounds(GroupConfigs.ShareRecordLocksMax, 100, 4000),
+            Int(MembersMax, 200, "The maximum number of members of a share group.", 1, 1000),
+            Int(SessionsMax, 2000, "The maximum number of share sessions on a broker.", 1),
+            Int(
+                WaitingMax,
+                100_000,
+                "The number of delayed records in a partition at which share groups stop reading further. RaftLog only.",
+                1,
+                1_000_000
+            ),
+            Text(DeadLetterPrefix, "dlq.", "The prefix that the names of dead-letter topics must have. May be empty.")
+                .Dynamic(),
+            Boolean(DeadLetterAutoCreate, false, "Whether brokers create a missing dead-letter topic.").Dynamic(),
+        ];
+
+    private static ConfigDefinition[] DefaultAndBounds(string name, int lowest, int highest)
+    {
+        var config = GroupConfigs.Registry.Definitions.First(definition => definition.Name == name);
+        return
+        [
+            WithSameRange(
+                $"group.{name}",
+                GroupSettings.ParseInt(config.Default),
+                $"The default of the group config {name}. {config.Documentation}"
+            ),
+            WithSameRange(GroupConfigs.BoundOf(name, "min"), lowest, $"The lowest {name} that a group may set."),
+            WithSameRange(GroupConfigs.BoundOf(name, "max"), highest, $"The highest {name} that a group may set."),
+        ];
+
+        ConfigDefinition WithSameRange(string brokerName, int value, string documentation) =>
+            Int(brokerName, value, documentation, config.Minimum, config.Maximum);
+    }
+}
