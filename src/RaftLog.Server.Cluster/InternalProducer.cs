@@ -14,9 +14,11 @@ namespace RaftLog.Server.Cluster;
 /// <remarks>
 /// Wire format:
 /// <code>
-/// request   topic id : uuid | partition : int32 | count : int32 | count x { milliseconds since 1970 : int64 | value : compact bytes }
-/// response  status : int8, see <see cref="ProduceStatus"/>
+/// request   topic id : uuid | partition : int32 | count : int32 | count x { milliseconds since 1970 : int64 | value :
+/// compact bytes } response  status : int8, see <see cref="ProduceStatus"/>
 /// </code>
+/// <see cref="PeerCallKind.AppendOwnBatch"/> carries one record batch after the partition, for records with keys or
+/// headers.
 /// </remarks>
 internal sealed class InternalProducer(
     IClusterMetadata cluster,
@@ -25,20 +27,83 @@ internal sealed class InternalProducer(
     PayloadPool payloads
 )
 {
+    /// <summary>The most that a batch may hold after decompression.</summary>
+    internal const int DecompressedBytesMax = 128 << 20;
+
+    private const int PartitionBytes = 16 + 4;
+
     /// <summary>Appends the records in order, as one batch.</summary>
     /// <returns>
     /// Null once the records are committed, otherwise the failure reason. A failed attempt may still have written them.
     /// </returns>
-    internal async Task<string?> AppendAsync(
+    internal Task<string?> AppendAsync(
         string topicName,
         IReadOnlyList<InternalRecord> records,
+        CancellationToken cancellationToken
+    ) =>
+        AppendAsync(
+            topicName,
+            cluster.SelfId.Value,
+            BatchOf(records),
+            PeerCallKind.AppendOwnRecords,
+            group => Write(group, records),
+            cancellationToken
+        );
+
+    /// <summary>Appends a complete batch to partition <paramref name="selector"/> modulo the partition count.</summary>
+    /// <returns>Null once the batch is committed, otherwise the failure reason.</returns>
+    internal Task<string?> AppendBatchAsync(
+        string topicName,
+        int selector,
+        byte[] batch,
+        CancellationToken cancellationToken
+    ) =>
+        AppendAsync(
+            topicName,
+            selector,
+            batch,
+            PeerCallKind.AppendOwnBatch,
+            group => Write(group, batch),
+            cancellationToken
+        );
+
+    /// <summary>Handles <see cref="PeerCallKind.AppendOwnBatch"/>.</summary>
+    /// <exception cref="InvalidDataException">The request is malformed.</exception>
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleBatchAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
+    {
+        var rules = BatchValidationRules.Default(nowMs: 0) with
+        {
+            TimestampAfterMaxMs = long.MaxValue,
+            BatchBytesMax = request.Length,
+            DecompressedBytesMax = DecompressedBytesMax,
+        };
+        if (
+            request.Length < PartitionBytes
+            || BatchValidator.Validate(request.Span[PartitionBytes..], rules, out _) != BatchValidationResult.Valid
+        )
+            throw new InvalidDataException("Malformed append request: the record batch is invalid.");
+        var reader = new KafkaReader(request);
+        var group = new RaftGroupId(reader.ReadUuid(), reader.ReadInt32());
+        return new[] { (byte)await AppendLocallyAsync(group, request[PartitionBytes..], cancellationToken) };
+    }
+
+    private async Task<string?> AppendAsync(
+        string topicName,
+        int selector,
+        byte[] batch,
+        PeerCallKind kind,
+        Func<RaftGroupId, ReadOnlyMemory<byte>> requestFor,
         CancellationToken cancellationToken
     )
     {
         var image = cluster.Image;
         if (!image.TryGetTopic(topicName, out var topic))
             return "the topic does not exist";
-        var partition = topic.Partitions[cluster.SelfId.Value % topic.Partitions.Length];
+        var partition = topic.Partitions[selector % topic.Partitions.Length];
         var group = topic.GroupOf(partition.Index);
         try
         {
@@ -46,8 +111,8 @@ internal sealed class InternalProducer(
             // no leaders to its controller.
             var isLocalLeader = partitions.TryGet(group, out var replica) && replica.Status.IsLeader;
             var status = isLocalLeader
-                ? await AppendLocallyAsync(group, records, cancellationToken)
-                : await CallAsync(partition.Leader, group, records, cancellationToken);
+                ? await AppendLocallyAsync(group, batch, cancellationToken)
+                : await CallAsync(partition.Leader, kind, requestFor(group), cancellationToken);
             return status == ProduceStatus.Ok ? null : $"partition {partition.Index} returned {status}";
         }
         catch (PeerCallException e)
@@ -65,49 +130,60 @@ internal sealed class InternalProducer(
     )
     {
         var (group, records) = Read(request);
-        return new[] { (byte)await AppendLocallyAsync(group, records, cancellationToken) };
+        return new[] { (byte)await AppendLocallyAsync(group, BatchOf(records), cancellationToken) };
     }
 
     private async Task<ProduceStatus> CallAsync(
         NodeId leader,
-        RaftGroupId group,
-        IReadOnlyList<InternalRecord> records,
+        PeerCallKind kind,
+        ReadOnlyMemory<byte> request,
         CancellationToken cancellationToken
     )
     {
         if (leader.IsNone)
             return ProduceStatus.NotLeader;
-        var response = await peers.CallAsync(
-            leader,
-            (byte)PeerCallKind.AppendOwnRecords,
-            Write(group, records),
-            cancellationToken
-        );
+        var response = await peers.CallAsync(leader, (byte)kind, request, cancellationToken);
         return response.Length == 1 ? (ProduceStatus)response.Span[0] : ProduceStatus.StorageError;
     }
 
     private async Task<ProduceStatus> AppendLocallyAsync(
         RaftGroupId group,
-        IReadOnlyList<InternalRecord> records,
+        ReadOnlyMemory<byte> records,
         CancellationToken cancellationToken
     )
     {
         if (!partitions.TryGet(group, out var partition))
             return ProduceStatus.NotLeader;
-        var builder = new RecordBatchBuilder();
-        foreach (var (timestampMs, value) in records)
-            builder.Append(timestampMs, null, value);
         var appended = new AppendObserver();
         var batch = new ProducedBatch
         {
-            Payload = builder.ToPayload(payloads),
-            RecordSpan = builder.Count,
+            Payload = payloads.Copy(records.Span),
+            RecordSpan = new RecordBatchHeader(records.Span).RecordsCount,
             ProducerId = RecordBatchHeader.NoProducerId,
             ProducerEpoch = -1,
             BaseSequence = -1,
         };
         partition.Produce(batch, AckLevel.Quorum, appended, 0);
         return await appended.Status.WaitAsync(cancellationToken);
+    }
+
+    private static byte[] BatchOf(IReadOnlyList<InternalRecord> records)
+    {
+        var builder = new RecordBatchBuilder();
+        foreach (var (timestampMs, value) in records)
+            builder.Append(timestampMs, null, value);
+        return builder.ToArray();
+    }
+
+    private static ReadOnlyMemory<byte> Write(RaftGroupId group, byte[] batch)
+    {
+        var output = new ArrayBufferWriter<byte>(PartitionBytes + batch.Length);
+        var writer = new KafkaWriter(output);
+        writer.WriteUuid(group.TopicId);
+        writer.WriteInt32(group.Partition);
+        writer.WriteRaw(batch);
+        writer.Complete();
+        return output.WrittenMemory;
     }
 
     private static ReadOnlyMemory<byte> Write(RaftGroupId group, IReadOnlyList<InternalRecord> records)

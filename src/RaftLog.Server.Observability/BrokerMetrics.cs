@@ -64,6 +64,7 @@ public sealed class BrokerMetrics
             ? new KafkaNamedMetrics(factory, Topics, Connections, options.PerPartition)
             : null;
         Groups = new GroupMetrics(factory, Registry, options.PerPartition, KafkaNames);
+        Shares = new ShareMetrics(factory, Registry, options.PerPartition);
         Transactions = new TransactionMetrics(factory, Registry);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
 
@@ -115,6 +116,8 @@ public sealed class BrokerMetrics
 
     /// <summary>Consumer groups.</summary>
     public GroupMetrics Groups { get; }
+
+    internal ShareMetrics Shares { get; }
 
     /// <summary>File descriptors, memory and the disk reserve.</summary>
     internal ResourceMetrics Resources { get; }

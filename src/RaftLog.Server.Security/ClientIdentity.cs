@@ -52,6 +52,11 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     internal string? Id { get; private set; }
 
     /// <summary>
+    /// Called once after the connection has closed. Add callbacks only while a request is being dispatched.
+    /// </summary>
+    internal Action? Disconnected { get; set; }
+
+    /// <summary>
     /// The key for rate-limiting log lines about this client. Omits the parts that change with each connection: the
     /// port and the client id's numeric suffix. Unauthenticated clients are keyed by address only, so that they cannot
     /// flood the log by varying their names.

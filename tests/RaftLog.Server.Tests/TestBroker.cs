@@ -20,6 +20,7 @@ using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Shares;
 using RaftLog.Server.KafkaApi.Connections;
 using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.KafkaApi.Quotas;
@@ -131,6 +132,13 @@ internal sealed class TestBroker
             Logger = NullLogger.Instance,
         };
         Groups = new GroupCoordinator(coordinators, new TestGroupObserver());
+        _host.ServeShareGroups(
+            new ShareHost(
+                Cluster,
+                new InternalProducer(Cluster, this, new NoPeerCalls(), Payloads),
+                TimeProvider.System
+            )
+        );
         Handlers = new HandlerServices
         {
             Cluster = Cluster,
@@ -143,6 +151,7 @@ internal sealed class TestBroker
             Blocking = this,
             Quorum = this,
             Groups = Groups,
+            Shares = new(coordinators, Groups, new NoPeerCalls(), TimeProvider.System),
             Transactions = TestTransactions.ServiceOf(coordinators, Groups),
             LogDirectories = this,
             Transfers = new LeadershipTransfers(Cluster.SelfId, this, new NoPeerCalls(), TimeProvider.System),

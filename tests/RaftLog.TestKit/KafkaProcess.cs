@@ -42,6 +42,9 @@ internal sealed class KafkaProcess(string kafka) : IAsyncDisposable
                 "transaction.state.log.replication.factor=1",
                 "transaction.state.log.min.isr=1",
                 "transaction.state.log.num.partitions=1",
+                "share.coordinator.state.topic.replication.factor=1",
+                "share.coordinator.state.topic.min.isr=1",
+                "share.coordinator.state.topic.num.partitions=1",
                 .. properties,
             ]
         );

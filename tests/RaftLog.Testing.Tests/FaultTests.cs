@@ -197,7 +197,9 @@ public sealed class FaultTests
             broker.Faults.FailNext("Produce", "NOT_LEADER_OR_FOLLOWERS")
         );
 
-        Assert.Throws<ArgumentException>(() => broker.Faults.FailNext("ShareFetch", "NOT_LEADER_OR_FOLLOWER"));
+        Assert.Throws<ArgumentException>(() =>
+            broker.Faults.FailNext("StreamsGroupHeartbeat", "NOT_LEADER_OR_FOLLOWER")
+        );
         Assert.Contains("'Produce'", api.Message, StringComparison.Ordinal);
         Assert.Contains("'NOT_LEADER_OR_FOLLOWER'", error.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() => broker.Faults.FailNext("Produce", "NONE"));

@@ -84,7 +84,7 @@ internal sealed class LocalGroups(
     private GroupSummary Summarize(GroupSample group, long? lag) =>
         new(
             group.GroupId,
-            group.Type == GroupType.Classic ? "classic" : "consumer",
+            group.Type.ProtocolName(),
             group.StateName,
             selfId.Value,
             CanDescribe(group) ? group.Members : null,

@@ -2,7 +2,7 @@ namespace RaftLog.Server.AdminApi.Models;
 
 /// <summary>A consumer group with its members and positions.</summary>
 /// <param name="Id">The group.id.</param>
-/// <param name="Type">The group protocol: classic or consumer.</param>
+/// <param name="Type">The group protocol: classic, consumer or share.</param>
 /// <param name="State">The Kafka group state, such as Stable.</param>
 /// <param name="Coordinator">The broker id of the group coordinator.</param>
 /// <param name="Assignor">The partition assignor.</param>
@@ -48,11 +48,15 @@ internal sealed record AssignedTopic(string Topic, IReadOnlyList<int> Partitions
 /// <param name="EndOffset">The partition's high watermark.</param>
 /// <param name="Lag">The end offset minus the committed offset.</param>
 /// <param name="Member">The id of the assigned member.</param>
+/// <param name="Queue">
+/// Only in a share group, where the committed offset is the start offset and the lag counts the unfinished records.
+/// </param>
 internal sealed record GroupPosition(
     string Topic,
     int Partition,
     Int64Text? CommittedOffset,
     Int64Text? EndOffset,
     long? Lag,
-    string? Member
+    string? Member,
+    QueuePartition? Queue = null
 );

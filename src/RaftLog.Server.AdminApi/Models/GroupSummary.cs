@@ -2,7 +2,7 @@ namespace RaftLog.Server.AdminApi.Models;
 
 /// <summary>A summary of a consumer group.</summary>
 /// <param name="Id">The group.id.</param>
-/// <param name="Type">The group protocol: classic or consumer.</param>
+/// <param name="Type">The group protocol: classic, consumer or share.</param>
 /// <param name="State">The Kafka group state, such as Stable.</param>
 /// <param name="Coordinator">The broker id of the group coordinator.</param>
 /// <param name="Members">The number of members; null without Describe on the group.</param>

@@ -19,6 +19,11 @@ internal sealed record DescribedGroup(
     /// <summary>The committed offsets in topics that the caller may describe.</summary>
     internal Dictionary<TopicPartition, long> Offsets { get; } = [];
 
+    /// <summary>
+    /// A share group's partitions. The values are null where the group has not started, or without a leader.
+    /// </summary>
+    internal Dictionary<TopicPartition, (long? Lag, QueuePartition? Records)> Queues { get; } = [];
+
     /// <summary>Describes the group named in the request path.</summary>
     /// <exception cref="ApiException">
     /// The caller is not authorized, the group does not exist, or its coordinator does not respond.
@@ -33,6 +38,7 @@ internal sealed record DescribedGroup(
             throw Failed(request, ErrorCode.CoordinatorNotAvailable);
         var group = await DescribeClassicAsync(request, coordinator)
             ?? await DescribeConsumerAsync(request, coordinator)
+            ?? await ShareGroupQueries.DescribeAsync(request, coordinator)
             ?? throw NotFound(request);
 
         var kafkaRequest = new OffsetFetchRequest { GroupId = request.Name, Topics = null };
@@ -121,7 +127,7 @@ internal sealed record DescribedGroup(
         );
     }
 
-    private static bool Exists(ApiRequest request, ErrorCode error) =>
+    internal static bool Exists(ApiRequest request, ErrorCode error) =>
         error switch
         {
             ErrorCode.None => true,

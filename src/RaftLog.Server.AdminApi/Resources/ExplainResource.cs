@@ -95,6 +95,9 @@ internal static class ExplainResource
                 laterProblem ?? problem!,
                 hasRecovered: after is not null
             );
+        if (after.Type == ShareGroupQueries.Type)
+            return new QueueAnalysis(snapshot, before, after, time.GetElapsedTime(began)).Explain();
+
         var explained = new GroupAnalysis(snapshot, before, after, time.GetElapsedTime(began));
         return snapshot.ToExplanation(
             explained.Summarize,

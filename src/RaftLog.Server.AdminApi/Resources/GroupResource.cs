@@ -51,12 +51,13 @@ internal static class GroupResource
 
         // During a coordinator change, two brokers may report the same group.
         var groups = brokerPages.SelectMany(static brokerPage => brokerPage.Items).DistinctBy(static group => group.Id);
-        return query.Paging.PageOf(
+        var page = query.Paging.PageOf(
             groups,
             query.SortPositionOf,
             brokerPages.Sum(static brokerPage => brokerPage.Total),
             missing
         );
+        return await ShareGroupQueries.CompleteAsync(request, page);
     }
 
     internal static async Task<GroupDetail> GetAsync(ApiRequest request)
@@ -80,6 +81,7 @@ internal static class GroupResource
 
         var names = group
             .Offsets.Keys.Union(owners.Keys)
+            .Union(group.Queues.Keys)
             .OrderBy(static name => name.Topic, StringComparer.Ordinal)
             .ThenBy(static name => name.Partition)
             .ToList();
@@ -89,13 +91,15 @@ internal static class GroupResource
         {
             long? committed = group.Offsets.TryGetValue(name, out var offset) ? offset : null;
             long? end = ends.TryGetValue(name, out var known) ? known : null;
+            var queue = group.Queues.GetValueOrDefault(name);
             return new GroupPosition(
                 name.Topic,
                 name.Partition,
                 committed,
                 end,
-                NullableMath.Lag(committed, end),
-                owners.GetValueOrDefault(name)
+                queue.Lag ?? NullableMath.Lag(committed, end),
+                owners.GetValueOrDefault(name),
+                queue.Records
             );
         });
         List<string> unknown =

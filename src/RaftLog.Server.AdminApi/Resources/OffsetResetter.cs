@@ -49,15 +49,21 @@ internal static class OffsetResetter
         };
         var change =
             $"offsets of {topic.Name}: {string.Join(", ", effects.Select(static effect => $"{effect.Partition} from {effect.Before?.Value ?? -1} to {effect.After.Value}"))}";
-        var commitResponse = await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(
-            request.Caller,
-            group.Coordinator,
-            commit,
-            version: 8,
-            ($"group {request.Name}", change),
-            ErrorOf
-        );
-        return ErrorOf(commitResponse) is not ErrorCode.None and var error
+        var audit = ($"group {request.Name}", change);
+        var error =
+            group.Type == ShareGroupQueries.Type
+                ? await ShareGroupQueries.ResetAsync(request, group.Coordinator, topic.Name, effects, audit)
+                : ErrorOf(
+                    await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(
+                        request.Caller,
+                        group.Coordinator,
+                        commit,
+                        version: 8,
+                        audit,
+                        ErrorOf
+                    )
+                );
+        return error != ErrorCode.None
             ? throw ApiException.Of(error, "The offsets cannot be reset")
             : new MoveEffect(IsApplied: true, null, effects);
     }

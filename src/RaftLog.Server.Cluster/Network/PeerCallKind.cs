@@ -110,4 +110,18 @@ internal enum PeerCallKind : byte
     /// returns 503.
     /// </summary>
     CorruptRanges = 48,
+
+    /// <summary>Asks a share group's coordinator where the group starts in some partitions. Format level 6.</summary>
+    FindShareStarts = 64,
+
+    /// <summary>
+    /// Describes, resets or deletes a share group's delivery state on a partition leader. Format level 6.
+    /// </summary>
+    ShareStates = 65,
+
+    /// <summary>Appends a record batch that a broker has built, such as dead letters. Format level 6.</summary>
+    AppendOwnBatch = 66,
+
+    /// <summary>Asks the controller to create a dead-letter topic. Format level 6.</summary>
+    CreateDeadLetterTopic = 67,
 }

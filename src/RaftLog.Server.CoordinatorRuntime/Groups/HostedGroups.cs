@@ -64,6 +64,7 @@ internal sealed class HostedGroups(
             }
             : settings;
         _machine.Topics = topics.Of(image);
+        _machine.SettingsOf = groupId => configs.GroupSettings(image, groupId);
     }
 
     /// <inheritdoc/>

@@ -35,6 +35,8 @@ internal static class AuditedChanges
                 true,
             DeleteGroupsRequest
             or OffsetDeleteRequest
+            or AlterShareGroupOffsetsRequest
+            or DeleteShareGroupOffsetsRequest
             or UnregisterBrokerRequest
             or AddRaftVoterRequest
             or RemoveRaftVoterRequest => true,
@@ -120,6 +122,16 @@ internal static class AuditedChanges
                 $"offsets of {t.Name}",
                 FirstOf(t.Partitions.Select(static p => p.ErrorCode))
             )),
+            (AlterShareGroupOffsetsRequest r, AlterShareGroupOffsetsResponse a) => ShareOffsets(
+                r.GroupId,
+                a.ErrorCode,
+                a.Responses.Select(static t => (t.TopicName, FirstOf(t.Partitions.Select(static p => p.ErrorCode))))
+            ),
+            (DeleteShareGroupOffsetsRequest r, DeleteShareGroupOffsetsResponse a) => ShareOffsets(
+                r.GroupId,
+                a.ErrorCode,
+                a.Responses.Select(static t => (t.TopicName, t.ErrorCode))
+            ),
             (OffsetCommitRequest r, OffsetCommitResponse a) => a.Topics.Select(t => new Row(
                 $"group {r.GroupId}",
                 $"offsets of {(t.Name.Length > 0 ? t.Name : t.TopicId.ToString())}",
@@ -270,6 +282,15 @@ internal static class AuditedChanges
                 : $"partitions={topic.NumPartitions} replicas={topic.ReplicationFactor}";
         return topic.Configs.Count == 0 ? size : $"{size} {Joined(topic.Configs.Select(static c => c.Name))}";
     }
+
+    private static IEnumerable<Row> ShareOffsets(
+        string groupId,
+        ErrorCode error,
+        IEnumerable<(string Name, ErrorCode Error)> topics
+    ) =>
+        error != ErrorCode.None
+            ? [new Row($"group {groupId}", "", error)]
+            : topics.Select(topic => new Row($"group {groupId}", $"offsets of {topic.Name}", topic.Error));
 
     private static string Topic(string name) => $"topic {name}";
 

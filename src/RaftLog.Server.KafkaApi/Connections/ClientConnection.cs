@@ -94,6 +94,7 @@ internal sealed class ClientConnection
             ConnectionLog.ConnectionFailed(_services.Logger, Client, e);
         }
 
+        Client.Disconnected?.Invoke();
         await CloseAsync();
         return Reason ?? ConnectionCloseReason.ByClient;
     }

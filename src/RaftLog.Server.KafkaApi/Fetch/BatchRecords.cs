@@ -9,16 +9,19 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// Exposes log batches as a response's records, with no intermediate copy. If the output supports zero-copy sends, the
 /// batches must stay leased until they are sent.
 /// </summary>
-internal sealed class BatchRecords(BatchLease batches) : IRecordsSource
+internal sealed class BatchRecords(IReadOnlyList<ReadOnlyMemory<byte>> batches, int length) : IRecordsSource
 {
+    internal BatchRecords(BatchLease lease)
+        : this(lease.Batches, checked((int)lease.TotalBytes)) { }
+
     /// <inheritdoc/>
-    public int Length { get; } = checked((int)batches.TotalBytes);
+    public int Length => length;
 
     /// <inheritdoc/>
     public void WriteTo(IBufferWriter<byte> output)
     {
         var gathering = output as GatheringWriter;
-        foreach (var batch in batches.Batches)
+        foreach (var batch in batches)
         {
             if (gathering is not null)
                 gathering.WriteReference(batch);

@@ -4,6 +4,7 @@ using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Shares;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.KafkaApi.Audit;
 using RaftLog.Server.KafkaApi.Quotas;
@@ -40,6 +41,8 @@ internal sealed record HandlerServices
     public required IMetadataQuorum Quorum { get; init; }
 
     public required GroupCoordinator Groups { get; init; }
+
+    public required ShareStateService Shares { get; init; }
 
     public required TransactionService Transactions { get; init; }
 

@@ -2,6 +2,7 @@ using RaftLog.Protocol;
 using RaftLog.Server.KafkaApi.Fetch;
 using RaftLog.Server.KafkaApi.Handlers.Admin;
 using RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
+using RaftLog.Server.KafkaApi.Handlers.ShareGroups;
 using RaftLog.Server.KafkaApi.Handlers.Transactions;
 using RaftLog.Server.KafkaApi.Produce;
 using RaftLog.Server.KafkaApi.Requests;
@@ -107,6 +108,7 @@ internal static class ServedApis
             ),
             .. AdminApis.Rows(services),
             .. GroupApis.Rows(services),
+            .. ShareApis.Rows(services, fetch),
             .. TransactionApis.Rows(services),
         ]);
         return table;

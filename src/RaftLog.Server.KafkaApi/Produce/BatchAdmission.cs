@@ -50,6 +50,12 @@ internal static class BatchAdmission
                 $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.SegmentBytes} (segment.bytes)."
             );
 
+        if (
+            settings.SchedulesByHeader
+            && ScheduledRecords.Check(records, settings, nowMs, decompressedBytesMax) is { } unschedulable
+        )
+            return unschedulable;
+
         var rejection = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
         if (rejection is not null)
             return rejection;

@@ -11,6 +11,7 @@ using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Shares;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.KafkaApi.Audit;
 using RaftLog.Server.KafkaApi.Connections;
@@ -78,10 +79,13 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             metrics.Transactions
         );
         _transactions.Register(node.Calls);
+        var shares = new ShareStateService(coordinators, _groups, node.PeerCalls, node.Time);
+        shares.Register(node.Calls);
+        metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions));
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
-        var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
+        var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, shares, metrics, loggers);
         _connections = connections;
         metrics.Resources.WatchMemory(
             "requests",
@@ -152,6 +156,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         ClusterMember member,
         GroupCoordinator groups,
         TransactionService transactions,
+        ShareStateService shares,
         BrokerMetrics metrics,
         ILoggerFactory loggers
     )
@@ -168,6 +173,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             loggers.CreateLogger("RaftLog.Server.Cluster")
         );
         var internalProducer = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
+        var shareHost = new ShareHost(member.Metadata, internalProducer, node.Calendar);
+        shareHost.Register(node.Calls);
+        node.Host.ServeShareGroups(shareHost);
         var audit = new AuditTrail(loggers, time)
         {
             Topic = node.Options.Security.Audit.Topic is { } topic
@@ -194,6 +202,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Blocking = node.Blocking,
             Quorum = member.Metadata,
             Groups = groups,
+            Shares = shares,
             Transactions = transactions,
             LogDirectories = node.Partitions,
             Transfers = transfers,

@@ -11,16 +11,26 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// <summary>DescribeConfigs (key 32), versions 1-4.</summary>
 /// <remarks>
 /// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 is
-/// flexible. Divergences from Kafka: broker loggers, client metrics and groups have no configs.
+/// flexible. Divergences from Kafka: broker loggers and client metrics have no configs, and a request describes at most
+/// 1,000 groups.
 /// </remarks>
 internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
+    /// <summary>Bounds the response, because every group id has configs, even if no such group exists.</summary>
+    private const int GroupsMax = 1000;
+
     private readonly ConfigDescriber _describer = new(cluster.Configs);
 
     /// <inheritdoc/>
     protected override DescribeConfigsResponse Process(RequestContext context, DescribeConfigsRequest request)
     {
+        if (request.Resources.Count(static row => row.ResourceType == (sbyte)ConfigResourceType.Group) > GroupsMax)
+        {
+            context.RecordError(ErrorCode.InvalidRequest);
+            return BuildErrorResponse(context, request, ErrorCode.InvalidRequest);
+        }
+
         var image = cluster.Image;
         var response = new DescribeConfigsResponse();
         foreach (var requested in request.Resources)

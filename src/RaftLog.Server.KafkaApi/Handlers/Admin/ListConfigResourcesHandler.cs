@@ -40,6 +40,7 @@ internal sealed class ListConfigResourcesHandler(IAuthorizer authorizer, ICluste
             var names = type switch
             {
                 ConfigResourceType.Topic => image.TopicsByName.Keys,
+                ConfigResourceType.Group => image.GroupConfigs.Keys,
                 ConfigResourceType.Broker or ConfigResourceType.BrokerLogger => image.Brokers.Keys.Select(static id =>
                     id.ToString(CultureInfo.InvariantCulture)
                 ),

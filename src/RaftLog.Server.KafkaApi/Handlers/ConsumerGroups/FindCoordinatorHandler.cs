@@ -15,7 +15,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// <remarks>
 /// Returns the leader of the key's partition of <c>__consumer_offsets</c> or <c>__transaction_state</c>. The first
 /// request creates the topic and waits for it. v1 adds key types; v3 is flexible; v4 adds multiple keys (KIP-699); v6
-/// adds share groups, which are unsupported and return INVALID_REQUEST. Divergences from Kafka: none.
+/// adds share coordinators. Divergences from Kafka: RaftLog has none, so that key type returns INVALID_REQUEST.
 /// </remarks>
 internal sealed class FindCoordinatorHandler(
     IAuthorizer authorizer,

@@ -63,7 +63,11 @@ internal static class GroupApis
                 OnGroup(Read),
                 OnTopic(Read)
             ),
-            Row(ApiKey.DeleteGroups, new DeleteGroupsHandler(authorizer, groups), OnGroup(Delete)),
+            Row(
+                ApiKey.DeleteGroups,
+                new DeleteGroupsHandler(authorizer, groups, services.Shares, services.Logger),
+                OnGroup(Delete)
+            ),
             Row(
                 ApiKey.OffsetDelete,
                 new OffsetDeleteHandler(authorizer, cluster, groups),

@@ -84,7 +84,8 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
         object? Value(Type type, string name, int index) =>
             name switch
             {
-                "MemberId" when api == ApiKey.ConsumerGroupHeartbeat => Name,
+                "MemberId" when api is ApiKey.ConsumerGroupHeartbeat or ApiKey.ShareGroupHeartbeat => Name,
+                "MemberId" when api is ApiKey.ShareFetch or ApiKey.ShareAcknowledge => "member",
                 "ServerAssignor" or "MemberId" or "GroupInstanceId" or "ClusterId" => null,
                 "Name" when api == ApiKey.DeleteTopics => null, // by id
                 "Acks" or "ReplicationFactor" => (short)1,

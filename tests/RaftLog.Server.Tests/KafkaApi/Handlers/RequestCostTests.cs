@@ -78,8 +78,15 @@ public sealed class RequestCostTests
         [ApiKey.ConsumerGroupDescribe] = (2500, 200),
         [ApiKey.ListConfigResources] = (100, 10),
         [ApiKey.DescribeTopicPartitions] = (3000, 100),
+        [ApiKey.ShareGroupHeartbeat] = (2000, 10),
+        [ApiKey.ShareGroupDescribe] = (2500, 200),
+        [ApiKey.ShareFetch] = (2500, 100),
+        [ApiKey.ShareAcknowledge] = (2500, 100),
         [ApiKey.AddRaftVoter] = (1500, 10),
         [ApiKey.RemoveRaftVoter] = (100, 10),
+        [ApiKey.DescribeShareGroupOffsets] = (5000, 200),
+        [ApiKey.AlterShareGroupOffsets] = (3000, 200),
+        [ApiKey.DeleteShareGroupOffsets] = (3000, 200),
     };
 
     public static TheoryData<ApiKey> Rows => [.. Limits.Keys];

@@ -30,6 +30,9 @@ internal sealed record AccessCase(
     /// </summary>
     internal string? WorksInKafka { get; init; }
 
+    /// <summary>Runs on the connection before each attempt, for a request that needs a session.</summary>
+    internal Func<RawClient, Func<string, Guid>, Task> Prepare { get; init; } = static (_, _) => Task.CompletedTask;
+
     internal string See(IWireMessage response) => Sees is null ? ResponseInspector.ErrorsIn(response) : Sees(response);
 
     public override string ToString() => Title;

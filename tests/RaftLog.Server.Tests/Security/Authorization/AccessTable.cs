@@ -23,7 +23,15 @@ internal static class AccessTable
     internal static string[] Doomed { get; } = ["doomed-by-name", "doomed-by-id", "doomed-by-cluster-acl"];
 
     internal static IReadOnlyList<AccessCase> Cases { get; } =
-    [.. Records(), .. Topics(), .. Configs(), .. ClusterApis(), .. Groups(), .. TransactionAccess.Cases()];
+    [
+        .. Records(),
+        .. Topics(),
+        .. Configs(),
+        .. ClusterApis(),
+        .. Groups(),
+        .. TransactionAccess.Cases(),
+        .. ShareGroupAccess.Cases(),
+    ];
 
     private static IEnumerable<AccessCase> Records() =>
         [
@@ -277,12 +285,9 @@ internal static class AccessTable
                 ApiKey.IncrementalAlterConfigs,
                 1,
                 _ => AdminRequests.Change(GroupType, Group, (1, "consumer.session.timeout.ms", null)),
-                nameof(ErrorCode.InvalidRequest),
+                "",
                 OnGroup(AlterConfigs)
-            )
-            {
-                WorksInKafka = "",
-            },
+            ),
             new(
                 "replace a topic's configs",
                 ApiKey.AlterConfigs,
@@ -307,12 +312,9 @@ internal static class AccessTable
                 ApiKey.AlterConfigs,
                 2,
                 _ => AdminRequests.Replace(GroupType, Group),
-                nameof(ErrorCode.InvalidRequest),
+                "",
                 OnGroup(AlterConfigs)
-            )
-            {
-                WorksInKafka = "",
-            },
+            ),
             new(
                 "list what has configs",
                 ApiKey.ListConfigResources,

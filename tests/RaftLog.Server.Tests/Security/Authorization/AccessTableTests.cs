@@ -154,7 +154,15 @@ public sealed class AccessTableTests
                 )
             );
         using var client = await broker.ConnectAsync(user);
-        return await UntilAsync(() => client.RoundTripAsync(row.Api, row.Request(ids), row.Version), expected, row.See);
+        return await UntilAsync(
+            async () =>
+            {
+                await row.Prepare(client, ids);
+                return await client.RoundTripAsync(row.Api, row.Request(ids), row.Version);
+            },
+            expected,
+            row.See
+        );
     }
 
     private static async Task<string> UntilAsync(

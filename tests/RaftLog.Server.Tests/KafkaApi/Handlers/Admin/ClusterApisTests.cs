@@ -226,12 +226,12 @@ public sealed class ClusterApisTests
     {
         using var bench = new AdminHarness();
 
-        var response = await FinalizeAsync(bench, Features(("metadata.version", 29), ("share.version", 1)), version);
+        var response = await FinalizeAsync(bench, Features(("metadata.version", 29), ("streams.version", 1)), version);
 
         Assert.Equal(ErrorCode.InvalidUpdateVersion, response.ErrorCode);
         Assert.Equal(
             "The update failed for all features since the following feature had an error: "
-                + "Invalid update version 1 for feature share.version: this cluster does not support the feature.",
+                + "Invalid update version 1 for feature streams.version: this cluster does not support the feature.",
             response.ErrorMessage
         );
         Assert.Empty(response.Results);

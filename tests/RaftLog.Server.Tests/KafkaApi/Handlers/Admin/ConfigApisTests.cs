@@ -94,7 +94,6 @@ public sealed class ConfigApisTests
     [Theory]
     [InlineData(8, "1", ErrorCode.None)]
     [InlineData(16, "metrics", ErrorCode.None)]
-    [InlineData(32, "group", ErrorCode.None)]
     [InlineData(0, "x", ErrorCode.InvalidRequest)]
     [InlineData(99, "x", ErrorCode.InvalidRequest)]
     public async Task Kinds_without_configs_are_described_as_empty_and_unknown_kinds_refused(
@@ -110,6 +109,25 @@ public sealed class ConfigApisTests
         Assert.Equal((error, type, name), (row.ErrorCode, row.ResourceType, row.ResourceName));
         Assert.Equal(error == ErrorCode.None ? null : $"Unsupported resource type: {type}", row.ErrorMessage);
         Assert.Empty(row.Configs);
+    }
+
+    [Theory]
+    [InlineData(1000, ErrorCode.None)]
+    [InlineData(1001, ErrorCode.InvalidRequest)]
+    public async Task A_request_describes_a_limited_number_of_groups(int groups, ErrorCode error)
+    {
+        using var bench = new AdminHarness();
+        var request = new DescribeConfigsRequest
+        {
+            Resources =
+            [
+                .. Enumerable.Range(0, groups).SelectMany(static i => DescribeConfigs(32, $"group-{i}").Resources),
+            ],
+        };
+
+        var rows = (await DescribeAsync(bench, request, 4)).Results;
+
+        Assert.Equal(Enumerable.Repeat(error, groups), rows.Select(static row => row.ErrorCode));
     }
 
     [Fact]

@@ -1,0 +1,182 @@
+using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Sampling;
+using static RaftLog.Server.AdminApi.Health.Phrases;
+using static RaftLog.Server.DisplayFormat;
+
+namespace RaftLog.Server.AdminApi.Explain;
+
+/// <summary>Explains a share group's backlog from two descriptions of the group.</summary>
+internal sealed class QueueAnalysis(
+    DiagnosticSnapshot snapshot,
+    GroupDetail before,
+    GroupDetail after,
+    TimeSpan between
+)
+{
+    private readonly Dictionary<(string, int), GroupPosition> _earlier = before.Positions.ToDictionary(static each =>
+        (each.Topic, each.Partition)
+    );
+
+    internal Explanation<PositionTrend> Explain() =>
+        snapshot.ToExplanation(
+            _ => Summarize(),
+            [.. OfPartitions(), .. OfDelivery().OfType<Cause>()],
+            after.Positions.Select(each => new PositionTrend(
+                each.Topic,
+                each.Partition,
+                each.CommittedOffset,
+                each.Lag,
+                Rate(Growth(each, static q => q.Accepted)),
+                Rate(Written(each)),
+                null,
+                null
+            ))
+        );
+
+    private string Summarize() =>
+        $"Share group '{after.Id}' has {Count(after.Members.Count, "member")} and a backlog of {RecordCount(Total(static q => q.Backlog))}, "
+        + $"with {Number(Total(static q => q.InFlight))} in flight and {Number(Total(static q => q.Waiting))} delayed. "
+        + $"In {Duration(snapshot.Duration)} it accepted {Number(Rate(after.Positions.Sum(each => Growth(each, static q => q.Accepted))))} records/s, "
+        + $"while producers wrote {Number(Rate(after.Positions.Sum(Written)))} records/s.";
+
+    private IEnumerable<Cause> OfPartitions()
+    {
+        foreach (
+            var position in after
+                .Positions.Where(static each => each.EndOffset is null || each.Queue?.Unstable > 0)
+                .Take(ListedMax)
+        )
+        {
+            if (
+                !snapshot.Image.TryGetTopic(position.Topic, out var topic)
+                || PartitionAnalysis.Of(snapshot, new PartitionId(topic.Id, position.Partition)) is not { } partition
+            )
+                continue;
+            if (position.EndOffset is not null && TransactionCause.Of(partition) is { } blocked)
+                yield return blocked;
+            foreach (var cause in position.EndOffset is null ? PartitionCauses.Of(partition) : [])
+                yield return cause;
+        }
+    }
+
+    private IEnumerable<Cause?> OfDelivery()
+    {
+        var failure = after
+            .Positions.Select(static each => each.Queue?.DeadLetterFailure)
+            .FirstOrDefault(static reason => reason is not null);
+        yield return Find(
+            Severity.Error,
+            "deadLettersBlocked",
+            WithPeriod($"Dead letters cannot be written: {failure}"),
+            static each => each.Queue is { DeadLetterFailure: not null } q ? q.PendingDeadLetters : 0,
+            "Awaiting a dead letter",
+            "Fix the dead-letter topic. The records are kept, but count as in flight, so delivery stops at share.partition.max.record.locks."
+        );
+        yield return Find(
+            Severity.Warning,
+            "waitingLimit",
+            "The partition has too many delayed records, so the group does not read further.",
+            static each => each.Queue is { IsWaitingFull: true } q ? q.Waiting : 0,
+            "Delayed",
+            "Delivery continues as records become due. Add partitions, move long delays to a separate topic, or raise raftlog.share.partition.max.waiting.records."
+        );
+        yield return Find(
+            Severity.Warning,
+            "noMembers",
+            "No member is assigned to partitions that have a backlog.",
+            static each => each.Member is null ? each.Queue?.Backlog ?? 0 : 0,
+            "Undelivered",
+            "Start the workers, or check their logs and subscriptions."
+        );
+        yield return Find(
+            Severity.Warning,
+            "inFlightLimit",
+            "The group has reached its limit of records in flight.",
+            static each => each.Queue is { IsInFlightFull: true, Backlog: > 0 } q ? q.InFlight : 0,
+            "In flight",
+            "Check that the workers acknowledge their records. If they do, raise share.partition.max.record.locks."
+        );
+        yield return Find(
+            Severity.Warning,
+            "locksExpiring",
+            "Locks expire before the workers acknowledge their records.",
+            each => Growth(each, static q => q.ExpiredLocks),
+            "Expired while sampling",
+            "Acquire fewer records at once, renew the locks, or raise share.record.lock.duration.ms."
+        );
+        yield return Find(
+            Severity.Warning,
+            "recordsDiscarded",
+            "Failed records are discarded, because the group has no dead-letter topic.",
+            each => Growth(each, static q => q.Discarded),
+            "Discarded while sampling",
+            "Set errors.deadletterqueue.topic.name, and check the workers' logs."
+        );
+        yield return Find(
+            Severity.Info,
+            "recordsFailing",
+            "Deliveries are failing.",
+            each => Growth(each, static q => q.Redelivered + q.DeadLettered),
+            "Redelivered or dead-lettered while sampling",
+            "Check the workers' logs and the dead-letter topic."
+        );
+        yield return Find(
+            Severity.Warning,
+            "workersBehind",
+            "The backlog is not shrinking.",
+            StandingBacklog,
+            "Undelivered",
+            "Add workers or raise their concurrency. A share group can have more members than partitions."
+        );
+    }
+
+    /// <summary>Returns the backlog that no other cause explains, if it exceeds one second of production.</summary>
+    private long StandingBacklog(GroupPosition position) =>
+        position is { Member: not null, Queue: { IsWaitingFull: false, IsInFlightFull: false, Unstable: 0 } queue }
+        && Earlier(position).Queue?.Backlog is > 0 and var earlier
+        && queue.Backlog >= earlier
+        && queue.Backlog > Rate(Written(position))
+            ? queue.Backlog
+            : 0;
+
+    /// <summary>Returns the cause if it affects any records.</summary>
+    private Cause? Find(
+        Severity severity,
+        string code,
+        string message,
+        Func<GroupPosition, long> affected,
+        string state,
+        string advice
+    )
+    {
+        var positions = after.Positions.Where(each => affected(each) > 0).ToList();
+        var evidence =
+            $"{state}: {RecordCount(positions.Sum(affected))} in {List(positions.Select(static each => $"{each.Topic}/{each.Partition}"))}.";
+        return positions.Count == 0
+            ? null
+            : new Cause(
+                severity,
+                code,
+                message,
+                [evidence],
+                advice,
+                $"raftlog queue describe {ShellArgument(after.Id)}"
+            );
+    }
+
+    private GroupPosition Earlier(GroupPosition position) =>
+        _earlier.GetValueOrDefault((position.Topic, position.Partition), position);
+
+    private long Total(Func<QueuePartition, long> count) =>
+        after.Positions.Select(static each => each.Queue).OfType<QueuePartition>().Sum(count);
+
+    private long Growth(GroupPosition position, Func<QueuePartition, long> total) =>
+        (position.Queue, Earlier(position).Queue) is ({ } now, { } earlier)
+            ? Math.Max(0, total(now) - total(earlier))
+            : 0;
+
+    private long Written(GroupPosition position) =>
+        Math.Max(0, (position.EndOffset?.Value - Earlier(position).EndOffset?.Value) ?? 0);
+
+    private double Rate(long count) => Math.Round(count / between.TotalSeconds, 1);
+}

@@ -1,0 +1,181 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Models;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary>Reads and resets share groups through their coordinators, with the caller's ACLs.</summary>
+internal static class ShareGroupQueries
+{
+    internal const string Type = "share";
+
+    /// <summary>Returns null if the request does not name a share group.</summary>
+    internal static async Task<DescribedGroup?> DescribeAsync(ApiRequest request, NodeId coordinator)
+    {
+        // An older coordinator does not know the API.
+        if (request.Image.FormatLevel < ClusterFeatures.SharesLevel)
+            return null;
+        var response = await request.Services.Calls.QueryAsync<ShareGroupDescribeResponse>(
+            request,
+            coordinator,
+            new ShareGroupDescribeRequest { GroupIds = [request.Name] },
+            version: 1
+        );
+        if (response.Groups is not [var found] || !DescribedGroup.Exists(request, found.ErrorCode))
+            return null;
+        if (
+            await ReadOffsetsAsync(request, coordinator, [request.Name]) is not [var offsets]
+            || !DescribedGroup.Exists(request, offsets.ErrorCode)
+        )
+            return null;
+
+        var group = new DescribedGroup(
+            coordinator,
+            Type,
+            found.GroupState,
+            found.AssignorName,
+            found.Members.ConvertAll(MemberOf)
+        );
+        foreach (
+            var (topic, row) in offsets.Topics.SelectMany(static t => t.Partitions, static (t, p) => (t.TopicName, p))
+        )
+        {
+            var name = new TopicPartition(topic, row.PartitionIndex);
+            group.Queues[name] = row.StartOffset < 0 ? default : (row.Lag, QueueOf(row.Lag, row.Details));
+            if (row.StartOffset >= 0)
+                group.Offsets[name] = row.StartOffset;
+        }
+
+        return group;
+    }
+
+    /// <summary>Adds the topics and lag of the page's share groups, which their coordinators do not store.</summary>
+    internal static async Task<Page<GroupSummary>> CompleteAsync(ApiRequest request, Page<GroupSummary> page)
+    {
+        var byCoordinator = page
+            .Items.Where(static group => group is { Type: Type, Members: not null })
+            .GroupBy(static group => group.Coordinator, static group => group.Id);
+        var responses = await Task.WhenAll(
+            byCoordinator.Select(async ids =>
+            {
+                try
+                {
+                    return await ReadOffsetsAsync(request, new NodeId(ids.Key), ids);
+                }
+                catch (ApiException)
+                {
+                    return []; // The lag stays unknown.
+                }
+            })
+        );
+        var topicsOf = responses
+            .SelectMany(static groups => groups)
+            .ToDictionary(static group => group.GroupId, static group => group.Topics);
+        return page with
+        {
+            Items =
+            [
+                .. page.Items.Select(group =>
+                    topicsOf.TryGetValue(group.Id, out var topics) ? Complete(group, topics) : group
+                ),
+            ],
+        };
+    }
+
+    internal static async Task<ErrorCode> ResetAsync(
+        ApiRequest request,
+        NodeId coordinator,
+        string topic,
+        List<MovedOffset> offsets,
+        (string, string) audit
+    )
+    {
+        var rows = offsets.ConvertAll(static offset => new AlterShareGroupOffsetsRequest.Partition
+        {
+            PartitionIndex = offset.Partition,
+            StartOffset = offset.After.Value,
+        });
+        var reset = new AlterShareGroupOffsetsRequest
+        {
+            GroupId = request.Name,
+            Topics = [new() { TopicName = topic, Partitions = rows }],
+        };
+        return ErrorOf(
+            await request.Services.Calls.ChangeAsync<AlterShareGroupOffsetsResponse>(
+                request.Caller,
+                coordinator,
+                reset,
+                version: 0,
+                audit,
+                ErrorOf
+            )
+        );
+
+        static ErrorCode ErrorOf(AlterShareGroupOffsetsResponse response) =>
+            response
+                .Responses.SelectMany(static t => t.Partitions)
+                .FirstOrDefault(static p => p.ErrorCode != ErrorCode.None)
+                ?.ErrorCode
+            ?? response.ErrorCode;
+    }
+
+    private static GroupSummary Complete(GroupSummary group, List<DescribeShareGroupOffsetsResponse.Topic> topics) =>
+        group with
+        {
+            Topics = topics.ConvertAll(static topic => topic.TopicName),
+            Lag = NullableMath.Sum(
+                topics
+                    .SelectMany(static topic => topic.Partitions)
+                    .Select(static row => row.ErrorCode == ErrorCode.None ? Math.Max(0, row.Lag) : (long?)null)
+            ),
+        };
+
+    private static async Task<List<DescribeShareGroupOffsetsResponse.Group>> ReadOffsetsAsync(
+        ApiRequest request,
+        NodeId coordinator,
+        IEnumerable<string> ids
+    )
+    {
+        var query = new DescribeShareGroupOffsetsRequest
+        {
+            IncludeDetails = true,
+            Groups = [.. ids.Select(static id => new DescribeShareGroupOffsetsRequest.Group { GroupId = id })],
+        };
+        return (
+            await request.Services.Calls.QueryAsync<DescribeShareGroupOffsetsResponse>(
+                request,
+                coordinator,
+                query,
+                version: 1
+            )
+        ).Groups;
+    }
+
+    private static GroupMember MemberOf(ShareGroupDescribeResponse.Member member) =>
+        new(
+            member.MemberId,
+            null,
+            member.ClientId,
+            member.ClientHost,
+            member.Assignment.TopicPartitions.ConvertAll(static t => new AssignedTopic(t.TopicName, t.Partitions))
+        );
+
+    private static QueuePartition QueueOf(long lag, DescribeShareGroupOffsetsResponse.DeliveryDetails d) =>
+        new(
+            lag - d.InFlight - d.Waiting - d.PendingDeadLetters,
+            d.InFlight,
+            d.Waiting,
+            d.PendingDeadLetters,
+            d.Unstable,
+            d.Accepted,
+            d.Redelivered,
+            d.ExpiredLocks,
+            d.DeadLettered,
+            d.Discarded,
+            d.IsInFlightFull,
+            d.IsWaitingFull,
+            d.DeadLetterFailure
+        );
+}

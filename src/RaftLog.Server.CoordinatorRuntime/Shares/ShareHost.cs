@@ -1,0 +1,140 @@
+using System.Text;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Shares;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
+
+namespace RaftLog.Server.CoordinatorRuntime.Shares;
+
+/// <summary>Gives partitions their share groups' configs, and writes their dead letters.</summary>
+internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer producer, TimeProvider calendar) : IShareHost
+{
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
+
+    public ShareSettings SettingsOf(Partition partition, string groupId)
+    {
+        var image = cluster.Image;
+        var group = cluster.Configs.GroupSettings(image, groupId);
+        var topic = image.TryGetTopic(partition.Id.TopicId, out var found)
+            ? cluster.Configs.TopicSettings(image, found)
+            : null;
+        return new ShareSettings
+        {
+            LockDurationMs = group.LockDurationMs,
+            DeliveryCountLimit = group.DeliveryCountLimit,
+            InFlightMax = group.InFlightMax,
+            WaitingMax = group.WaitingMax,
+            RetryBackoffMs = group.RetryBackoffMs,
+            OnlyStable = group.IsReadCommitted,
+            AllowsRenewal = group.AllowsRenewal,
+            HasDeadLetters = HasDeadLetters(group, partition),
+            DelayMsMax = Math.Min(topic?.RecordAgeMsMax ?? long.MaxValue, ShareSettings.DelayMsLimit),
+            SchedulesByHeader = topic is { SchedulesByHeader: true },
+        };
+    }
+
+    public void WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed) =>
+        _ = Task.Run(async () => completed(await TryWriteAsync(records)));
+
+    internal void Register(PeerCallDispatcher dispatcher)
+    {
+        dispatcher.Register(PeerCallKind.AppendOwnBatch, producer.HandleBatchAsync);
+
+        // The request is the topic's name, and the response is the error message or nothing, both in UTF-8.
+        dispatcher.RegisterController(PeerCallKind.CreateDeadLetterTopic, async (_, request, token) =>
+        {
+            var topic = new NewTopic
+            {
+                Name = Encoding.UTF8.GetString(request.Span),
+                Id = cluster.NewTopicId(),
+                Configs = [new(ShareConfigs.TopicAcceptsDeadLetters, "true")],
+            };
+            var results = await cluster.DecideAsync(
+                machine => machine.DecideCreateTopics([topic], validateOnly: false),
+                token
+            );
+            return Encoding.UTF8.GetBytes(results[0].Message ?? "");
+        });
+    }
+
+    /// <summary>
+    /// A letter that fails in its own dead-letter topic is not copied again, because that would never end.
+    /// </summary>
+    private static bool HasDeadLetters(GroupSettings group, Partition source) =>
+        group.DeadLetterTopic.Length > 0 && group.DeadLetterTopic != source.Name.Topic;
+
+    private async Task<DeadLetterOutcome> TryWriteAsync(FailedRecords records)
+    {
+        using var timeout = new CancellationTokenSource(WriteTimeout);
+        try
+        {
+            return await WriteAsync(records, timeout.Token);
+        }
+#pragma warning disable CA1031 // The write's exception boundary: the partition logs the reason and retries.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return new(IsWritten: false, e is OperationCanceledException ? "the write timed out" : e.Message);
+        }
+    }
+
+    private async Task<DeadLetterOutcome> WriteAsync(FailedRecords records, CancellationToken cancellationToken)
+    {
+        // A new leader's metadata may predate the config, and stale metadata must not discard records.
+        if (!SettingsOf(records.Partition, records.GroupId).HasDeadLetters)
+            await cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, cancellationToken);
+        var group = cluster.Configs.GroupSettings(cluster.Image, records.GroupId);
+        if (!HasDeadLetters(group, records.Partition))
+            return new(IsWritten: false);
+
+        var topic = group.DeadLetterTopic;
+        if (await CheckTopicAsync(topic, cancellationToken) is { } problem)
+            return new(IsWritten: false, $"topic {topic} {problem}");
+
+        // Each retry uses the next partition, so that one offline partition does not block the letters.
+        var selector = records.Partition.Name.Partition + records.Failures;
+        foreach (
+            var batch in new DeadLetterBatches(records, calendar.GetUtcNow().ToUnixTimeMilliseconds()).Build(
+                group.CopiesDeadLetters
+            )
+        )
+        {
+            if (await producer.AppendBatchAsync(topic, selector, batch, cancellationToken) is { } failure)
+                return new(IsWritten: false, $"topic {topic} is unavailable ({failure})");
+        }
+
+        return new(IsWritten: true);
+    }
+
+    /// <summary>The broker writes without ACL checks, so the topic must opt in.</summary>
+    private async Task<string?> CheckTopicAsync(string name, CancellationToken cancellationToken)
+    {
+        var prefix = cluster.Configs.BrokerValue(cluster.Image, ShareConfigs.DeadLetterPrefix) ?? "";
+        if (!name.StartsWith(prefix, StringComparison.Ordinal))
+            return $"lacks the prefix '{prefix}' ({ShareConfigs.DeadLetterPrefix})";
+
+        var missing = $"does not exist; create it with {ShareConfigs.TopicAcceptsDeadLetters}=true";
+        if (
+            !cluster.Image.TryGetTopic(name, out _)
+            && bool.Parse(cluster.Configs.BrokerValue(cluster.Image, ShareConfigs.DeadLetterAutoCreate).AsSpan())
+        )
+        {
+            var response = await cluster.CallControllerAsync(
+                PeerCallKind.CreateDeadLetterTopic,
+                Encoding.UTF8.GetBytes(name),
+                cancellationToken
+            );
+            missing = $"could not be created ({Encoding.UTF8.GetString(response.Bytes.Span)})";
+        }
+
+        var image = cluster.Image;
+        if (!image.TryGetTopic(name, out var topic))
+            return missing;
+        return cluster.Configs.TopicSettings(image, topic).AcceptsDeadLetters
+            ? null
+            : $"does not accept dead letters; set its config {ShareConfigs.TopicAcceptsDeadLetters}=true";
+    }
+}

@@ -1,0 +1,137 @@
+using System.Globalization;
+using Prometheus;
+using RaftLog.Primitives;
+
+namespace RaftLog.Server.Observability;
+
+/// <summary>One share group's progress in one partition that this broker leads.</summary>
+internal sealed record ShareSample(string GroupId, TopicPartition Partition)
+{
+    internal long Backlog { get; init; }
+
+    internal long InFlight { get; init; }
+
+    internal long Waiting { get; init; }
+
+    internal long PendingDeadLetters { get; init; }
+
+    internal bool IsWaitingFull { get; init; }
+
+    /// <summary>Identifies the leader term and state epoch. The totals restart when it changes.</summary>
+    internal (Term, long) Generation { get; init; }
+
+    internal required (string Event, long Count)[] Totals { get; init; }
+}
+
+/// <summary>
+/// The metrics of share groups. Each broker exports the partitions that it leads, sampled at scrape time.
+/// </summary>
+internal sealed class ShareMetrics
+{
+    private const int SeriesMax = 2000;
+
+    private readonly (ExpiringGaugeSeries Series, Func<ShareSample, long> Value)[] _gauges;
+    private readonly Counter _records;
+    private readonly bool _perPartition;
+    private readonly Lock _gate = new();
+    private Dictionary<(string, TopicPartition, (Term, long)), ShareSample> _previous = [];
+    private volatile Func<IEnumerable<ShareSample>>? _source;
+
+    internal ShareMetrics(MetricFactory factory, CollectorRegistry registry, bool perPartition)
+    {
+        _perPartition = perPartition;
+        _gauges =
+        [
+            (
+                Gauge(
+                    "raftlog_share_backlog",
+                    "Records that a share group has yet to receive, without those known to be delayed."
+                ),
+                static s => s.Backlog
+            ),
+            (Gauge("raftlog_share_in_flight", "Records that members have acquired and not acknowledged."), static s =>
+                s.InFlight
+            ),
+            (Gauge("raftlog_share_waiting", "Records that wait for a retry delay or their scheduled time."), static s =>
+                s.Waiting
+            ),
+            (
+                Gauge(
+                    "raftlog_share_waiting_full",
+                    "Partitions in which the limit on waiting records has stopped the group."
+                ),
+                static s => s.IsWaitingFull ? 1 : 0
+            ),
+            (
+                Gauge("raftlog_share_dead_letters_pending", "Failed records whose dead letters are not committed yet."),
+                static s => s.PendingDeadLetters
+            ),
+        ];
+        _records = factory.CreateCounter(
+            "raftlog_share_records_total",
+            "Records of share groups, by event: accepted, redelivered, lock_expired, dead_lettered, discarded or trimmed.",
+            "group",
+            "topic",
+            "event"
+        );
+        registry.AddBeforeCollectCallback(Collect);
+
+        ExpiringGaugeSeries Gauge(string name, string help) =>
+            new(factory.CreateGauge(name, help, "group", "topic", "partition"));
+    }
+
+    internal void ReadFrom(Func<IEnumerable<ShareSample>> source) => _source = source;
+
+    private static (string, TopicPartition, (Term, long)) KeyOf(ShareSample sample) =>
+        (sample.GroupId, sample.Partition, sample.Generation);
+
+    private void Collect()
+    {
+        lock (_gate)
+        {
+            List<ShareSample> samples = [.. _source?.Invoke() ?? []];
+            var published = samples
+                .GroupBy(s =>
+                    (
+                        Group: UserText.Escape(s.GroupId),
+                        s.Partition.Topic,
+                        Partition: _perPartition ? s.Partition.Partition.ToString(CultureInfo.InvariantCulture) : ""
+                    )
+                )
+                .OrderByDescending(static series => series.Sum(static s => s.Backlog + s.PendingDeadLetters))
+                .Take(SeriesMax)
+                .ToList();
+            foreach (var (gauge, value) in _gauges)
+            {
+                gauge.Begin();
+                published.ForEach(series =>
+                    gauge.Set(series.Sum(value), series.Key.Group, series.Key.Topic, series.Key.Partition)
+                );
+                gauge.End();
+            }
+
+            var counted = published.Select(static series => (series.Key.Group, series.Key.Topic)).ToHashSet();
+            foreach (
+                var labels in _records
+                    .GetAllLabelValues()
+                    .Where(labels => !counted.Contains((labels[0], labels[1])))
+                    .ToList()
+            )
+                _records.RemoveLabelled(labels);
+            foreach (
+                var sample in samples.Where(s => counted.Contains((UserText.Escape(s.GroupId), s.Partition.Topic)))
+            )
+                CountSinceLastScrape(sample);
+            _previous = samples.DistinctBy(KeyOf).ToDictionary(KeyOf);
+        }
+    }
+
+    private void CountSinceLastScrape(ShareSample sample)
+    {
+        var before = _previous.GetValueOrDefault(KeyOf(sample));
+        foreach (var (i, (name, count)) in sample.Totals.Index())
+            _records
+                .WithLabels(UserText.Escape(sample.GroupId), sample.Partition.Topic, name)
+                .Inc(Math.Max(0, count - (before?.Totals[i].Count ?? 0)));
+    }
+}
