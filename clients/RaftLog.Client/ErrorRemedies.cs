@@ -16,7 +16,7 @@ internal static class ErrorRemedies
                 "Start the offline brokers, or lower the topic's min.insync.replicas.",
             ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge =>
                 "Send smaller records, or raise the topic's max.message.bytes.",
-            ErrorCode.InvalidRecord => "A compacted topic accepts only records with a key.",
+            ErrorCode.InvalidRecord => "Correct the record. A compacted topic accepts only records with a key.",
             ErrorCode.InvalidTimestamp => "Check the record's timestamp, and the clocks of both machines.",
             ErrorCode.InvalidTopicException =>
                 "A topic name has 1 to 249 letters, digits, dots, underscores and hyphens.",

@@ -129,6 +129,16 @@ public sealed class RaftLogClient : IAsyncDisposable
         return consumer;
     }
 
+    /// <summary>Creates a member of a share group, which uses topics as a work queue.</summary>
+    /// <exception cref="ArgumentException">An option is invalid, or a type has no deserializer.</exception>
+    public ShareConsumer<TKey, TValue> CreateShareConsumer<TKey, TValue>(ShareConsumerOptions<TKey, TValue> options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        var consumer = new ShareConsumer<TKey, TValue>(this, options);
+        Register(consumer);
+        return consumer;
+    }
+
     /// <summary>
     /// Checks early that the cluster is reachable. Tries each broker once, without retries. An unresponsive broker is
     /// skipped after two seconds, except the last, which gets <see cref="RaftLogClientOptions.ConnectTimeout"/>.

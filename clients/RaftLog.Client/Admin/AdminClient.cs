@@ -10,6 +10,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     private readonly RaftLogClient _client;
     private readonly TopicAdmin _topics;
     private readonly GroupAdmin _groups;
+    private readonly ShareAdmin _shares;
     private readonly TransactionAdmin _transactions;
     private readonly ConfigAdmin _configs;
     private readonly ClusterAdmin _cluster;
@@ -23,6 +24,7 @@ public sealed class AdminClient : IRaftLogAdminClient
         var calls = new AdminCalls(client);
         (_client, _topics, _groups) = (client, new TopicAdmin(client, calls), new GroupAdmin(client, calls));
         _transactions = new TransactionAdmin(client, calls);
+        _shares = new ShareAdmin(client, calls);
         (_configs, _cluster, _placement) = (new ConfigAdmin(calls), new ClusterAdmin(calls), new PlacementAdmin(calls));
         (_acls, _users, _quotas) = (new AclAdmin(calls), new UserAdmin(calls), new QuotaAdmin(calls));
     }
@@ -137,6 +139,59 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         return _groups.DeleteAsync(groupId, ct);
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeGroupConfigAsync(
+        string groupId,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        return await _configs.DescribeGroupAsync(groupId, ct).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public Task AlterGroupConfigAsync(
+        string groupId,
+        IReadOnlyDictionary<string, string?> changes,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentNullException.ThrowIfNull(changes);
+        return _configs.AlterGroupAsync(groupId, changes, ct);
+    }
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyDictionary<TopicPartition, ShareOffset>> ListShareOffsetsAsync(
+        string groupId,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        return _shares.ListOffsetsAsync(groupId, ct);
+    }
+
+    /// <inheritdoc/>
+    public Task AlterShareOffsetsAsync(
+        string groupId,
+        IReadOnlyDictionary<TopicPartition, long> offsets,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentNullException.ThrowIfNull(offsets);
+        ArgumentOutOfRangeException.ThrowIfNegative(offsets.Values.DefaultIfEmpty().Min(), nameof(offsets));
+        return _shares.AlterOffsetsAsync(groupId, offsets, ct);
+    }
+
+    /// <inheritdoc/>
+    public Task DeleteShareOffsetsAsync(string groupId, string topic, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        return _shares.DeleteOffsetsAsync(groupId, topic, ct);
     }
 
     /// <inheritdoc/>

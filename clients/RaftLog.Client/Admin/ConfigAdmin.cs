@@ -7,21 +7,15 @@ internal sealed class ConfigAdmin(AdminCalls calls)
 {
     private const sbyte TopicResource = 2;
     private const sbyte BrokerResource = 4;
+    private const sbyte GroupResource = 32;
     private const sbyte SetOperation = 0;
     private const sbyte DeleteOperation = 1;
 
-    internal async Task<Dictionary<string, ConfigValue>> DescribeTopicAsync(string topic, CancellationToken ct)
-    {
-        var response = await calls
-            .ReadAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
-                calls.NewDeadline($"Reading the config of topic {topic}"),
-                RequestFor(TopicResource, topic),
-                ProblemOf,
-                ct
-            )
-            .ConfigureAwait(false);
-        return ValuesOf(response, ConfigSource.Topic);
-    }
+    internal Task<Dictionary<string, ConfigValue>> DescribeTopicAsync(string topic, CancellationToken ct) =>
+        DescribeAsync($"topic {topic}", RequestFor(TopicResource, topic), ConfigSource.Topic, ct);
+
+    internal Task<Dictionary<string, ConfigValue>> DescribeGroupAsync(string groupId, CancellationToken ct) =>
+        DescribeAsync($"group {groupId}", RequestFor(GroupResource, groupId), ConfigSource.Group, ct);
 
     internal async Task<Dictionary<string, ConfigValue>> DescribeBrokerAsync(int broker, CancellationToken ct)
     {
@@ -39,12 +33,10 @@ internal sealed class ConfigAdmin(AdminCalls calls)
     }
 
     internal Task AlterTopicAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
-        calls.RequestAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            calls.NewDeadline($"Changing the config of topic {topic}"),
-            RequestFor(TopicResource, topic, changes),
-            static (response, _) => ProblemOf(response),
-            ct
-        );
+        AlterAsync($"topic {topic}", RequestFor(TopicResource, topic, changes), ct);
+
+    internal Task AlterGroupAsync(string groupId, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
+        AlterAsync($"group {groupId}", RequestFor(GroupResource, groupId, changes), ct);
 
     /// <summary>Sends a per-broker change to that broker, because Apache Kafka validates it there.</summary>
     internal Task AlterBrokerAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
@@ -58,13 +50,34 @@ internal sealed class ConfigAdmin(AdminCalls calls)
                 ProblemOf,
                 ct
             )
-            : calls.RequestAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-                calls.NewDeadline("Changing the config of all brokers"),
-                request,
-                static (response, _) => ProblemOf(response),
-                ct
-            );
+            : AlterAsync("all brokers", request, ct);
     }
+
+    private async Task<Dictionary<string, ConfigValue>> DescribeAsync(
+        string subject,
+        DescribeConfigsRequest request,
+        ConfigSource own,
+        CancellationToken ct
+    )
+    {
+        var response = await calls
+            .ReadAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+                calls.NewDeadline($"Reading the config of {subject}"),
+                request,
+                ProblemOf,
+                ct
+            )
+            .ConfigureAwait(false);
+        return ValuesOf(response, own);
+    }
+
+    private Task AlterAsync(string subject, IncrementalAlterConfigsRequest request, CancellationToken ct) =>
+        calls.RequestAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+            calls.NewDeadline($"Changing the config of {subject}"),
+            request,
+            static (response, _) => ProblemOf(response),
+            ct
+        );
 
     private static IncrementalAlterConfigsRequest RequestFor(
         sbyte type,

@@ -20,4 +20,7 @@ public enum ConfigSource
 
     /// <summary>The built-in default.</summary>
     Default = 5,
+
+    /// <summary>Set on the group.</summary>
+    Group = 8,
 }

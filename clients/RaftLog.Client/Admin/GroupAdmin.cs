@@ -52,6 +52,8 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
             // A KIP-848 group may have been created between the two requests.
             if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } made)
                 return made;
+            if (await new ShareAdmin(client, calls).DescribeAsync(groupId, ct).ConfigureAwait(false) is { } share)
+                return share;
             throw;
         }
     }

@@ -9,6 +9,11 @@ public sealed record GroupDescription
     /// <summary>The group state, such as <c>Stable</c> or <c>Empty</c>.</summary>
     public string State { get; init; } = "";
 
+    /// <summary>
+    /// True for a share group, whose progress <see cref="IRaftLogAdminClient.ListShareOffsetsAsync"/> returns.
+    /// </summary>
+    public bool IsShareGroup { get; init; }
+
     /// <summary>The name of the partition assignor; empty if the group has no members.</summary>
     public string Assignor { get; init; } = "";
 

@@ -103,6 +103,43 @@ public interface IRaftLogAdminClient
     /// <exception cref="RaftLogException">The group does not exist, or it has members.</exception>
     Task DeleteGroupAsync(string groupId, CancellationToken ct = default);
 
+    /// <summary>Returns a group's effective configs by name. The group need not exist.</summary>
+    Task<IReadOnlyDictionary<string, ConfigValue>> DescribeGroupConfigAsync(
+        string groupId,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException();
+
+    /// <summary>
+    /// Sets group configs, such as <c>share.delivery.count.limit</c>. A null value restores the default.
+    /// </summary>
+    /// <exception cref="RaftLogException">A name or a value is invalid. Nothing was changed.</exception>
+    Task AlterGroupConfigAsync(
+        string groupId,
+        IReadOnlyDictionary<string, string?> changes,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException();
+
+    /// <summary>Returns a share group's progress in the partitions where it has started.</summary>
+    Task<IReadOnlyDictionary<TopicPartition, ShareOffset>> ListShareOffsetsAsync(
+        string groupId,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException();
+
+    /// <summary>
+    /// Makes a share group start over at these offsets, and forget their delivery counts. Creates the group if needed.
+    /// </summary>
+    /// <exception cref="RaftLogException">The group has members, or a partition does not exist.</exception>
+    Task AlterShareOffsetsAsync(
+        string groupId,
+        IReadOnlyDictionary<TopicPartition, long> offsets,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException();
+
+    /// <summary>Deletes a share group's progress in a topic.</summary>
+    /// <exception cref="RaftLogException">The group has members, or no offsets in the topic.</exception>
+    Task DeleteShareOffsetsAsync(string groupId, string topic, CancellationToken ct = default) =>
+        throw new NotSupportedException();
+
     /// <summary>
     /// Removes members from a group, so that it rebalances without waiting for a session timeout. A member that is
     /// still running rejoins.

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using RaftLog.Records;
 
@@ -11,6 +12,16 @@ public static class RecordHeaders
     {
         ArgumentNullException.ThrowIfNull(name);
         return new RecordHeader(name, value is null ? null : Encoding.UTF8.GetBytes(value));
+    }
+
+    /// <summary>
+    /// Creates the header that keeps a record from share groups until a time. It takes effect only in RaftLog topics
+    /// with <c>raftlog.share.scheduling.enable=true</c>. Other consumers see the record at once.
+    /// </summary>
+    public static RecordHeader DeliverAt(DateTimeOffset time)
+    {
+        var roundedUpMs = time.ToUnixTimeMilliseconds() + Math.Sign(time.UtcTicks % TimeSpan.TicksPerMillisecond);
+        return Text(DeliverAtHeader.Key, Math.Max(0, roundedUpMs).ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>Returns the header's value as UTF-8 text; null if the value is null.</summary>

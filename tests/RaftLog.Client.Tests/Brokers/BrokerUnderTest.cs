@@ -15,6 +15,7 @@ public abstract class BrokerUnderTest : IAsyncLifetime
         ["group.consumer.session.timeout.ms"] = "5000",
         ["group.consumer.min.heartbeat.interval.ms"] = "100",
         ["group.consumer.heartbeat.interval.ms"] = "200",
+        ["group.share.min.record.lock.duration.ms"] = "1000",
     };
 
     internal FaultProxy Proxy { get; } = new();

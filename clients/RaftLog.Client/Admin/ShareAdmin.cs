@@ -1,0 +1,167 @@
+using RaftLog.Client.Metadata;
+
+namespace RaftLog.Client.Admin;
+
+/// <summary>Describes share groups, and reads and changes their offsets.</summary>
+internal sealed class ShareAdmin(RaftLogClient client, AdminCalls calls)
+{
+    /// <summary>Returns null if there is no such share group, or if the cluster has no share groups.</summary>
+    internal async Task<GroupDescription?> DescribeAsync(string groupId, CancellationToken ct)
+    {
+        try
+        {
+            var request = new ShareGroupDescribeRequest { GroupIds = [groupId] };
+            var response = await RequestAsync(
+                    "Describing",
+                    groupId,
+                    request,
+                    static (ShareGroupDescribeResponse r) => r.Groups.Select(static g => (g.ErrorCode, g.ErrorMessage)),
+                    ct
+                )
+                .ConfigureAwait(false);
+            var group = response.Groups[0];
+            return new()
+            {
+                GroupId = groupId,
+                IsShareGroup = true,
+                State = group.GroupState,
+                Assignor = group.AssignorName,
+                Members = group.Members.ConvertAll(MemberOf),
+            };
+        }
+        catch (RaftLogException e) when (e.ErrorCode is ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion)
+        {
+            return null;
+        }
+    }
+
+    internal async Task<IReadOnlyDictionary<TopicPartition, ShareOffset>> ListOffsetsAsync(
+        string groupId,
+        CancellationToken ct
+    )
+    {
+        var request = new DescribeShareGroupOffsetsRequest
+        {
+            Groups = [new() { GroupId = groupId }],
+            IncludeDetails = true,
+        };
+        var response = await RequestAsync(
+                "Reading the offsets of",
+                groupId,
+                request,
+                static (DescribeShareGroupOffsetsResponse r) =>
+                    r.Groups[0]
+                        .Topics.SelectMany(
+                            static t => t.Partitions,
+                            static (t, p) => ErrorAt(t.TopicName, p.PartitionIndex, p.ErrorCode, p.ErrorMessage)
+                        )
+                        .Prepend((r.Groups[0].ErrorCode, r.Groups[0].ErrorMessage)),
+                ct
+            )
+            .ConfigureAwait(false);
+        return response
+            .Groups[0]
+            .Topics.SelectMany(
+                static t => t.Partitions.Where(static p => p.StartOffset >= 0),
+                static (t, p) => (new TopicPartition(t.TopicName, p.PartitionIndex), OffsetOf(p))
+            )
+            .ToDictionary();
+    }
+
+    internal Task AlterOffsetsAsync(
+        string groupId,
+        IReadOnlyDictionary<TopicPartition, long> offsets,
+        CancellationToken ct
+    )
+    {
+        var request = new AlterShareGroupOffsetsRequest { GroupId = groupId };
+        foreach (
+            var topic in offsets.GroupBy(
+                static o => o.Key.Topic,
+                static o => new AlterShareGroupOffsetsRequest.Partition
+                {
+                    PartitionIndex = o.Key.Partition,
+                    StartOffset = o.Value,
+                }
+            )
+        )
+            request.Topics.Add(new() { TopicName = topic.Key, Partitions = [.. topic] });
+        return RequestAsync(
+            "Changing the offsets of",
+            groupId,
+            request,
+            static (AlterShareGroupOffsetsResponse r) =>
+                r
+                    .Responses.SelectMany(
+                        static t => t.Partitions,
+                        static (t, p) => ErrorAt(t.TopicName, p.PartitionIndex, p.ErrorCode, p.ErrorMessage)
+                    )
+                    .Prepend((r.ErrorCode, r.ErrorMessage)),
+            ct
+        );
+    }
+
+    internal Task DeleteOffsetsAsync(string groupId, string topic, CancellationToken ct) =>
+        RequestAsync(
+            "Deleting offsets of",
+            groupId,
+            new DeleteShareGroupOffsetsRequest { GroupId = groupId, Topics = [new() { TopicName = topic }] },
+            static (DeleteShareGroupOffsetsResponse r) =>
+                r.Responses.Select(static t => (t.ErrorCode, t.ErrorMessage)).Prepend((r.ErrorCode, r.ErrorMessage)),
+            ct
+        );
+
+    private static (ErrorCode, string?) ErrorAt(string topic, int partition, ErrorCode code, string? message) =>
+        (code, $"Partition {topic}-{partition}: {message ?? code.DefaultMessage()}");
+
+    private static ShareOffset OffsetOf(DescribeShareGroupOffsetsResponse.Partition row)
+    {
+        var details = row.Details.StateEpoch > 0 ? row.Details : null;
+        return new()
+        {
+            StartOffset = row.StartOffset,
+            Lag = row.Lag < 0 ? null : row.Lag,
+            InFlight = details?.InFlight,
+            Waiting = details?.Waiting,
+            PendingDeadLetters = details?.PendingDeadLetters,
+        };
+    }
+
+    private static GroupMember MemberOf(ShareGroupDescribeResponse.Member member)
+    {
+        var partitions = member.Assignment.TopicPartitions.SelectMany(
+            static t => t.Partitions,
+            static (t, p) => new TopicPartition(t.TopicName, p)
+        );
+        return new()
+        {
+            MemberId = member.MemberId,
+            ClientId = member.ClientId,
+            Host = member.ClientHost,
+            Partitions = [.. partitions],
+        };
+    }
+
+    private async Task<TResponse> RequestAsync<TRequest, TResponse>(
+        string action,
+        string groupId,
+        TRequest request,
+        Func<TResponse, IEnumerable<(ErrorCode, string?)>> errorsOf,
+        CancellationToken ct
+    )
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        TResponse? last = null;
+        await calls
+            .RequestCoordinatorAsync<TRequest, TResponse>(
+                calls.NewDeadline($"{action} group {groupId}"),
+                new Coordinator(client, groupId),
+                request,
+                (response, _) => AdminCalls.FirstProblem(errorsOf(last = response)),
+                ct
+            )
+            .ConfigureAwait(false);
+        return last!; // The successful attempt has set it.
+    }
+}

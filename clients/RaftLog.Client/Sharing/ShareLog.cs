@@ -1,0 +1,31 @@
+using Microsoft.Extensions.Logging;
+
+namespace RaftLog.Client.Sharing;
+
+/// <summary>The log messages of share consumers.</summary>
+internal static partial class ShareLog
+{
+    [LoggerMessage(6450, LogLevel.Warning, "Request failed for share group {Group}: {Problem} The consumer retries")]
+    internal static partial void RequestFailed(ILogger logger, string group, string problem);
+
+    [LoggerMessage(
+        6451,
+        LogLevel.Warning,
+        "Locks lost: share group {Group} may deliver {Count} records again. {Reason}"
+    )]
+    internal static partial void LocksLost(ILogger logger, string group, int count, string reason);
+
+    [LoggerMessage(
+        6452,
+        LogLevel.Warning,
+        "Delivery {DeliveryCount} of offset {Offset} of {Partition} failed in share group {Group}"
+    )]
+    internal static partial void DeliveryFailed(
+        ILogger logger,
+        Exception exception,
+        int deliveryCount,
+        long offset,
+        TopicPartition partition,
+        string group
+    );
+}
