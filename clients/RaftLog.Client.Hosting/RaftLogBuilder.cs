@@ -139,6 +139,35 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
+    /// Adds a handler that works on a queue: a share group, in which any number of workers share each partition. The
+    /// group's configs set its retries and its dead-letter topic.
+    /// </summary>
+    /// <param name="configure">Sets at least the group and the topics.</param>
+    public RaftLogBuilder AddQueueHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<ShareConsumerOptions<TKey, TValue>> configure)
+        where THandler : class, IQueueHandler<TKey, TValue>
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return AddService<THandler>(
+            (provider, status) =>
+            {
+                var options = new ShareConsumerOptions<TKey, TValue>();
+                configure(options);
+                return new QueueHandlerService<THandler, TKey, TValue>(
+                    Get<RaftLogClient>(provider),
+                    options,
+                    CreatePipeline(provider, typeof(THandler), options.GroupId),
+                    status,
+                    provider
+                );
+            }
+        );
+    }
+
+    /// <summary>
     /// Adds middleware that runs around each attempt of every handler of this cluster, whether the handler is added
     /// before or after. The middleware that is added first is the outermost.
     /// </summary>
@@ -202,6 +231,33 @@ public sealed class RaftLogBuilder
         where THandler : class
     {
         ArgumentNullException.ThrowIfNull(configure);
+        return AddService<THandler>(
+            (provider, status) =>
+            {
+                var options = new HandlerOptions<TKey, TValue>();
+                configure(options);
+                return new HandlerService<THandler, TKey, TValue>(
+                    Get<RaftLogClient>(provider),
+                    options,
+                    status,
+                    provider.GetRequiredService<IServiceScopeFactory>(),
+                    provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting")
+                )
+                {
+                    Call = callOf(provider),
+                    Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId),
+                    Transactions = transactions,
+                    Batching = batching,
+                };
+            }
+        );
+    }
+
+    private RaftLogBuilder AddService<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
+    >(Func<IServiceProvider, HandlerStatus, IHostedService> create)
+        where THandler : class
+    {
         Services.TryAddScoped<THandler>();
         Services.AddKeyedSingleton(HandlersKey, new HandlerRegistration(typeof(THandler)));
         var id = new object();
@@ -209,24 +265,7 @@ public sealed class RaftLogBuilder
             new HandlerStatus(typeof(THandler).Name, Get<RaftLogClient>(provider))
         );
         Services.AddKeyedSingleton(HandlersKey, (provider, _) => provider.GetRequiredKeyedService<HandlerStatus>(id));
-        Services.AddSingleton<IHostedService>(provider =>
-        {
-            var options = new HandlerOptions<TKey, TValue>();
-            configure(options);
-            return new HandlerService<THandler, TKey, TValue>(
-                Get<RaftLogClient>(provider),
-                options,
-                provider.GetRequiredKeyedService<HandlerStatus>(id),
-                provider.GetRequiredService<IServiceScopeFactory>(),
-                provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting")
-            )
-            {
-                Call = callOf(provider),
-                Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId),
-                Transactions = transactions,
-                Batching = batching,
-            };
-        });
+        Services.AddSingleton(provider => create(provider, provider.GetRequiredKeyedService<HandlerStatus>(id)));
         return this;
     }
 

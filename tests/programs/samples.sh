@@ -18,6 +18,10 @@ billed one coffee
 billed two teas
 not billed after 3 attempts: a unicorn. Unicorns have no price.
 END
+shows "queue" dotnet "$(sample queue Queue)" "$servers" <<'END'
+sent welcome to ada@example.com
+dead letter after 3 attempts: reminder
+END
 shows "exactly-once" dotnet "$(sample exactly-once ExactlyOnce)" "$servers" <<'END'
 The till is out of paper. Uncommitted records will be redelivered.
 receipt 1: one coffee, attempt 2

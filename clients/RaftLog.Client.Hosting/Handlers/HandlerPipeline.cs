@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Client.Hosting.ExactlyOnce;
 
@@ -11,11 +12,30 @@ internal sealed class HandlerPipeline(Type handler, string group, Type[] middlew
 {
     internal bool IsEmpty => middleware.Length == 0;
 
-    /// <exception cref="InvalidOperationException">A middleware needs a service that is missing.</exception>
-    internal void Check(IServiceProvider scope)
+    /// <summary>
+    /// Constructs the handler and its middleware once, so that a missing dependency fails the host's start.
+    /// </summary>
+    internal async Task CheckAsync<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
+    >(IServiceScopeFactory scopes)
+        where THandler : class
     {
-        foreach (var type in middleware)
-            scope.GetRequiredService(type);
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            try
+            {
+                scope.ServiceProvider.GetRequiredService<THandler>();
+            }
+            catch (InvalidOperationException e)
+                when (MissingProducer.Of(typeof(THandler), scope.ServiceProvider) is { } advice)
+            {
+                throw new InvalidOperationException(advice, e);
+            }
+
+            foreach (var type in middleware)
+                scope.ServiceProvider.GetRequiredService(type);
+        }
     }
 
     /// <returns>

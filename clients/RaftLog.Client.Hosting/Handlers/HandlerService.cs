@@ -133,21 +133,7 @@ internal sealed class HandlerService<
         }
 
         // Resolve the handler now. Otherwise a missing service would fail and dead-letter every record.
-        var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
-        {
-            try
-            {
-                scope.ServiceProvider.GetRequiredService<THandler>();
-            }
-            catch (InvalidOperationException e)
-                when (MissingProducer.Of(typeof(THandler), scope.ServiceProvider) is { } advice)
-            {
-                throw new InvalidOperationException(advice, e);
-            }
-
-            Pipeline.Check(scope.ServiceProvider);
-        }
+        await Pipeline.CheckAsync<THandler>(scopes).ConfigureAwait(false);
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

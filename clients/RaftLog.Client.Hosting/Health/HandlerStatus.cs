@@ -19,11 +19,12 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     internal TimeSpan StuckAfter { get; set; } = TimeSpan.MaxValue;
 
     /// <summary>Records the start of an attempt.</summary>
-    internal void BeginProcessing(in ConsumedRecord<byte[], byte[]> record) =>
+    internal void BeginProcessing<TKey, TValue>(in ConsumedRecord<TKey, TValue> record) =>
         _begun[KeyOf(record)] = client.Options.TimeProvider.GetTimestamp();
 
     /// <summary>Records the end of an attempt.</summary>
-    internal void EndProcessing(in ConsumedRecord<byte[], byte[]> record) => _begun.TryRemove(KeyOf(record), out _);
+    internal void EndProcessing<TKey, TValue>(in ConsumedRecord<TKey, TValue> record) =>
+        _begun.TryRemove(KeyOf(record), out _);
 
     /// <summary>Marks a record as blocking later records until an operator intervenes.</summary>
     internal void SetStalled(TopicPartition partition, long offset, string reason) =>
@@ -101,8 +102,9 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
         return $"{handler} may be stuck. It has been working on {string.Join(", ", names)}{others}";
     }
 
-    private static (TopicPartition Partition, long Offset) KeyOf(in ConsumedRecord<byte[], byte[]> record) =>
-        (new TopicPartition(record.Topic, record.Partition), record.Offset);
+    private static (TopicPartition Partition, long Offset) KeyOf<TKey, TValue>(
+        in ConsumedRecord<TKey, TValue> record
+    ) => (new TopicPartition(record.Topic, record.Partition), record.Offset);
 
     private sealed record ConsumeFailure(string Reason, long Since);
 }
