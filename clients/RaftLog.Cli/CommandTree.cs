@@ -7,6 +7,7 @@ using RaftLog.Cli.Debugging;
 using RaftLog.Cli.Explaining;
 using RaftLog.Cli.Groups;
 using RaftLog.Cli.Profiles;
+using RaftLog.Cli.Queues;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Records;
 using RaftLog.Cli.Topics;
@@ -76,6 +77,21 @@ internal sealed class CommandTree : CliRootCommand
                 new GroupSeek(),
                 new GroupDelete(),
                 new GroupRemoveMember(),
+                new Command("config", "Show and change the configs of a group.")
+                {
+                    new GroupConfigGet(),
+                    GroupConfigChange.Set(),
+                    GroupConfigChange.Unset(),
+                },
+            }
+        );
+        Add(
+            new Command("queue", "Set up and inspect work queues (share groups), and send dead letters back.")
+            {
+                new QueueList(),
+                new QueueCreate(),
+                new QueueDescribe(),
+                new QueueRedrive(),
             }
         );
         Add(new ClusterCommand());

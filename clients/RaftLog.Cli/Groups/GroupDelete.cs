@@ -34,12 +34,10 @@ internal sealed class GroupDelete : Verb
         var changes = new List<Change>();
         foreach (var group in run.Get(_groups).Distinct())
         {
-            await admin.DescribeGroupAsync(group, run.Token);
+            var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(group, run.Token), run.Token);
             TopicPartition[] partitions =
             [
-                .. (await admin.ListGroupOffsetsAsync(group, run.Token)).Keys.Where(partition =>
-                    topic is null || partition.Topic == topic
-                ),
+                .. (await positions.ListAsync()).Keys.Where(partition => topic is null || partition.Topic == topic),
             ];
             if (topic is not null && partitions.Length == 0)
                 throw new CliException(
@@ -60,9 +58,7 @@ internal sealed class GroupDelete : Verb
             };
             changes.Add(
                 new Change($"delete {summary}", $"Deleted {summary}.", row, () =>
-                    topic is null
-                        ? admin.DeleteGroupAsync(group, run.Token)
-                        : admin.DeleteGroupOffsetsAsync(group, partitions, run.Token)
+                    topic is null ? admin.DeleteGroupAsync(group, run.Token) : positions.DeleteAsync(topic, partitions)
                 )
             );
         }

@@ -19,7 +19,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
     /// </summary>
     internal async Task<List<PartitionLag>> ReadAsync(GroupDescription group)
     {
-        var offsets = await client.Admin.ListGroupOffsetsAsync(group.GroupId, run.Token);
+        var offsets = await new GroupPositions(client.Admin, group, run.Token).ListAsync();
         var owners = group
             .Members.SelectMany(static member => member.Partitions, static (member, partition) => (member, partition))
             .ToLookup(static o => o.partition, static o => o.member);

@@ -46,8 +46,8 @@ internal sealed class GroupSeek : Verb
         if (run.Has(_to) == run.Has(_by))
             throw run.UsageError("Specify either --to or --by.");
         var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
-        await EnsureNoMembersAsync(run, admin, group);
-        var committed = await admin.ListGroupOffsetsAsync(group, run.Token);
+        var positions = new GroupPositions(admin, await EnsureNoMembersAsync(run, admin, group), run.Token);
+        var committed = await positions.ListAsync();
         var resets = new List<PlannedOffsetReset>();
         var topics = run.Has(_topics) ? run.Get(_topics) : committed.Keys.Select(static partition => partition.Topic);
         foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal))
@@ -78,22 +78,19 @@ internal sealed class GroupSeek : Verb
                 $"reset the offsets of {summary}, skipping {DisplayFormat.Count(skipped, "record")} and reprocessing {repeated:N0}",
                 $"Reset the offsets of {summary}.",
                 row,
-                () =>
-                    admin.AlterGroupOffsetsAsync(
-                        group,
-                        resets.ToDictionary(static reset => reset.Name, static reset => reset.To),
-                        run.Token
-                    )
+                () => positions.AlterAsync(resets.ToDictionary(static reset => reset.Name, static reset => reset.To))
             )
         );
     }
 
-    private async Task EnsureNoMembersAsync(Invocation run, AdminClient admin, string group)
+    private async Task<GroupDescription> EnsureNoMembersAsync(Invocation run, AdminClient admin, string group)
     {
+        var described = new GroupDescription { GroupId = group };
         try
         {
-            if ((await admin.DescribeGroupAsync(group, run.Token)).Members.Count is not (> 0 and var members))
-                return;
+            described = await admin.DescribeGroupAsync(group, run.Token);
+            if (described.Members.Count is not (> 0 and var members))
+                return described;
             if (run.IsDryRun)
                 run.Terminal.WriteInfo(
                     $"Group {group} has {DisplayFormat.Count(members, "member")}, which would have to be stopped first."
@@ -110,6 +107,8 @@ internal sealed class GroupSeek : Verb
         {
             run.Terminal.WriteInfo($"Group {group} does not exist yet.");
         }
+
+        return described;
     }
 
     private async Task<IEnumerable<PlannedOffsetReset>> PlanAsync(

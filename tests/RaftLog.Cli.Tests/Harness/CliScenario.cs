@@ -92,6 +92,6 @@ internal sealed partial class CliScenario(LiveCluster live)
         return outcome;
     }
 
-    [GeneratedRegex(@"\b(orders|payments|billing|alice)\b")]
+    [GeneratedRegex(@"\b(orders|payments|billing|mailers|alice)\b")]
     private static partial Regex Names();
 }

@@ -1,0 +1,53 @@
+using RaftLog.Coordination.Configs;
+
+namespace RaftLog.Cli.Queues;
+
+/// <summary>The lookups and columns that the queue verbs share.</summary>
+internal static class ShareGroups
+{
+    /// <summary>Describes a group, and fails unless it is a share group.</summary>
+    internal static async Task<GroupDescription> DescribeAsync(Invocation run, AdminClient admin, string id) =>
+        await admin.DescribeGroupAsync(id, run.Token) is { IsShareGroup: true } group
+            ? group
+            : throw new CliException(
+                ExitCode.Conflict,
+                $"Group {id} is not a queue.",
+                "It is a consumer group, and a share group cannot have the same id.",
+                "raftlog queue list"
+            );
+
+    /// <summary>Like <see cref="DescribeAsync"/>, but returns null if no group has the id.</summary>
+    internal static async Task<GroupDescription?> FindAsync(Invocation run, AdminClient admin, string id)
+    {
+        try
+        {
+            return await DescribeAsync(run, admin, id);
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound)
+        {
+            return null;
+        }
+    }
+
+    internal static async Task<string?> DeadLetterTopicAsync(Invocation run, AdminClient admin, string id) =>
+        (await admin.DescribeGroupConfigAsync(id, run.Token)).GetValueOrDefault(GroupConfigs.DeadLetterTopic).Value
+            is { Length: > 0 } topic
+            ? topic
+            : null;
+
+    /// <summary>Adds the record counts of some partitions. A count is empty if any partition lacks it.</summary>
+    internal static Row WithCounts(this Row row, IReadOnlyCollection<ShareOffset> partitions)
+    {
+        Add("lag", static p => p.Lag);
+        Add("inFlight", static p => p.InFlight);
+        Add("waiting", static p => p.Waiting);
+        Add("pendingDeadLetters", static p => p.PendingDeadLetters);
+        return row;
+
+        void Add(string name, Func<ShareOffset, long?> count) =>
+            row.Add(
+                name,
+                partitions.Count > 0 && partitions.All(p => count(p) is not null) ? partitions.Sum(count) : null
+            );
+    }
+}

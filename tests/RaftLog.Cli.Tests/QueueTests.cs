@@ -1,0 +1,85 @@
+using RaftLog.Cli.Tests.Explaining;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary><c>raftlog queue</c>, and the group verbs on a share group.</summary>
+public class QueueTests(LiveCluster live)
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Dead_letters_are_sent_back_once(bool copiesRecords)
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+        await scene.DoAsync($"group config set mailers errors.deadletterqueue.copy.record.enable={copiesRecords}");
+        await WorkAsync(scene, until: static row => row.Contains("LAG 0"));
+
+        await scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Contains(
+            "0 dead letters",
+            (await scene.DoAsync("queue redrive mailers --yes")).ToString(),
+            StringComparison.Ordinal
+        );
+        await using var consumer = ConsumerOf(scene);
+        var record = (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Record;
+        Assert.Equal((1, "k4", "order 4", 0), (record.Partition, record.Key, record.Value, record.Headers.Count));
+    }
+
+    [Fact]
+    public async Task Group_verbs_reset_and_delete_a_queue_and_creating_it_again_keeps_its_progress()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await PrepareAsync(scene);
+
+        await scene.DoAsync("group seek mailers --by 1 --yes");
+        await scene.DoAsync("queue create mailers orders --attempts 3");
+
+        Assert.Contains("LAG 3", (await scene.DoAsync("queue describe mailers")).Rows);
+        (await scene.RunAsync("queue create billing orders")).Fails(ExitCode.Conflict, "consumer group");
+        await scene.DoAsync("group delete mailers --yes");
+        (await scene.RunAsync("queue describe mailers")).Fails(ExitCode.NotFound);
+    }
+
+    [Fact]
+    public async Task Explain_names_missing_workers_and_blocked_dead_letters()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+        await ExplainOutput.ByAsync(scene.Shell, scene.Own("group mailers"), "noMembers");
+
+        await scene.DoAsync("topic delete dlq.mailers --yes");
+        await WorkAsync(scene, until: static rows =>
+            rows.Contains("LAG 1") && rows.Any(static row => row.EndsWith("LETTERS 1", StringComparison.Ordinal))
+        );
+
+        await ExplainOutput.ByAsync(scene.Shell, scene.Own("group mailers"), "deadLettersBlocked");
+    }
+
+    internal static async Task<IAsyncDisposable?> PrepareAsync(CliScenario scene)
+    {
+        await scene.DoAsync("queue create mailers orders");
+        return null;
+    }
+
+    private ShareConsumer<string, string> ConsumerOf(CliScenario scene) =>
+        live.Client.CreateShareConsumer<string, string>(
+            new() { GroupId = scene.Own("mailers"), Topics = [scene.Orders] }
+        );
+
+    /// <summary>Rejects one record and accepts the others.</summary>
+    private async Task WorkAsync(CliScenario scene, Func<string[], bool> until)
+    {
+        var consumer = ConsumerOf(scene);
+        var running = consumer.RunAsync(
+            static (job, _) => job.Record.Key == "k4" ? new(job.RejectAsync()) : default,
+            Ct
+        );
+        await using (consumer)
+            await scene.Shell.UntilAsync(scene.Own("queue describe mailers"), outcome => until(outcome.Rows));
+        await running;
+    }
+}
