@@ -7,6 +7,7 @@ import { fill } from './data.js';
 import { explain } from './suites/explain.js';
 import { looks } from './suites/looks.js';
 import { firstSteps, pages } from './suites/pages.js';
+import { queues } from './suites/queues.js';
 import { records } from './suites/records.js';
 import { shell } from './suites/shell.js';
 import { permissions, trouble } from './suites/trouble.js';
@@ -25,6 +26,6 @@ const tab = await openTab(browser, cluster.origin());
 
 await firstSteps({ cluster, tab });
 const scene = { cluster, browser, tab, executable, ...(await fill(cluster)) };
-for (const suite of [pages, records, writes, explain, shell, looks, permissions, trouble]) await suite(scene);
+for (const suite of [pages, records, writes, explain, shell, looks, queues, permissions, trouble]) await suite(scene);
 await browser.close();
 finish();

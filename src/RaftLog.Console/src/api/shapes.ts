@@ -171,7 +171,20 @@ export interface Member {
     assignment: { topic: string; partitions: number[] }[];
 }
 
+export interface QueuePartition {
+    backlog: number;
+    inFlight: number;
+    waiting: number;
+    pendingDeadLetters: number;
+    redelivered: number;
+    deadLettered: number;
+    isWaitingFull: boolean;
+    deadLetterFailure: string | null;
+}
+
 export interface Position {
+    /** Only in a share group. */
+    queue?: QueuePartition | null;
     topic: string;
     partition: number;
     committedOffset: Long | null;

@@ -12,6 +12,7 @@ import { visible } from '../../text/decode';
 import { compact, count, largest, unknown } from '../../text/format';
 import { ExplainDialog } from '../explain';
 import { groupStatus } from './list';
+import { queuePartitions, queueSummary } from './queue';
 import { ResetOffsetsDialog } from './reset';
 
 const members: Table<Member> = {
@@ -63,20 +64,23 @@ export class GroupPage extends Page {
 
     private content(group: Group) {
         const lines = [{ name: 'records', values: this.#lags.valuesOf('lag') }];
+        const isQueue = group.type === 'share';
         return [
-            figures(
-                ['Lag', count(group.lag), 'records'],
-                ['Members', count(group.members.length)],
-                ['Protocol', group.type],
-                ['Assignor', visible(group.assignor || unknown)],
-                ['Coordinator', group.coordinator === null ? unknown : `Broker ${group.coordinator}`],
-            ),
+            isQueue
+                ? queueSummary(group)
+                : figures(
+                      ['Lag', count(group.lag), 'records'],
+                      ['Members', count(group.members.length)],
+                      ['Protocol', group.type],
+                      ['Assignor', visible(group.assignor || unknown)],
+                      ['Coordinator', group.coordinator === null ? unknown : `Broker ${group.coordinator}`],
+                  ),
             card(
                 'Lag',
                 html`<rl-chart label="Lag" steps="whole" .times=${this.#lags.times} .lines=${lines} .format=${compact}></rl-chart>`,
                 'since this page was opened',
             ),
-            card('Offsets', pagedTable(positions(group), group.positions)),
+            isQueue ? queuePartitions(group) : card('Offsets', pagedTable(positions(group), group.positions)),
             card('Members', pagedTable(members, group.members)),
         ];
     }

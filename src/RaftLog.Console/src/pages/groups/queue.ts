@@ -1,0 +1,55 @@
+/** The parts of the group page that are specific to a share group. */
+import { html, nothing } from 'lit';
+import type { Group, Position } from '../../api/shapes';
+import { card, figures, link, notice } from '../../parts/blocks';
+import { numbers, pagedTable, type Table } from '../../parts/table';
+import { visible } from '../../text/decode';
+import { count, unknown } from '../../text/format';
+
+const nameOf = ({ topic, partition }: Position) => `${topic}/${partition}`;
+
+const partitions: Table<Position> = {
+    label: 'Partitions',
+    key: nameOf,
+    sort: 'name',
+    columns: [
+        {
+            title: 'Partition',
+            cell: (one) => link(nameOf(one), ['topics', one.topic], { partition: one.partition, from: 'offset', at: one.committedOffset }),
+            sort: 'name',
+            order: nameOf,
+            classes: 'fill',
+        },
+        { title: 'Start offset', cell: (one) => one.committedOffset ?? unknown, classes: 'number minor' },
+        numbers('Backlog', (one) => one.queue?.backlog ?? null, { sort: 'backlog' }),
+        numbers('In flight', (one) => one.queue?.inFlight ?? null, { sort: 'inFlight' }),
+        numbers('Waiting', (one) => one.queue?.waiting ?? null, { sort: 'waiting' }),
+        numbers('Redelivered', (one) => one.queue?.redelivered ?? null, { sort: 'redelivered', classes: 'minor' }),
+        numbers('Dead letters', (one) => one.queue?.deadLettered ?? null, { sort: 'dead', classes: 'minor' }),
+    ],
+    empty: html`<p class="empty">This share group has not started in any partition.</p>`,
+};
+
+export function queueSummary(group: Group) {
+    const queues = group.positions.flatMap(({ queue }) => queue ?? []);
+    const total = (name: 'backlog' | 'inFlight' | 'waiting' | 'pendingDeadLetters') =>
+        count(queues.length ? queues.reduce((sum, queue) => sum + queue[name], 0) : null);
+    const failure = queues.find((queue) => queue.deadLetterFailure)?.deadLetterFailure;
+    return [
+        failure ? notice('bad', `Dead letters cannot be written: ${visible(failure)}. The records are kept.`) : nothing,
+        queues.some((queue) => queue.isWaitingFull)
+            ? notice('warn', 'A partition has too many delayed records. The group reads further when some become due.')
+            : nothing,
+        figures(
+            ['Backlog', total('backlog'), 'records'],
+            ['In flight', total('inFlight')],
+            ['Waiting', total('waiting')],
+            ['Pending dead letters', total('pendingDeadLetters')],
+            ['Members', count(group.members.length), 'share group'],
+        ),
+    ];
+}
+
+export function queuePartitions(group: Group) {
+    return card('Partitions', pagedTable(partitions, group.positions), 'totals since the last leader change');
+}
