@@ -162,6 +162,36 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'raftlog_share_backlog{job="raftlog",group="mailers"}', values: 20000+100x70 }
+      - { series: 'raftlog_share_backlog{job="raftlog",group="catching-up"}', values: 900000-1000x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 24m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 25m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogQueueFallsBehind",alertstate="firing",severity="warning",job="raftlog",group="mailers"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_share_dead_letters_pending{job="raftlog",group="mailers"}', values: 0x9 3x60 }
+      - { series: 'raftlog_share_dead_letters_pending{job="raftlog",group="busy"}', values: 3x70 }
+      - { series: 'raftlog_share_records_total{job="raftlog",group="busy",event="dead_lettered"}', values: 0+5x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDeadLettersBlocked",alertstate="firing",severity="warning",job="raftlog",group="mailers"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_share_records_total{job="raftlog",group="mailers",event="trimmed"}', values: 0x9 7x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 10m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogQueueLosesRecords",alertstate="firing",severity="warning",job="raftlog",group="mailers"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'raftlog_transaction_oldest_age_seconds{job="raftlog",instance="a"}', values: 60x9 1260+60x60 }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }

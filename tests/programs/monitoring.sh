@@ -42,6 +42,15 @@ alerts_are() {
   diff <(ask alerts | jq -r '.data.alerts[].labels.alertname' | grep -vxE 'RaftLogDisk(Filling|Slow)' | sort -u) <(for name; do echo "$name"; done)
 }
 
+# kcat has no share groups. This AlterShareGroupOffsets request creates the group `mailers` at offset 20 of orders/0.
+create_share_group() (
+  for port in $(kcat -b "$servers" -L -J | jq -r '.brokers[].name | split(":")[1]'); do
+    exec 3<>"/dev/tcp/127.0.0.1/$port"
+    printf '\0\0\0\x2b\0\x5b\0\0\0\0\0\x01\0\0\0\x08mailers\x02\x07orders\x02\0\0\0\0\0\0\0\0\0\0\0\x14\0\0\0' >&3
+    timeout 30 head -c 4 <&3 >/dev/null || exit
+  done
+)
+
 check "promtool takes the configuration and the rules" promtool check config --lint-fatal "$monitoring/prometheus.yaml"
 check "each alert has a test" each_rule_has_a_test
 check "each alert fires when it should, and not before" promtool test rules "$here/alerts.test.yaml"
@@ -78,6 +87,7 @@ prometheus=$(sed -n 's/.*msg="Listening on" address=//p' "$work/prometheus")
 # Produce 30 records, consume 10 in a group, and request something that does not exist.
 check "records are written" timeout 60 kcat -b "$servers" -P -t orders -p 0 -X enable.idempotence=true < <(seq 30)
 check "a group reads some" timeout 60 kcat -b "$servers" -G billing -X auto.offset.reset=earliest -c 10 orders
+check "a share group is created" create_share_group
 timeout 10 kcat -b "$servers" -L -t 'no such topic' >/dev/null 2>&1
 
 for dashboard in "$monitoring"/*.json; do

@@ -138,6 +138,33 @@ groups:
           summary: Group {{ $labels.group }} is more than 10,000 records behind, and its lag grows.
           description: If one partition lags, check its consumer and the record being processed. If all lag, add consumers.
 
+      - alert: RaftLogQueueFallsBehind
+        expr: >-
+          sum by (job, group) (raftlog_share_backlog) > 10000
+          and sum by (job, group) (raftlog_share_backlog) > sum by (job, group) (raftlog_share_backlog offset 10m)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Share group {{ $labels.group }} has a backlog of more than 10,000 records, and it grows.
+          description: Run raftlog explain group for the cause. If the workers are busy, add workers.
+
+      - alert: RaftLogDeadLettersBlocked
+        expr: >-
+          sum by (job, group) (raftlog_share_dead_letters_pending) > 0
+          unless sum by (job, group) (increase(raftlog_share_records_total{event="dead_lettered"}[5m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The dead letters of share group {{ $labels.group }} cannot be written, and its deliveries will stop at the in-flight limit.
+          description: Run raftlog explain group for the reason. The dead-letter topic must exist, be online and accept dead letters.
+
+      - alert: RaftLogQueueLosesRecords
+        expr: sum by (job, group) (increase(raftlog_share_records_total{event=~"trimmed|discarded"}[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Share group {{ $labels.group }} has lost records that were neither accepted nor dead-lettered.
+          description: Give the group a dead-letter topic, and set the topic's retention above its longest backlog.
+
       - alert: RaftLogTransactionHangs
         expr: raftlog_transaction_oldest_age_seconds > 20 * 60
         for: 1m
