@@ -4,11 +4,12 @@ using RaftLog.Chaos.Clusters;
 using RaftLog.Chaos.Groups;
 using RaftLog.Chaos.Limits;
 using RaftLog.Chaos.Operations;
+using RaftLog.Chaos.Queues;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -20,6 +21,8 @@ if (args is [ConfluentMemberHost.Mode, ..])
     return ConfluentMemberHost.Run(args[1..]);
 if (args is [ConfluentWorker.Mode, ..])
     return ConfluentWorker.Run(args[1..]);
+if (args is [QueueWorker.Mode, var servers, var queue])
+    return await QueueWorker.RunAsync(servers, queue);
 if (args.Length < 2)
 {
     Console.Error.WriteLine($"usage: RaftLog.Chaos {Suites} BROKER [ARGUMENTS]");
@@ -143,6 +146,12 @@ try
                 Number(4, 1),
                 verdict
             ).RunAsync();
+            break;
+        case "queues":
+            await new QueuesSuite(broker, Number(2, 100_000), Number(3, 60), verdict).RunAsync();
+            break;
+        case "delays":
+            await new DelaysSuite(broker, Number(2, 50_000), verdict).RunAsync();
             break;
         case "elections":
             var changes = args.Length > 2 && args[2] == "long" ? 200 : 20;

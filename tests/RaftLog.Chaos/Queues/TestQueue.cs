@@ -1,0 +1,59 @@
+using RaftLog.Client;
+
+namespace RaftLog.Chaos.Queues;
+
+/// <summary>A replicated topic and a share group of the same name.</summary>
+internal sealed class TestQueue(RaftLogClient client, string name)
+{
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
+
+    internal string Name => name;
+
+    internal string DeadLetters => $"dlq.{name}";
+
+    internal async Task CreateAsync(int partitions)
+    {
+        await client.Admin.AlterGroupConfigAsync(
+            name,
+            new Dictionary<string, string?>
+            {
+                ["share.auto.offset.reset"] = "earliest",
+                ["errors.deadletterqueue.topic.name"] = DeadLetters,
+                ["errors.deadletterqueue.copy.record.enable"] = "true",
+            }
+        );
+        await client.Admin.CreateTopicAsync(
+            new(name)
+            {
+                Partitions = partitions,
+                ReplicationFactor = 3,
+                Config = { ["raftlog.share.scheduling.enable"] = "true" },
+            }
+        );
+    }
+
+    internal Task CreateDeadLettersAsync() =>
+        client.Admin.CreateTopicAsync(
+            new(DeadLetters) { ReplicationFactor = 3, Config = { ["errors.deadletterqueue.group.enable"] = "true" } },
+            ifNotExists: true
+        );
+
+    internal async Task SendAsync(IEnumerable<int> numbers, Func<int, DateTimeOffset>? dueTime = null)
+    {
+        await using var producer = client.CreateProducer<int, int>();
+        foreach (var number in numbers)
+            await producer.EnqueueAsync(
+                name,
+                number,
+                number,
+                new() { Headers = dueTime is null ? null : [RecordHeaders.DeliverAt(dueTime(number))] }
+            );
+        await producer.FlushAsync();
+    }
+
+    internal Task<bool> UntilAsync(int partitions, Func<ShareOffset, bool> holds) =>
+        Polling.UntilAsync(
+            async () => (await client.Admin.ListShareOffsetsAsync(name)).Values.Count(holds) >= partitions,
+            WaitMax
+        );
+}
