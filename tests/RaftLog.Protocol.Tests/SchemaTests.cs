@@ -97,10 +97,9 @@ public sealed class SchemaTests
     {
         public void Compare(Type type, JsonElement schemaFields, string path)
         {
-            // RaftLog's own tagged fields are not in Kafka's schemas.
             var declared = DeclaredField
                 .Of(type)
-                .Where(static field => !(field.IsTagged && field.Name.StartsWith("RaftLog", StringComparison.Ordinal)))
+                .Where(field => field.Attribute.Tag < FieldAttribute.FirstExtensionTag)
                 .ToList();
             var expected =
                 schemaFields.ValueKind == JsonValueKind.Undefined

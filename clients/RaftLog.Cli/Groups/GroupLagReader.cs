@@ -20,7 +20,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
     /// partition.
     /// </summary>
     internal async Task<List<PartitionLag>> ReadAsync(GroupDescription group) =>
-        await LagOfAsync(group, await client.Admin.ListGroupOffsetsAsync(group.GroupId, run.Token));
+        await LagOfAsync(group, await new GroupPositions(client.Admin, group, run.Token).ListAsync());
 
     /// <summary>
     /// Reads the members and lag of many groups. A group that cannot be described has unknown values.
@@ -35,7 +35,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
             )
                 return new GroupProgress(listing, null, []);
             var offsets = await BestEffortQuery.RunAsync(run, $"the offsets of group {id}", ct =>
-                client.Admin.ListGroupOffsetsAsync(id, ct)
+                new GroupPositions(client.Admin, group, ct).ListAsync()
             );
             return new GroupProgress(
                 listing,

@@ -214,6 +214,7 @@ public static class BrokerConfigs
         GroupConsumerMinHeartbeatIntervalMs,
         GroupConsumerMinSessionTimeoutMs,
         GroupConsumerSessionTimeoutMs,
+        .. ShareConfigs.OfBrokers().Select(static definition => definition.Name),
     ];
 
     /// <summary>All broker configs.</summary>
@@ -226,6 +227,7 @@ public static class BrokerConfigs
             .. Limits(),
             .. Coordinators(),
             .. ConsumerGroups(),
+            .. ShareConfigs.OfBrokers(),
             .. Replication(),
             .. Cleaner(),
             .. TuningConfigs.Definitions(),

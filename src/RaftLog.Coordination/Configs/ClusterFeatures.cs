@@ -28,9 +28,10 @@ public readonly record struct SupportedFeature(string Name, short LevelMin, shor
 /// </item>
 /// <item><c>kraft.version</c> is absent: it gates AddRaftVoter and related APIs, which are specific to KRaft.</item>
 /// <item>
-/// <c>eligible.leader.replicas.version</c>, <c>share.version</c> and <c>streams.version</c> are absent, as are their
-/// APIs.
+/// <c>share.version</c> is finalized at 1, for share groups (KIP-932). A cluster bootstrapped below
+/// <see cref="SharesLevel"/> finalizes it with UpdateFeatures.
 /// </item>
+/// <item><c>eligible.leader.replicas.version</c> and <c>streams.version</c> are absent, as are their APIs.</item>
 /// </list>
 /// </remarks>
 public static class ClusterFeatures
@@ -59,6 +60,12 @@ public static class ClusterFeatures
     /// The level of <see cref="TransactionVersion"/> a new cluster finalizes: the protocol of KIP-890.
     /// </summary>
     public const short TransactionVersionLevel = 2;
+
+    /// <summary><c>share.version</c></summary>
+    public const string ShareVersion = "share.version";
+
+    /// <summary>The level of <see cref="ShareVersion"/> a new cluster finalizes.</summary>
+    public const short ShareVersionLevel = 1;
 
     /// <summary>The oldest RaftLog format level this release can run.</summary>
     public const int FormatLevelMin = 1;
@@ -97,11 +104,15 @@ public static class ClusterFeatures
     /// <summary>A broker that supports this level serves consumers as a follower (ADR 0033).</summary>
     public const int FollowerFetchLevel = 6;
 
+    /// <summary>The first format level with group configs, share groups and their delivery state (ADR 0034).</summary>
+    public const int SharesLevel = 6;
+
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
     [
         new(GroupVersion, 0, GroupVersionLevel),
         new(MetadataVersion, MetadataVersionLevel, MetadataVersionLevel),
+        new(ShareVersion, 0, ShareVersionLevel),
         new(TransactionVersion, 0, TransactionVersionLevel),
     ];
 }
