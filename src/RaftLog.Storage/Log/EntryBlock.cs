@@ -23,8 +23,7 @@ public sealed class EntryBlock
         var chain = 0u;
         foreach (var entry in lease.Entries)
         {
-            chain = EntryHeader.Write(rest, entry, syncedIndex: LogIndex.Zero, chain, segmentSeed: 0);
-            entry.PayloadSpan.CopyTo(rest[EntryHeader.Length..]);
+            chain = EncodedEntries.Write(rest, entry, chain);
             rest = rest[(EntryHeader.Length + entry.PayloadLength)..];
         }
 
@@ -64,6 +63,14 @@ public sealed class EntryBlock
 
         return entries.Count > 0 ? new EntryBlock(entries) : null;
     }
+
+    /// <summary>
+    /// Returns the entries that overlap an index range with an exclusive end; null if there are none.
+    /// </summary>
+    public EntryBlock? Slice(LogIndex from, LogIndex end) =>
+        Entries.Where(each => each.Entry.LastIndex >= from && each.Entry.Index < end).ToList() is [_, ..] entries
+            ? new EntryBlock(entries)
+            : null;
 
     private static bool IsWellFormed(in EntryHeader header) =>
         header
