@@ -61,6 +61,14 @@ public static class RecordBatch
     public static void StampLeaderEpoch(Span<byte> batch, Term term) =>
         BinaryPrimitives.WriteInt32BigEndian(HeaderOf(batch)[RecordBatchHeader.LeaderEpochAt..], term.Value);
 
+    /// <summary>Makes a batch of a committed transaction an ordinary batch, and updates its CRC.</summary>
+    public static void ClearTransactional(Span<byte> batch)
+    {
+        var attributes = new RecordBatchHeader(batch).Attributes & ~BatchAttributes.Transactional;
+        BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchHeader.AttributesAt..], (short)attributes);
+        StampCrc(batch);
+    }
+
     /// <summary>
     /// Sets the timestamp of all records to <paramref name="nowMs"/> (<c>message.timestamp.type=LogAppendTime</c>):
     /// sets attribute bit 3 and the max timestamp, and recomputes the CRC. The record bytes and the base timestamp are

@@ -107,6 +107,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
             _host.ScheduleDueReopens();
             _host.RetryDeletions();
             _host.Cleaner.RunMaintenance();
+            TickTiering();
             var sinceRetention = _services.Calendar.GetElapsedTime(_lastRetention);
             if (
                 sinceRetention < _host.RetentionInterval
@@ -116,6 +117,17 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
             _lastRetention = _services.Calendar.GetTimestamp();
             return EnforceRetentionAsync();
         }
+    }
+
+    private void TickTiering()
+    {
+        const int LowDiskPercent = 10;
+        if (_environment.Remote is not { } remote)
+            return;
+        remote.Tick();
+        var isDiskLow = _host.Space is { } space && space.Free < space.Total / 100 * LowDiskPercent;
+        foreach (var partition in _host.Partitions)
+            partition.Tiering.Tick(isDiskLow);
     }
 
     private void StartRound()

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
@@ -61,6 +62,9 @@ public sealed class ReplicationEnvironment
 
     /// <summary>Receives events for metrics; may be null.</summary>
     public IReplicationObserver? Observer { get; init; }
+
+    /// <summary>Tiered storage; null on a broker without an object store.</summary>
+    public RemoteStorage? Remote { get; init; }
 
     /// <summary>The limits and timeouts.</summary>
     public ReplicationOptions Options { get; init; } = new();

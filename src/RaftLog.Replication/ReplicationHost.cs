@@ -64,6 +64,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _liveness.BrokerLost += OnBrokerLost;
         _partitionServices = new PartitionServices
         {
+            Remote = environment.Remote,
             Cleaner = new Cleaner(environment, () => Partitions, _logger),
             Unopened = new UnopenedPartitionRejections(environment.Time),
         };
@@ -111,6 +112,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 
     /// <summary>Compacts the logs.</summary>
     public Cleaner Cleaner => _partitionServices.Cleaner;
+
+    internal ReplicationEnvironment Dependencies => _environment;
 
     /// <summary>Runs the periodic disk, clock and retention checks immediately. For tests.</summary>
     public Task RunMaintenanceAsync() => _maintenance.RunAsync();

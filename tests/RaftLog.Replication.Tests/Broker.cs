@@ -4,6 +4,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tiering;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
@@ -19,7 +20,11 @@ internal sealed class Broker : IDisposable
     private readonly DataDirectory _directory;
     private readonly StateJournal _journal;
 
-    internal Broker(IDisk disk, ReplicationOptions? options = null)
+    internal Broker(
+        IDisk disk,
+        ReplicationOptions? options = null,
+        Func<TimeProvider, RemoteStorage>? openRemote = null
+    )
     {
         Clock = new SplitClock(Time);
         _directory = DataDirectory.Open(
@@ -43,7 +48,8 @@ internal sealed class Broker : IDisposable
                 Payloads = new PayloadPool(poisonOnReturn: true),
                 TailBudget = new TailCacheBudget(1 << 20),
                 Transport = new NoPeers(),
-                Random = new FixedRandom(),
+                Random = openRemote is null ? new FixedRandom() : new CountingRandom(),
+                Remote = openRemote?.Invoke(Clock),
                 Time = Clock,
                 Loggers = NullLoggerFactory.Instance,
                 Options = options ?? new ReplicationOptions(),
@@ -181,5 +187,13 @@ internal sealed class Broker : IDisposable
     private sealed class FixedRandom : IRandom
     {
         public int Next(int exclusiveMax) => 0;
+    }
+
+    /// <summary>Gives every object its own name.</summary>
+    private sealed class CountingRandom : IRandom
+    {
+        private int _count;
+
+        public int Next(int exclusiveMax) => _count++ % exclusiveMax;
     }
 }

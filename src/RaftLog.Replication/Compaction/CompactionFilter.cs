@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 
@@ -129,9 +130,11 @@ internal sealed class CompactionFilter : IRecordSelector
             return EntryAction.Keep;
 
         // A compaction order is stored after the range that it covers, so any order inside the range being compacted is
-        // obsolete.
+        // obsolete. So is any catalog of objects, because the leader repeats the catalog before each order.
         if (entry.Kind != EntryKind.Data)
-            return CompactionOrder.IsCompactionOrder(payload) ? EntryAction.Drop : EntryAction.Keep;
+            return CompactionOrder.IsCompactionOrder(payload) || payload is [RemoteCatalog.CommandType, ..]
+                ? EntryAction.Drop
+                : EntryAction.Keep;
 
         var header = new RecordBatchHeader(payload);
         var action = header.IsControl ? FilterMarker(header) : FilterRecords(payload, out replacement);

@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Partitions.Remote;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Transactions;
@@ -66,6 +67,7 @@ public sealed class Partition : IReplicaListener
         _trims = new PartitionTrims(this, Replica, state, services);
         _producers = new PartitionProducers(Replica, state.Producers, state.Transactions, services);
         Compaction = new PartitionCompaction(this, Replica, state, services, partitionServices.Cleaner);
+        Tiering = new PartitionTiering(this, state, services, partitionServices.Remote);
         _lags = new FollowerLagContribution(Replica, partitionServices.Lags);
         _watchers = new PartitionWatchers(this);
         AdvanceTransactions();
@@ -152,6 +154,9 @@ public sealed class Partition : IReplicaListener
     /// </summary>
     public Offset CompactionHorizon => Compaction.Horizon;
 
+    /// <summary>The records in the object store.</summary>
+    public PartitionTiering Tiering { get; }
+
     internal PartitionCompaction Compaction { get; }
 
     /// <summary>The number of tracked idempotent producers, as of the last pump round.</summary>
@@ -162,7 +167,10 @@ public sealed class Partition : IReplicaListener
     internal RaftReplica Replica { get; }
 
     /// <summary>The first readable offset, as of now; pump only.</summary>
-    internal Offset LogStartOffset => Offset.Max(_state.LogStartOffset, _log.FirstOffset);
+    internal Offset LogStartOffset => Offset.Max(_state.LogStartOffset, Tiering.Catalog.FirstOffset(_log.FirstOffset));
+
+    /// <summary>The terms of all readable offsets, including evicted offsets.</summary>
+    private EpochTable Epochs => Tiering.HasEvictedRecords ? Tiering.Catalog.EpochsWith(_log.Epochs) : _log.Epochs;
 
     /// <summary>
     /// Appends a validated batch and takes ownership of its payload reference. Batches posted by one thread are
@@ -234,13 +242,13 @@ public sealed class Partition : IReplicaListener
     /// <summary>
     /// Returns the end offset of a leader epoch (KIP-320), or the log end offset for the current epoch (KP-19).
     /// </summary>
-    public EpochEnd EndOfEpoch(Term epoch) => _log.Epochs.EndOf(epoch, Status.LogEndOffset);
+    public EpochEnd EndOfEpoch(Term epoch) => Epochs.EndOf(epoch, Status.LogEndOffset);
 
     /// <summary>
     /// Returns the leader epoch of the batch that contains <paramref name="offset"/>, or the current epoch at the log
     /// end.
     /// </summary>
-    public Term EpochAt(Offset offset) => _log.Epochs.At(offset);
+    public Term EpochAt(Offset offset) => Epochs.At(offset);
 
     /// <summary>
     /// The first record at or after <paramref name="timestampMs"/> below the high watermark (or last stable offset);
@@ -372,6 +380,9 @@ public sealed class Partition : IReplicaListener
     /// <summary>Queues the partition's report again, even if it is unchanged.</summary>
     internal void ReportAgain() => _reporter.ReportAgain();
 
+    /// <summary>Retries an eviction that was waiting for an fsync.</summary>
+    internal void DropSegments() => _trims.PostDropSegments();
+
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group.</summary>
     internal void LivenessChanged() => _reporter.LivenessChanged();
 
@@ -384,7 +395,7 @@ public sealed class Partition : IReplicaListener
         _hasChanged = true;
         _produces.Committed(index);
         _trims.DropSegments();
-        Replica.Repair.MissingSegments.Check(_state.PendingLogStartOffset);
+        Replica.Repair.MissingSegments.Check(Offset.Max(_state.PendingLogStartOffset, Tiering.Catalog.LocalStart));
         Compaction.Committed();
     }
 
@@ -452,7 +463,11 @@ public sealed class Partition : IReplicaListener
     private void AdvanceTransactions()
     {
         if (Replica.Health < ReplicaHealth.Failed)
-            _state.Transactions.Advance(Replica.CommitIndex, Replica.HighWatermark, LogStartOffset);
+            _state.Transactions.Advance(
+                Replica.CommitIndex,
+                Replica.HighWatermark,
+                Offset.Max(_state.LogStartOffset, _log.FirstOffset)
+            );
     }
 
     private PartitionStatus CurrentStatus() =>

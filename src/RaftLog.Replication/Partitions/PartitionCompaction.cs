@@ -182,9 +182,13 @@ internal sealed class PartitionCompaction : IDeferred
         );
         if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs))
             _replica.Roll();
-        var cleanedByAll = CompactionPlanner.WantsMark(_order, progress)
-            ? _replica.CompactionTracker.PollCleanedByAll()
-            : Offset.Zero;
+
+        // Records that were evicted before the topic became compacted are never cleaned, so their tombstones must stay.
+        var isWhole = _state.Remote.Catalog.LocalStart <= Partition.LogStartOffset;
+        var cleanedByAll =
+            CompactionPlanner.WantsMark(_order, progress) && isWhole
+                ? _replica.CompactionTracker.PollCleanedByAll()
+                : Offset.Zero;
         var next = Planner().Next(_order, progress, cleanedByAll);
 
         // If the new compaction order only adds a CleanMark, replicas that executed the last order skip it. The new
@@ -211,7 +215,9 @@ internal sealed class PartitionCompaction : IDeferred
     private sealed class CompactionCommand(PartitionCompaction compaction) : ReplicatedCommand
     {
         protected internal override Payload? Decide(long nowMs) =>
-            compaction.Decide(nowMs) is { } order ? compaction._services.Payloads.Copy(order.ToBytes()) : null;
+            compaction.Decide(nowMs) is { } order && compaction.Partition.Tiering.TryRepeatCatalog(nowMs)
+                ? compaction._services.Payloads.Copy(order.ToBytes())
+                : null;
 
         /// <summary>Ignores the outcome, because the next check decides again.</summary>
         protected internal override void Completed(CommandOutcome outcome) { }

@@ -10,6 +10,10 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
 {
     private AbortedScan Scan => field ??= new AbortedScan(partition, log);
 
+    /// <summary>The outcome for an offset that was in range when the read began, and is not in the local log.</summary>
+    private ReadStatus BelowLocalStart =>
+        partition.Tiering.Catalog.Rows.IsEmpty ? ReadStatus.OffsetOutOfRange : ReadStatus.Remote;
+
     /// <summary>See <see cref="Partition.Read"/>.</summary>
     internal PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
     {
@@ -45,7 +49,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             case LogReadStatus.NotInMemory:
                 return new PartitionRead(ReadStatus.NotInMemory, status, null);
             case LogReadStatus.BelowStart:
-                return new PartitionRead(ReadStatus.OffsetOutOfRange, status, null);
+                return new PartitionRead(BelowLocalStart, status, null);
             default:
                 throw new InvariantBrokenException("Unknown outcome of a read from memory.");
         }
@@ -67,7 +71,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             return log.Read(from, end, bytesMax, atLeastOne, batches) switch
             {
                 LogReadStatus.Hit => new PartitionRead(ReadStatus.Ok, status, batches),
-                LogReadStatus.BelowStart => new PartitionRead(ReadStatus.OffsetOutOfRange, status, null),
+                LogReadStatus.BelowStart => new PartitionRead(BelowLocalStart, status, null),
 
                 // The requested batches are not on disk yet, so retry from memory.
                 _ => Read(from, bytesMax, atLeastOne, onlyStable),
@@ -85,9 +89,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             partition.Replica.ReportCorruption(e.Corruption);
 
             // If another replica has the records, the client's retry finds either a repaired log or a new leader.
-            var isLost =
-                (partition.Replica.Corruption.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Corruption))
-                && e.Corruption.HidesRecords;
+            var isOnlyCopy = partition.Replica.Corruption.IsOnlyCopy && !partition.Tiering.Catalog.Covers(from);
+            var isLost = (isOnlyCopy || partition.Replica.Repair.IsLost(e.Corruption)) && e.Corruption.HidesRecords;
             return new PartitionRead(isLost ? ReadStatus.Corrupt : ReadStatus.StorageError, status, null)
             {
                 CorruptRangeEnd = e.Corruption.EndOffset,
@@ -116,7 +119,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
                 outcome = log.Read(from, end, bytesMax, atLeastOne, batches);
             if (outcome != LogReadStatus.Hit)
                 return new PartitionRead(
-                    outcome == LogReadStatus.BelowStart ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok,
+                    outcome == LogReadStatus.BelowStart ? BelowLocalStart : ReadStatus.Ok,
                     status,
                     null
                 );

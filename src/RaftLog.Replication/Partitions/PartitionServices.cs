@@ -1,9 +1,14 @@
+using RaftLog.Replication.Tiering;
+
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>The services and state that a broker's partitions share, and that other Raft groups do not need.</summary>
 internal sealed class PartitionServices
 {
     internal required Cleaner Cleaner { get; init; }
+
+    /// <summary>Null on a broker without an object store.</summary>
+    internal RemoteStorage? Remote { get; init; }
 
     /// <summary>The pending leader reports for the controller.</summary>
     internal PendingReports Reports { get; } = new();

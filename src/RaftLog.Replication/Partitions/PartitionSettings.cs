@@ -1,4 +1,5 @@
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
@@ -28,6 +29,9 @@ public sealed record PartitionSettings
     /// compacted logs.
     /// </summary>
     public CompactionSettings? Compaction { get; init; }
+
+    /// <summary>The tiered storage settings. They have no effect on a broker without an object store.</summary>
+    public TieringSettings Tiering { get; init; }
 
     /// <summary>The size in bytes at which a segment is rolled.</summary>
     public int SegmentBytes { get; init; } = 1 << 30;

@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Partitions;
@@ -16,15 +17,17 @@ namespace RaftLog.Replication.Partitions;
 /// Snapshot: <c>u8 version (1), i64 log start offset</c>, then the producer table
 /// (<see cref="ProducerTable.WriteTo"/>). Version 2 is written only when sections follow: <c>u8 tag, i32 length,
 /// bytes</c>. Tag 1 holds the aborted transactions (<see cref="AbortedHistory.WriteTo"/>), and tag 2 the last
-/// compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat.
+/// compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat. Tag 5 holds the
+/// <see cref="RemoteCatalog"/>.
 /// </remarks>
-internal sealed class PartitionState : IReplicatedState
+internal sealed partial class PartitionState : IReplicatedState
 {
     private const byte SnapshotVersion = 1;
     private const byte SnapshotVersionWithSections = 2;
     private const byte TransactionsSection = 1;
     private const byte CompactionSection = 2;
     private const byte UndecidedSection = 3;
+    private const byte CatalogSection = 5;
     private const int SectionHeadBytes = 1 + 4;
 
     private readonly Queue<(LogIndex Index, Offset Start)> _uncommittedStarts = new();
@@ -40,6 +43,8 @@ internal sealed class PartitionState : IReplicatedState
     internal ProducerTable Producers { get; }
 
     internal PartitionTransactions Transactions { get; }
+
+    internal RemoteState Remote { get; } = new();
 
     internal CompactionOrders Compaction { get; } = new();
 
@@ -83,9 +88,13 @@ internal sealed class PartitionState : IReplicatedState
     /// <inheritdoc/>
     public bool TrimsWholeLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
         kind == EntryKind.Command
-        && payload is [TrimCommand.Type, ..]
-        && TrimCommand.Read(payload) >= endOffset
-        && endOffset > _appendedStart;
+        && payload switch
+        {
+            [TrimCommand.Type, ..] => TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart,
+            [RemoteCatalog.CommandType, ..] => endOffset > Remote.Catalog.LocalStart
+                && RemoteCatalog.Read(payload).LocalStart >= endOffset,
+            _ => false,
+        };
 
     /// <summary>
     /// Always true: replay may skip lost entries. A lost batch loses only its own records and producer state, and a
@@ -112,16 +121,22 @@ internal sealed class PartitionState : IReplicatedState
     }
 
     /// <inheritdoc/>
-    public long SnapshotBytes => Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes + Compaction.Last.Length;
+    public long SnapshotBytes =>
+        Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes + Compaction.Last.Length + Remote.CommandBytes;
 
     /// <inheritdoc/>
     public void WriteSnapshot(IBufferWriter<byte> output)
     {
         var span = output.GetSpan(9);
-        span[0] = Producers.HasTransactions || !Compaction.Last.IsEmpty ? SnapshotVersionWithSections : SnapshotVersion;
+        span[0] =
+            Producers.HasTransactions || !Compaction.Last.IsEmpty || Remote.CommandBytes > 0
+                ? SnapshotVersionWithSections
+                : SnapshotVersion;
         BinaryPrimitives.WriteInt64LittleEndian(span[1..], _appendedStart.Value);
         output.Advance(9);
         Producers.WriteTo(output);
+        if (Remote.CommandBytes > 0)
+            WriteCatalog(output, Remote.Catalog);
         if (Producers.HasTransactions)
         {
             BeginSection(output, TransactionsSection, Transactions.Aborted.SnapshotBytes);
@@ -143,6 +158,7 @@ internal sealed class PartitionState : IReplicatedState
     public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
     {
         Producers.Clear();
+        Remote.Clear();
         _uncommittedStarts.Clear();
         Transactions.Clear();
         Compaction.Clear();
@@ -169,8 +185,13 @@ internal sealed class PartitionState : IReplicatedState
     /// </exception>
     private void ReplayCommand(LogIndex index, ReadOnlySpan<byte> command)
     {
+        if (command is not [RemoteCatalog.CommandType, ..])
+            Remote.OtherCommands++;
         switch (command)
         {
+            case [RemoteCatalog.CommandType, ..]:
+                Remote.Replay(index, command);
+                break;
             case [TrimCommand.Type, ..]:
                 ReplayTrim(index, TrimCommand.Read(command));
                 break;
@@ -211,6 +232,8 @@ internal sealed class PartitionState : IReplicatedState
             var section = sections.Slice(SectionHeadBytes, length);
             if (sections[0] == TransactionsSection)
                 Transactions.Restore(lastIndex, section);
+            else if (sections[0] == CatalogSection)
+                Remote.Replay(lastIndex, section);
             else if (sections[0] == CompactionSection)
                 Compaction.Replay(lastIndex, section);
             else if (sections[0] == UndecidedSection)

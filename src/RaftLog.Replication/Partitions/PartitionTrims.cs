@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
@@ -47,22 +48,29 @@ internal sealed class PartitionTrims(
     }
 
     /// <summary>
-    /// Deletes the committed segments that are entirely below the log start offset, up to the last segment boundary
+    /// Deletes the committed segments that are entirely trimmed or evicted, up to the last segment boundary
     /// with a snapshot.
     /// </summary>
     internal void DropSegments()
     {
         _isDeletionPending = false;
-        if (state.LogStartOffset <= _log.FirstOffset)
+        if (state.Remote.HasPendingEviction)
+        {
+            var synced = _log.Options.SyncMode == SyncMode.Durable ? _log.AckableIndex : _log.Synced?.SyncedIndex;
+            state.Remote.Durable(LogIndex.Min(replica.CommitIndex, synced ?? LogIndex.Zero));
+        }
+
+        var localStart = Offset.Max(state.LogStartOffset, state.Remote.EvictableEnd);
+        if (localStart <= _log.FirstOffset)
             return;
-        var current = (state.LogStartOffset, _log.LastSegmentIndex);
+        var current = (localStart, _log.LastSegmentIndex);
         if (_settled == current)
             return;
         var boundary = _log.FirstIndex;
         var awaitsCommit = false;
         foreach (var segment in _log.SegmentBoundaries)
         {
-            if (segment.BaseOffset > state.LogStartOffset)
+            if (segment.BaseOffset > localStart)
                 break;
             awaitsCommit = segment.FirstIndex - 1 > replica.CommitIndex;
             if (awaitsCommit)
@@ -83,6 +91,9 @@ internal sealed class PartitionTrims(
             _settled = current;
     }
 
+    /// <summary>Runs <see cref="DropSegments"/> on the pump. Thread-safe.</summary>
+    internal void PostDropSegments() => replica.Post(new DropOperation(this));
+
     /// <summary>Retries a deletion that was waiting for a flush. Called at the end of each pump round.</summary>
     internal void RoundEnded()
     {
@@ -100,6 +111,13 @@ internal sealed class PartitionTrims(
             return;
         _warnedOfFuture = segment.FirstIndex;
         Log.RecordsOfTheFuture(services.Logger, partition.Name, segment.BaseOffset, segment.NewestTimeMs);
+    }
+
+    private sealed class DropOperation(PartitionTrims trims) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica) => trims.DropSegments();
+
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class DeleteRecordsCommand(Partition partition, PayloadPool payloads, Offset before)
@@ -154,7 +172,22 @@ internal sealed class PartitionTrims(
             var settings = partition.Settings;
             if (!settings.DeletesOldSegments)
                 return null;
-            var newStart = RetentionStart(settings, nowMs);
+            var log = partition.Replica.Store;
+            var newStart = partition.LogStartOffset;
+            if (newStart < log.FirstOffset)
+            {
+                var evicted = new TieredRetention(
+                    partition.Tiering.Catalog,
+                    log.SegmentBoundaries,
+                    log.EndOffset,
+                    services.IsClockTrusted ? nowMs : null
+                );
+                newStart = evicted.LogStart(settings.RetentionMs, settings.RetentionBytes, newStart);
+            }
+
+            // Segments expire only after all evicted records.
+            if (newStart >= log.FirstOffset)
+                newStart = Offset.Max(newStart, RetentionStart(settings, nowMs));
             return newStart > partition.Status.LogStartOffset ? TrimCommand.Write(services.Payloads, newStart) : null;
         }
 

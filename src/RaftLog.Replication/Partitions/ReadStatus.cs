@@ -31,4 +31,7 @@ public enum ReadStatus : byte
 
     /// <summary>The topic was deleted, or the broker is stopping.</summary>
     Closed,
+
+    /// <summary>The batches are only in the object store: read again with <c>Partition.Tiering.ReadAsync</c>.</summary>
+    Remote,
 }

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Replicas.Repair;
 
@@ -62,7 +63,11 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <summary>Handles a <see cref="RaftMessageKind.RepairResponse"/>. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
-        if (_fetch is not { } fetch || message.Sequence != _sequence || message.From != fetch.Source)
+        if (
+            _fetch is not { HasAskedStore: false } fetch
+            || message.Sequence != _sequence
+            || message.From != fetch.Source
+        )
             return;
         if (message.Chunk is { } chunk && EntryBlock.TryDecode(chunk.Span) is { } block && TryAccept(fetch, block))
             return;
@@ -75,7 +80,10 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <summary>Asks the next replica if a response is overdue.</summary>
     internal void CheckTimeout()
     {
-        if (_fetch is not { } fetch || services.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout)
+        if (
+            _fetch is not { HasAskedStore: false } fetch
+            || services.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout
+        )
             return;
         fetch.Awaited.Add(fetch.Source);
         RequestFromNext(fetch);
@@ -151,6 +159,16 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
             return;
         }
 
+        if (
+            !fetch.HasAskedStore
+            && replica.Repair.ReadFromStore?.Invoke(fetch.Range, fetch.Request.CleanedEnd) is { } read
+        )
+        {
+            fetch.HasAskedStore = true;
+            _ = AwaitStoreAsync(fetch, read);
+            return;
+        }
+
         Finish(
             fetch,
             new FetchResult(null, [.. fetch.Awaited.Distinct().OrderBy(static node => node.Value)])
@@ -158,6 +176,31 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
                 FirstAvailable = fetch.FirstAvailable,
                 RefillReason = fetch.IsTrimmedElsewhere ? "the other replicas have deleted the corrupt entries" : null,
             }
+        );
+    }
+
+    /// <summary>Waits off the pump for the object store, which is the last source to be asked.</summary>
+    private async Task AwaitStoreAsync(Fetch fetch, Task<EntryBlock?> read)
+    {
+        var (block, isUnavailable) = (default(EntryBlock), false);
+        try
+        {
+            block = await read;
+        }
+        catch (ObjectStoreException e)
+        {
+            isUnavailable = !e.IsBadObject;
+        }
+
+        replica.Post(
+            new RepairOperation(() =>
+            {
+                // During an outage of the store, the range is not lost: it waits for this broker to read it.
+                if (isUnavailable)
+                    fetch.Awaited.Add(replica.Node.SelfId);
+                if (block is null || !TryAccept(fetch, block))
+                    RequestFromNext(fetch);
+            })
         );
     }
 
@@ -183,5 +226,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         internal (LogIndex Index, Offset Offset)? FirstAvailable { get; set; }
 
         internal bool IsTrimmedElsewhere { get; set; }
+
+        internal bool HasAskedStore { get; set; }
     }
 }

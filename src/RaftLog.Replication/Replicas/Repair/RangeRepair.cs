@@ -31,6 +31,12 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
 
     internal MissingSegments MissingSegments { get; } = new(replica, services);
 
+    /// <summary>
+    /// Reads the start of a corrupt range from the object store. Returns null if the store lacks the range, or is not
+    /// compacted up to the given offset.
+    /// </summary>
+    internal Func<LogCorruption, Offset, Task<EntryBlock?>?>? ReadFromStore { get; set; }
+
     private EntryFetcher Fetcher => field ??= new EntryFetcher(replica, services);
 
     /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>

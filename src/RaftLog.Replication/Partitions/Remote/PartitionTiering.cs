@@ -1,0 +1,163 @@
+using RaftLog.Primitives;
+using RaftLog.Records;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Replication.Partitions.Remote;
+
+/// <summary>
+/// A replica's tiered storage (ADR 0035): reads from the object store, and uploads while the replica leads. Members are
+/// thread-safe unless noted.
+/// </summary>
+public sealed class PartitionTiering
+{
+    private const string NoStore =
+        "This broker has no tiering.url, but some of the partition's records are only in an object store.";
+
+    private readonly Partition _partition;
+    private readonly PartitionState _state;
+    private readonly ReplicationServices _services;
+    private readonly RemoteStorage? _storage;
+    private volatile UploadScheduler? _uploads;
+
+    internal PartitionTiering(
+        Partition partition,
+        PartitionState state,
+        ReplicationServices services,
+        RemoteStorage? storage
+    )
+    {
+        (_partition, _state, _services, _storage) = (partition, state, services, storage);
+        if (storage is not null)
+            partition.Replica.Repair.ReadFromStore = ReadEntriesAsync;
+    }
+
+    /// <summary>True if some readable records are not on this broker's disk.</summary>
+    public bool HasEvictedRecords => !Catalog.Rows.IsEmpty && _partition.Status.LogStartOffset < Store.FirstOffset;
+
+    /// <summary>The current sizes, offsets and upload progress.</summary>
+    public TieringStatus Status
+    {
+        get
+        {
+            var (catalog, status) = (Catalog, _partition.Status);
+            var uploads = _uploads is { } known && status.IsLeader && known.Term == status.LeaderEpoch ? known : null;
+            var lag = _partition.Settings.Tiering.Uploads ? uploads?.Lag : null;
+            return new TieringStatus(
+                catalog.Bytes,
+                Offset.Max(status.LogStartOffset, Store.FirstOffset),
+                catalog.Rows.IsEmpty ? null : catalog.End.Offset,
+                lag,
+                _storage is null && status.IsLeader && HasEvictedRecords ? NoStore : uploads?.Problem
+            )
+            {
+                IsOverdue = lag > _storage?.Options.UploadInterval + TimeSpan.FromMinutes(1),
+            };
+        }
+    }
+
+    internal RemoteCatalog Catalog => _state.Remote.Catalog;
+
+    private PartitionLog Store => _partition.Replica.Store;
+
+    private RemoteReader Reader => new(_storage ?? throw new ObjectStoreException(NoStore), _partition.Id, Catalog);
+
+    /// <summary>
+    /// Repeats a read that returned <see cref="ReadStatus.Remote"/>, from the object store. Never blocks, and completes
+    /// synchronously if the batches are cached. A failure of the store gives <see cref="ReadStatus.StorageError"/>.
+    /// </summary>
+    /// <inheritdoc cref="Partition.Read" path="/param"/>
+    public async Task<PartitionRead> ReadAsync(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
+    {
+        var status = _partition.Status;
+        var (outcome, batches) = (ReadStatus.Ok, default(BatchLease));
+        try
+        {
+            var end = onlyStable ? status.LastStableOffset : status.HighWatermark;
+            (batches, var aborted) = await Reader.ReadAsync(from, end, bytesMax, atLeastOne);
+            status = status with { Aborted = aborted };
+        }
+        catch (ObjectStoreException e)
+        {
+            // The store's client has already logged an outage.
+            if (_storage?.Client.Failure is null && from >= _partition.Status.LogStartOffset)
+                TieringLog.ReadFailed(_storage?.Logger ?? _services.Logger, _partition.Name, from, e.Message);
+            outcome = ReadStatus.StorageError;
+        }
+
+        if (from >= _partition.Status.LogStartOffset)
+            return new PartitionRead(outcome, status, batches);
+        batches?.Dispose();
+        return new PartitionRead(ReadStatus.OffsetOutOfRange, _partition.Status, null);
+    }
+
+    /// <summary>
+    /// Finds the first evicted record at or after a timestamp. Search the local log first, so that a concurrent
+    /// eviction hides no record. A result takes precedence over the local result.
+    /// </summary>
+    /// <exception cref="ObjectStoreException">The store failed.</exception>
+    public async Task<TimestampLookup?> FindByTimestampAsync(long timestampMs) =>
+        Describe(await Reader.FindFirstAsync(timestampMs, _partition.Status.LogStartOffset, Store.FirstOffset));
+
+    /// <summary>
+    /// Finds the first evicted record with the largest timestamp, unless the local maximum is larger.
+    /// </summary>
+    /// <exception cref="ObjectStoreException">The store failed.</exception>
+    public async Task<TimestampLookup?> FindMaxTimestampAsync(long localMaxMs) =>
+        Describe(await Reader.FindMaxAsync(localMaxMs, _partition.Status.LogStartOffset, Store.FirstOffset));
+
+    /// <summary>
+    /// Uploads all committed records and a manifest now. Returns null, or the reason that some are left.
+    /// </summary>
+    public Task<string?> BackUpAsync() =>
+        CurrentUploads()?.BackUpAsync() ?? Task.FromResult<string?>("The partition's leader is not ready to upload.");
+
+    /// <summary>Starts due work. Called by maintenance.</summary>
+    internal void Tick(bool isDiskLow)
+    {
+        if (_state.Remote.HasPendingEviction)
+            _partition.DropSegments();
+        CurrentUploads()?.Tick(isDiskLow);
+    }
+
+    /// <summary>
+    /// Appends the catalog again before a compaction order, which removes the earlier catalogs in its range. Returns
+    /// false if this replica can no longer append. Pump only.
+    /// </summary>
+    internal bool TryRepeatCatalog(long nowMs) =>
+        _state.Remote.CommandBytes == 0
+        || _partition.Replica.Propose(EntryKind.Command, 0, nowMs, _services.Payloads.Copy(Catalog.ToBytes()), out _)
+            == Raft.ProposeResult.Accepted;
+
+    /// <summary>
+    /// Returns the scheduler of the term that this replica leads; null if there is nothing to manage.
+    /// </summary>
+    private UploadScheduler? CurrentUploads()
+    {
+        var (known, status) = (_uploads, _partition.Status);
+        if (_storage?.BackupId is not { } backupId || !status.CanServe)
+            return null;
+        if (known?.Term == status.LeaderEpoch)
+            return known;
+        if (!_partition.Settings.Tiering.Uploads && _state.Remote.CommandBytes == 0)
+            return null;
+
+        // A term must have only one scheduler. The commands of an earlier term's scheduler fail.
+        var created = new UploadScheduler(
+            new LeaderTerm(_partition, _state, _services, _storage, backupId, status.LeaderEpoch)
+        );
+        return Interlocked.CompareExchange(ref _uploads, created, known) == known ? created : _uploads;
+    }
+
+    private TimestampLookup? Describe(FoundRecord? found) =>
+        found is { } record
+            ? new TimestampLookup(record.Offset, record.TimestampMs, _partition.EpochAt(record.Offset))
+            : null;
+
+    private Task<EntryBlock?>? ReadEntriesAsync(LogCorruption range, Offset cleanedEnd) =>
+        range.Index < Catalog.End.Index && Catalog.CleanedEnd >= cleanedEnd
+            ? Reader.ReadEntriesAsync(range.Index, range.NextIndex)
+            : null;
+}
