@@ -51,6 +51,9 @@ public sealed class BrokerOptions
     /// <summary>Disk usage settings.</summary>
     public StorageOptions Storage { get; set; } = new();
 
+    /// <summary>The object store for tiered storage and backup.</summary>
+    public TieringOptions Tiering { get; set; } = new();
+
     /// <summary>Limits on client connections and requests.</summary>
     public NetworkOptions Network { get; set; } = new();
 

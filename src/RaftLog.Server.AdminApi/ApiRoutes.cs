@@ -131,6 +131,7 @@ internal static class ApiRoutes
                 json.MoveEffect,
                 OffsetResetter.ResetAsync
             ),
+            .. BackupResource.Routes(json),
             ApiRoute.Get(
                 "raft",
                 "getRaft",

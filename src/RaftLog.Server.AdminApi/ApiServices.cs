@@ -27,6 +27,9 @@ internal sealed record ApiServices
     /// <summary>Lists and discards corrupt ranges on a leader.</summary>
     public required CorruptionCalls Corruption { get; init; }
 
+    /// <summary>Backs up and restores the cluster.</summary>
+    public required BackupCalls Backups { get; init; }
+
     /// <summary>Looks up partition end offsets.</summary>
     public required HighWatermarkFetcher HighWatermarks { get; init; }
 

@@ -103,6 +103,7 @@ internal static class BrokerKeys
                     "Fair fsync scheduling: partitions with a backlog yield to those that write little. While both are written, that can cost the former more than half of their throughput: switch it off where throughput counts and latency does not."
                 )
             ),
+            TieringKeys.Root(),
             Network(),
             Logging(),
             new SectionKey<BrokerOptions, MetricsOptions>(

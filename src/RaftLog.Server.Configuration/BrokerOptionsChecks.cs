@@ -106,6 +106,7 @@ public static class BrokerOptionsChecks
         CheckPorts(options, errors);
         AdminChecks.AddErrors(options.Admin, errors);
         CheckTiming(options, errors);
+        TieringKeys.AddErrors(options.Tiering, errors);
         CheckSeeds(options, errors);
         CheckPeerTls(options.Cluster.Listener.Tls, errors);
         ListenerTlsChecks.Add(options, errors);

@@ -19,7 +19,9 @@ internal static class ConfigListing
             var origin = path.StartsWith("cluster.seeds.", StringComparison.Ordinal)
                 ? configuration.Origins?.OriginOf(path)
                 : configuration.Origins?.ExactOriginOf(path);
-            var isSecret = origin is not null && path.EndsWith(".password", StringComparison.Ordinal);
+            var isSecret =
+                origin is not null
+                && (path.EndsWith(".password", StringComparison.Ordinal) || path == "tiering.secretKey");
             entries.Add(
                 (path, isSecret ? Hidden : value, origin?.Source == ConfigSource.CommandLine ? "--set" : origin?.Text)
             );

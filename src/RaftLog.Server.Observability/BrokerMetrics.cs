@@ -58,6 +58,7 @@ public sealed class BrokerMetrics
         Topics = new TopicMetrics(factory);
         Storage = new StorageMetrics(factory);
         Compaction = new CompactionMetrics(factory, Registry);
+        Tiering = new TieringMetrics(factory, Registry);
         Resources = new ResourceMetrics(factory, Registry);
         Raft = new RaftMetrics(factory);
         KafkaNames = options.KafkaNames
@@ -109,6 +110,9 @@ public sealed class BrokerMetrics
 
     /// <summary>Log compaction.</summary>
     public CompactionMetrics Compaction { get; }
+
+    /// <summary>Tiered storage.</summary>
+    internal TieringMetrics Tiering { get; }
 
     /// <summary>Elections and commits.</summary>
     public RaftMetrics Raft { get; }

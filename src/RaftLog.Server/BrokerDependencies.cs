@@ -6,6 +6,7 @@ using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server;
 
@@ -63,6 +64,19 @@ public sealed class BrokerDependencies
     /// </summary>
     public Func<string, IDisk>? OpenDisk { get; init; }
 
+    /// <summary>Replaces the store that <c>tiering.url</c> names. Null opens that store.</summary>
+    internal IObjectStore? ObjectStore { get; init; }
+
     internal NodeDependencies ForNode() =>
-        new(Calendar, OpenPeerNetwork, Sessions, FormatLevelMax, BootId, OwnsProcess, DiskThreads, OpenDisk);
+        new(
+            Calendar,
+            OpenPeerNetwork,
+            Sessions,
+            FormatLevelMax,
+            BootId,
+            OwnsProcess,
+            DiskThreads,
+            OpenDisk,
+            ObjectStore
+        );
 }

@@ -28,6 +28,7 @@ public class ProjectGraphTests
         ["Raft"] = ["Primitives"],
         ["Net"] = ["Primitives"],
         ["Storage"] = ["Primitives", "Records"],
+        ["S3"] = ["Storage"],
         ["Protocol.Generator"] = [],
         ["Protocol"] = ["Records", "Primitives", "Protocol.Generator"],
         ["PeerProtocol"] = ["Raft", "Net", "Records", "Primitives"],
@@ -42,7 +43,14 @@ public class ProjectGraphTests
         ["Server.Observability"] = [.. ServerLibraries],
         ["Server.Security"] = ["Server.Observability", .. ServerLibraries],
         ["Server.Configuration"] = ["Server.Security", "Server.Observability", .. ServerLibraries],
-        ["Server.Cluster"] = ["Server.Configuration", "Server.Security", "Server.Observability", .. ServerLibraries],
+        ["Server.Cluster"] =
+        [
+            "S3",
+            "Server.Configuration",
+            "Server.Security",
+            "Server.Observability",
+            .. ServerLibraries,
+        ],
         ["Server.CoordinatorRuntime"] = ["Server.Cluster", "Server.Observability", .. ServerLibraries],
         ["Server.KafkaApi"] =
         [

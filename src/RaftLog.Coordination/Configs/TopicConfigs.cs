@@ -38,6 +38,21 @@ public static class TopicConfigs
     /// <summary><c>index.interval.bytes</c></summary>
     public const string IndexIntervalBytes = "index.interval.bytes";
 
+    /// <summary><c>remote.storage.enable</c></summary>
+    public const string RemoteStorageEnable = "remote.storage.enable";
+
+    /// <summary><c>remote.log.copy.disable</c></summary>
+    public const string RemoteLogCopyDisable = "remote.log.copy.disable";
+
+    /// <summary><c>remote.log.delete.on.disable</c></summary>
+    public const string RemoteLogDeleteOnDisable = "remote.log.delete.on.disable";
+
+    /// <summary><c>local.retention.ms</c></summary>
+    public const string LocalRetentionMs = "local.retention.ms";
+
+    /// <summary><c>local.retention.bytes</c></summary>
+    public const string LocalRetentionBytes = "local.retention.bytes";
+
     /// <summary><c>max.compaction.lag.ms</c></summary>
     public const string MaxCompactionLagMs = "max.compaction.lag.ms";
 
@@ -97,7 +112,15 @@ public static class TopicConfigs
 
     /// <summary>All topic configs.</summary>
     public static ConfigRegistry Registry { get; } =
-        new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. CompatibilityOnly()]);
+        new([
+            .. Retention(),
+            .. Segments(),
+            .. Messages(),
+            .. Compaction(),
+            .. Replication(),
+            .. TieredStorage(),
+            .. CompatibilityOnly(),
+        ]);
 
     private static ConfigDefinition[] Retention() =>
         [
@@ -305,6 +328,40 @@ public static class TopicConfigs
                 .With(static value => ThrottledReplicas(value, "follower.replication.throttled.replicas")),
         ];
 
+    private static ConfigDefinition[] TieredStorage() =>
+        [
+            Boolean(
+                    RemoteStorageEnable,
+                    false,
+                    "Whether the topic is uploaded to the object store. True by default on a broker with tiering.url."
+                )
+                .From("log.remote.storage.enable"),
+            Boolean(
+                RemoteLogCopyDisable,
+                false,
+                "Whether uploads and local retention pause. Uploaded records stay readable."
+            ),
+            Boolean(
+                RemoteLogDeleteOnDisable,
+                false,
+                "Whether the topic's objects are deleted while remote.storage.enable is false."
+            ),
+            Long(
+                    LocalRetentionBytes,
+                    -2,
+                    "The size of a partition on disk above which uploaded segments are evicted; -2 follows retention.bytes.",
+                    -2
+                )
+                .From("log.local.retention.bytes"),
+            Long(
+                    LocalRetentionMs,
+                    -2,
+                    "The age in ms after which uploaded segments are evicted from disk; -2 follows retention.ms.",
+                    -2
+                )
+                .From("log.local.retention.ms"),
+        ];
+
     private static ConfigDefinition[] CompatibilityOnly() =>
         [
             Boolean(
@@ -320,36 +377,6 @@ public static class TopicConfigs
                     4
                 )
                 .From("log.index.size.max.bytes"),
-            Boolean(
-                    "remote.storage.enable",
-                    false,
-                    "Whether tiered storage is enabled. Must be false: RaftLog does not support tiered storage."
-                )
-                .With(static value =>
-                    bool.Parse(value)
-                        ? "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
-                        : null
-                ),
-            Boolean("remote.log.copy.disable", false, "Whether copying to tiered storage pauses." + StoredOnly),
-            Boolean(
-                "remote.log.delete.on.disable",
-                false,
-                "Whether tiered data is deleted when tiered storage is disabled." + StoredOnly
-            ),
-            Long(
-                    "local.retention.bytes",
-                    -2,
-                    "Bytes kept locally once tiered; -2 follows retention.bytes." + StoredOnly,
-                    -2
-                )
-                .From("log.local.retention.bytes"),
-            Long(
-                    "local.retention.ms",
-                    -2,
-                    "Time kept locally once tiered, in ms; -2 follows retention.ms." + StoredOnly,
-                    -2
-                )
-                .From("log.local.retention.ms"),
             Boolean(
                     "message.downconversion.enable",
                     true,

@@ -135,6 +135,21 @@ public sealed record TopicSettings
     /// </summary>
     public required TopicDurability Durability { get; init; }
 
+    /// <summary><c>remote.storage.enable</c></summary>
+    public bool RemoteStorageEnable { get; init; }
+
+    /// <summary><c>remote.log.copy.disable</c></summary>
+    public bool RemoteLogCopyDisable { get; init; }
+
+    /// <summary><c>remote.log.delete.on.disable</c></summary>
+    public bool RemoteLogDeleteOnDisable { get; init; }
+
+    /// <summary><c>local.retention.ms</c></summary>
+    public long LocalRetentionMs { get; init; } = -2;
+
+    /// <summary><c>local.retention.bytes</c></summary>
+    public long LocalRetentionBytes { get; init; } = -2;
+
     /// <summary>True when retention.ms and retention.bytes apply: only then may whole segments be dropped.</summary>
     public bool DropsSegmentsByRetention => CleanupPolicy.HasFlag(CleanupPolicy.Delete);
 
@@ -172,6 +187,11 @@ public sealed record TopicSettings
             ),
             FlushMessages = Long(TopicConfigs.FlushMessages),
             FlushMs = Long(TopicConfigs.FlushMs),
+            RemoteStorageEnable = bool.Parse(value(TopicConfigs.RemoteStorageEnable)),
+            RemoteLogCopyDisable = bool.Parse(value(TopicConfigs.RemoteLogCopyDisable)),
+            RemoteLogDeleteOnDisable = bool.Parse(value(TopicConfigs.RemoteLogDeleteOnDisable)),
+            LocalRetentionMs = Long(TopicConfigs.LocalRetentionMs),
+            LocalRetentionBytes = Long(TopicConfigs.LocalRetentionBytes),
             // Coordinator state is always fsynced, regardless of the default for ordinary topics (ADR 0006).
             Durability =
                 !isInternal && value(TopicConfigs.RaftLogDurability) == TopicConfigs.QuorumMemory

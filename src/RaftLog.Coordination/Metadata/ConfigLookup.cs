@@ -30,6 +30,9 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     /// <summary>The broker that configs are resolved for.</summary>
     public NodeId Broker => broker;
 
+    /// <summary>True if the broker has an object store, so that topics may enable tiered storage.</summary>
+    public bool HasObjectStore { get; init; }
+
     /// <summary>Broker-specific defaults that replace the built-in defaults, by config name.</summary>
     public IReadOnlyDictionary<string, string> BrokerDefaults { get; init; } =
         ImmutableDictionary<string, string>.Empty;

@@ -99,6 +99,9 @@ public sealed record MetadataImage
     /// <summary>The first producer id that no broker has been given yet.</summary>
     public long NextProducerId { get; internal init; }
 
+    /// <summary>The cluster's identity in its object store; null until a controller has had an object store.</summary>
+    public BackupImage? Backup { get; internal init; }
+
     /// <summary>
     /// An index of the topic names that contain a dot or an underscore. The key is the name with its dots replaced by
     /// underscores.

@@ -32,6 +32,7 @@ internal static class MetadataReplay
             ClearTargetsRecord r => PartitionReplay.Apply(image, r),
             SurvivorsRecord r => PartitionReplay.Apply(image, r),
             MetadataVotersRecord r => image with { MetadataVoters = r.Nodes },
+            BackupRecord r => image with { Backup = r.Backup },
             SetScramCredentialRecord r => SetCredential(image, r),
             DeleteScramCredentialRecord r => DeleteCredential(image, r),
             AddAclRecord r => Add(image, r),

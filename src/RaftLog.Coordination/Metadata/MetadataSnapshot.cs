@@ -57,6 +57,8 @@ internal static class MetadataSnapshot
             records.Add(new RetainDeletedTopicRecord(topic));
         }
 
+        if (image.Backup is { } backup)
+            records.Add(new BackupRecord(backup));
         if (image.NextProducerId > 0)
             records.Add(new AllocateProducerIdsRecord(NodeId.None, image.NextProducerId));
         return records;

@@ -20,7 +20,11 @@ internal static class PartitionCauses
             .. Replicas(partition),
         ];
         if (partition.Leader is null)
-            return [NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying];
+            return
+            [
+                TieringCauses.OfRestore(partition) ?? NoLeaderCause.Of(partition, underlying.Count > 0),
+                .. underlying,
+            ];
         if (partition.LeaderState is not { } led)
             return underlying;
         List<Cause> causes =
@@ -29,6 +33,7 @@ internal static class PartitionCauses
             .. ReassignmentCauses.Of(partition),
             .. underlying,
             .. LaggingFollowers(partition, underlying),
+            .. TieringCauses.Of(partition),
         ];
         if (TransactionCause.Of(partition) is { } transaction)
             causes.Add(transaction);

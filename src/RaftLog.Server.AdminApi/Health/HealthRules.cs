@@ -137,6 +137,14 @@ internal static class HealthRules
                     "Check the broker's disk and log.",
                     id
                 );
+            if (name == "tiering")
+                yield return new(
+                    Severity.Warning,
+                    "tieringFails",
+                    $"Tiered storage fails on broker {id}: {detail}",
+                    "Records stay on disk until they are uploaded, so watch the free disk space.",
+                    id
+                );
             if (name == "clock")
                 yield return UnreliableClock(id, $"Broker {id} reports an unreliable clock: {detail}.");
         }

@@ -19,6 +19,7 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Lag">The largest known replica lag.</param>
 /// <param name="IsMoving">True during a reassignment.</param>
 /// <param name="Replicas">The replicas, with the preferred leader first and any witness last.</param>
+/// <param name="Tiering">The state in the object store; null if the partition does not use one.</param>
 internal sealed record PartitionDetail(
     string Topic,
     int Partition,
@@ -31,7 +32,8 @@ internal sealed record PartitionDetail(
     long? Bytes,
     long? Lag,
     bool IsMoving,
-    IReadOnlyList<ReplicaDetail> Replicas
+    IReadOnlyList<ReplicaDetail> Replicas,
+    TieringDetail? Tiering = null
 );
 
 /// <summary>The health of a partition.</summary>

@@ -56,7 +56,8 @@ internal sealed class PartitionDetailBuilder
             best?.Bytes,
             replicas.Max(static replica => replica.Lag),
             partition.IsReassigning,
-            replicas
+            replicas,
+            best?.Tiering
         );
     }
 

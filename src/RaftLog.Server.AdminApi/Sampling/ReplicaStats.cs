@@ -18,7 +18,8 @@ internal sealed record ReplicaStats(
     long HighWatermark,
     long Stable,
     long End,
-    long Bytes
+    long Bytes,
+    TieringDetail? Tiering = null
 )
 {
     internal static ReplicaStats Of(Partition partition)
@@ -33,7 +34,8 @@ internal sealed record ReplicaStats(
             status.HighWatermark.Value,
             status.LastStableOffset.Value,
             status.LogEndOffset.Value,
-            partition.SizeInBytes
+            partition.SizeInBytes,
+            TieringDetail.Of(partition)
         );
     }
 

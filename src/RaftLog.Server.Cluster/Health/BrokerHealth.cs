@@ -55,6 +55,7 @@ internal sealed class BrokerHealth : IBrokerHealth
                 member.IsCaughtUp,
                 member.IsCaughtUp ? "opened according to the metadata" : "the metadata is not applied yet"
             ),
+            .. member.Backup is { } backup ? (HealthCheck[])[backup.CheckHealth()] : [],
             // These checks do not affect readiness: one failed partition must not take the others out of service, or
             // block an orchestrator forever.
             .. OptionalChecks(replicaHealth),

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using RaftLog.Net;
 using RaftLog.PeerProtocol;
 using RaftLog.Replication;
+using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Limits;
 
@@ -116,6 +117,13 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
             UncommittedBytesTotalMax = Share(16, options.UncommittedBytesTotalMax),
             UnwrittenBytesTotalMax = Share(8, options.UnwrittenBytesTotalMax),
             OutgoingSnapshotBytesMax = Share(32, options.OutgoingSnapshotBytesMax),
+        };
+
+    internal RemoteStorageOptions Apply(RemoteStorageOptions options) =>
+        options with
+        {
+            ObjectBytes = (int)Share(16 * options.ConcurrentUploads, options.ObjectBytes),
+            CacheBytes = Share(8, options.CacheBytes),
         };
 
     internal PeerTransportOptions Apply(PeerTransportOptions options) =>

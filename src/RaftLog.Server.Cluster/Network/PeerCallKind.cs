@@ -110,4 +110,7 @@ internal enum PeerCallKind : byte
     /// returns 503.
     /// </summary>
     CorruptRanges = 48,
+
+    /// <summary>Uploads a broker's partitions now, or starts a restore. Earlier releases reject this call.</summary>
+    Backup = 72,
 }

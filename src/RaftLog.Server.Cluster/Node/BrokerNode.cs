@@ -3,6 +3,8 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication;
+using RaftLog.Replication.Tiering;
+using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Bootstrap;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Limits;
@@ -46,6 +48,7 @@ internal sealed class BrokerNode
         _sessions = dependencies.Sessions ?? new SessionOptions();
         FormatLevelMax = dependencies.FormatLevelMax;
         OwnsProcess = dependencies.OwnsProcess;
+        Remote = TieringSetup.Open(options, memory, dependencies.ObjectStore, time, loggers);
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
         Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Guid.NewGuid(), clusterId);
@@ -80,6 +83,7 @@ internal sealed class BrokerNode
                 Time = time,
                 Calendar = Calendar,
                 Loggers = loggers,
+                Remote = Remote,
                 Checkpoints = storage.Checkpoints,
                 Checkpoint = storage.Checkpoint,
                 Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
@@ -99,6 +103,12 @@ internal sealed class BrokerNode
             }
         );
         metrics.Compaction.Watch(Host.Cleaner);
+        if (Remote is { } remote)
+        {
+            metrics.Tiering.Watch(remote, () => Host.Partitions);
+            metrics.Resources.WatchMemory("remote_cache", () => remote.CachedBytes, remote.Options.CacheBytes);
+        }
+
         Peers = _network is null ? null : new PeerDirectory(Identity.Node, options.Cluster, _network, Host);
         _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, static () =>
             KafkaUuid.NewTypeable().ToKafkaString()
@@ -136,6 +146,9 @@ internal sealed class BrokerNode
     internal bool IsStandalone => _network is null;
 
     internal ReplicationHost Host { get; }
+
+    /// <summary>Tiered storage; null without <c>tiering.url</c>.</summary>
+    internal RemoteStorage? Remote { get; }
 
     /// <summary>Completes when the state journal fails, after which no replica can persist its term and vote.</summary>
     internal Task<StateJournalFailedException> JournalFailed => _storage.Journal.Failed;
@@ -287,6 +300,7 @@ internal sealed class BrokerNode
     /// <summary>Disconnects from the other brokers. Later messages are dropped.</summary>
     internal async Task DisconnectAsync()
     {
+        Remote?.Dispose();
         await Recovery.DisposeAsync();
         if (Interlocked.Exchange(ref _generationUpdater, null) is { } generationUpdater)
             await generationUpdater.DisposeAsync();

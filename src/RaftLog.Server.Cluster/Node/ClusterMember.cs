@@ -7,6 +7,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Replicas;
+using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Partitions;
 using RaftLog.Storage.Log;
@@ -33,6 +34,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly BrokerClocks _clocks;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILogger _logger;
+    private readonly RestoringReplicas _restoring;
+    private Task _backupWork = Task.CompletedTask;
 
     /// <summary>Opens this broker's replica of the metadata. Blocks the calling thread.</summary>
     /// <param name="node">The broker.</param>
@@ -45,6 +48,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         var configs = new ConfigLookup(self.Node, StaticConfigs.Create(EffectiveBrokerConfigs.Of(node.Options), out _))
         {
             BrokerDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
+            HasObjectStore = node.Remote is not null,
         };
         _state = new MetadataState(
             new MetadataMachine(configs)
@@ -52,6 +56,15 @@ internal sealed class ClusterMember : IAsyncDisposable
                 FormatLevelMax = node.FormatLevelMax,
                 ReplicasPerBrokerMax = node.Limits.Memory.Replicas,
             }
+        );
+        _restoring = new RestoringReplicas(
+            node.Host,
+            node.Remote,
+            new ReplicaIdentity(self.Node, self.NodeUuid),
+            () => _state.Committed,
+            node.Time,
+            _logger,
+            _stopping.Token
         );
         _applier = new PartitionApplier(
             node.Host,
@@ -62,6 +75,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         )
         {
             KeyMapBytesMax = node.Limits.Memory.KeyMapBytes,
+            Restoring = _restoring,
         };
         _state.Advanced += _applier.Post;
         Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
@@ -118,9 +132,17 @@ internal sealed class ClusterMember : IAsyncDisposable
         if (node.Peers is { } peers)
             _applier.Applying += peers.ApplyMetadata;
         Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger);
+        if (node.Remote is { } remote)
+        {
+            Backup = new ClusterBackup(remote, node.Host, Metadata, Metadata, node.Time);
+            _applier.Applying += Backup.ApplyMetadata;
+        }
     }
 
     internal ClusterMetadata Metadata { get; }
+
+    /// <summary>Null on a broker without an object store.</summary>
+    internal ClusterBackup? Backup { get; }
 
     /// <summary>The metadata state, for in-process tests.</summary>
     internal MetadataState State => _state;
@@ -184,6 +206,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         if (!_node.IsStandalone)
             _registration.StartHeartbeats(_stopping.Token);
         _reports.Start(_stopping.Token);
+        _backupWork = Backup?.RunAsync(_stopping.Token) ?? _backupWork;
         await WaitUntilUnfencedAsync(cancellationToken);
         NodeLog.Recovered(
             _logger,
@@ -224,6 +247,8 @@ internal sealed class ClusterMember : IAsyncDisposable
             _reports.StoppedAsync(),
             _applier.StopAsync()
         );
+        _node.Remote?.Dispose();
+        await Task.WhenAll(_backupWork, _restoring.StoppedAsync());
         _reports.Dispose();
         _stopping.Dispose();
     }

@@ -61,6 +61,8 @@ internal static class EffectiveBrokerConfigs
             pairs[BrokerConfigs.MaxConnectionsPerIp] = Text(perIp);
         if (options.Security.Authorizer != AuthorizerKind.None)
             pairs[BrokerConfigs.AuthorizerClassName] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+        if (options.Tiering.Url is not null)
+            pairs.TryAdd(TopicConfigs.RemoteStorageEnable, "true");
         if (!options.DeleteTopics)
             pairs[BrokerConfigs.DeleteTopicEnable] = "false";
         if (options.Node.Rack is { } rack)

@@ -2,6 +2,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Node;
 
@@ -14,5 +15,6 @@ internal sealed record NodeDependencies(
     string? BootId,
     bool OwnsProcess,
     int? DiskThreads,
-    Func<string, IDisk>? OpenDisk
+    Func<string, IDisk>? OpenDisk,
+    IObjectStore? ObjectStore
 );

@@ -7,6 +7,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster.Backup;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Server.Cluster.Partitions;
@@ -78,6 +79,9 @@ internal sealed class PartitionApplier
     /// <summary>The memory budget's cap on <c>log.cleaner.dedupe.buffer.size</c>.</summary>
     internal int KeyMapBytesMax { get; init; } = int.MaxValue;
 
+    /// <summary>Holds back the replicas of restored topics until their logs exist.</summary>
+    internal RestoringReplicas? Restoring { get; init; }
+
     /// <summary>The last applied metadata index (inclusive). Thread-safe.</summary>
     internal LogIndex AppliedIndex => new(Volatile.Read(ref _appliedIndex));
 
@@ -95,6 +99,7 @@ internal sealed class PartitionApplier
         _awaitsController = awaitsController;
         _host.PartitionsDeleted += Wake;
         Unopened.Due += Wake;
+        Restoring?.Finished += Wake;
         _loop = Task.Run(ApplyAllAsync);
     }
 
@@ -189,6 +194,7 @@ internal sealed class PartitionApplier
                 ApplyOrHold(next.Image, next.Index);
             if (isMore)
                 RetryUnopened(_applied);
+            OpenRestored(_applied);
             SweepLeftovers(_applied, AppliedIndex);
             ConfirmDeletions(_applied);
             foreach (var done in waiting)
@@ -414,12 +420,28 @@ internal sealed class PartitionApplier
                     IsAssignedLocally(partition)
                     && !IsOutdated(topic, partition)
                     && !_host.TryGet(topic.GroupOf(partition.Index), out _)
+                    && Restoring?.Holds(image, topic, partition, () => PartitionSettingsOf(image, topic)) != true
                 )
                     wanted.Add((topic, partition));
             }
         }
 
         Parallel.ForEach(wanted, row => TryOpen(row.Topic, row.Partition, () => Open(image, row.Topic, row.Partition)));
+    }
+
+    private void OpenRestored(MetadataImage image)
+    {
+        foreach (var group in Restoring?.TakeFinished() ?? [])
+        {
+            if (
+                Find(image, group) is not var (topic, partition)
+                || !IsAssignedLocally(partition)
+                || IsOutdated(topic, partition)
+            )
+                continue;
+            TryOpen(topic, partition, () => Open(image, topic, partition));
+            ApplyPlacement(topic, partition);
+        }
     }
 
     private void TryOpen(TopicImage topic, PartitionImage partition, Action open)
@@ -602,9 +624,14 @@ internal sealed class PartitionApplier
 
     private PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
         PartitionSettingsOf(
-            CompactionConfigs.CapInternalTopicSettings(topic, _configs.TopicSettings(image, topic), image.FormatLevel),
-            image.FormatLevel
-        ) with
+                CompactionConfigs.CapInternalTopicSettings(
+                    topic,
+                    _configs.TopicSettings(image, topic),
+                    image.FormatLevel
+                ),
+                image.FormatLevel
+            )
+            .WithTiering(_configs, image, topic) with
         {
             IsInternal = topic.IsInternal,
         };

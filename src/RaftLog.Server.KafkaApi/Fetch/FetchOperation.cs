@@ -48,11 +48,12 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private readonly FetchPlan _plan;
     private readonly FetchSessionCache _sessions;
     private readonly ImmutableSortedSet<StandardAcl> _acls;
-    private readonly TimeSpan _maxWait;
-    private readonly int _bytesMin;
     private readonly int _bytesMax;
     private readonly bool _onlyStable;
     private readonly bool _isThrottled;
+    private TimeSpan _maxWait;
+    private int _bytesMin;
+    private RemoteReads? _remoteReads;
     private int _signals = Working;
     private int _seen;
     private long _reservedBytes;
@@ -89,6 +90,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         _onlyStable = request.IsolationLevel == 1;
         _hasWaitEnded = _isThrottled || _maxWait == TimeSpan.Zero || plan.Targets.Count == 0;
     }
+
+    internal RemoteReads RemoteReads => _remoteReads ??= new RemoteReads(() => Signal(Changed));
 
     /// <summary>Runs the first pass, on the socket thread.</summary>
     internal void Start() => Work();
@@ -201,10 +204,13 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         )
         {
             HasHardByteLimit = _isThrottled,
+            Operation = this,
             RetainedBytesMax = _dependencies.Options.RetainedBytesMax,
         };
         foreach (var target in _plan.Targets)
             reader.Read(target);
+        if (_remoteReads is { ArePending: true })
+            WaitForRemoteReads();
         if (reader.NeedsDisk && !mayBlock)
         {
             ReleaseAll();
@@ -232,6 +238,16 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         else
             Park();
         return true;
+    }
+
+    /// <summary>
+    /// Makes the fetch respond as soon as it has any batch, and gives the object store time to deliver one.
+    /// </summary>
+    private void WaitForRemoteReads()
+    {
+        _bytesMin = 1;
+        if (!_isParked && _maxWait < RemoteReads.WaitMin)
+            (_maxWait, _hasWaitEnded) = (RemoteReads.WaitMin, false);
     }
 
     private bool ReadWithExhaustedMemory()
@@ -355,6 +371,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private void Finish()
     {
         _isFinished = true;
+        _remoteReads?.Abandon();
         ReleaseAll();
         if (_isParked)
         {

@@ -41,6 +41,9 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     /// <summary>True when batches were skipped because they require a disk read.</summary>
     internal bool NeedsDisk { get; private set; }
 
+    /// <summary>The fetch that reads evicted batches. If null, such batches are skipped like those on disk.</summary>
+    internal FetchOperation? Operation { get; init; }
+
     /// <summary>Reads one partition.</summary>
     internal void Read(FetchTarget target)
     {
@@ -94,15 +97,22 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
             mayBlock && !isAlmostFull
                 ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
                 : partition.Read(from, limit, atLeastOne, onlyStable);
+        if (read.Status == ReadStatus.Remote && Operation is not null && !isAlmostFull && (limit > 0 || atLeastOne))
+        {
+            if (Operation.RemoteReads.TryRead(target, partition, limit, atLeastOne, onlyStable) is not { } arrived)
+                return;
+            read = arrived;
+        }
+
         switch (read.Status)
         {
             case ReadStatus.Ok:
                 AddRead(target, read, limit);
                 break;
-            case ReadStatus.NotInMemory when isAlmostFull:
+            case ReadStatus.NotInMemory or ReadStatus.Remote when isAlmostFull:
                 BytesReady += limit;
                 break;
-            case ReadStatus.NotInMemory:
+            case ReadStatus.NotInMemory or ReadStatus.Remote:
                 // If the response has no room left for records, no disk read is needed.
                 NeedsDisk |= limit > 0 || atLeastOne;
                 break;

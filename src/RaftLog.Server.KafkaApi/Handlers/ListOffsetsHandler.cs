@@ -15,8 +15,8 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// <remarks>
 /// Earliest and latest offsets come from memory; timestamp searches read the log on I/O threads. v2 adds the isolation
 /// level; v4 adds the leader epoch; v6 is flexible; v7 adds the max-timestamp query; v8 adds the earliest-local query;
-/// v9 adds the latest-tiered query; v11 adds the earliest-pending-upload query. There is no tiered storage, so the
-/// local start is the log start and the tiered offsets are -1. Queries that depend on the high watermark wait for a
+/// v9 adds the latest-tiered query; v11 adds the earliest-pending-upload query. Timestamp searches continue
+/// asynchronously in the object store. Queries that depend on the high watermark wait for a
 /// quorum to confirm leadership, so a deposed leader cannot return stale offsets. Divergences from Kafka: none.
 /// </remarks>
 internal sealed class ListOffsetsHandler(
@@ -38,7 +38,7 @@ internal sealed class ListOffsetsHandler(
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ListOffsetsRequest request)
     {
-        var search = new Search(this, cluster, logger, context, request);
+        var search = new Search(this, cluster, logger, context, request, new RemoteOffsetSearches(time));
         var confirmed = search.ConfirmAsync(authorizer, partitions, time);
         if (confirmed.IsCompletedSuccessfully)
             RunSearch(search, context, request);
@@ -137,7 +137,8 @@ internal sealed class ListOffsetsHandler(
         MetadataImage image,
         string topicName,
         ListOffsetsRequest.ListOffsetsPartition requested,
-        HashSet<Partition> confirmed
+        HashSet<Partition> confirmed,
+        RemoteOffsetSearches remote
     )
     {
         if (!authorizer.AllowsTopic(context, AclOperation.Describe, topicName))
@@ -161,7 +162,10 @@ internal sealed class ListOffsetsHandler(
             return Failed(ErrorCode.OffsetNotAvailable);
         try
         {
-            return Find(partition, status, requested.Timestamp, request.IsolationLevel == 1);
+            var row = Find(partition, status, requested.Timestamp, request.IsolationLevel == 1);
+            if (requested.Timestamp is >= 0 or MaxTimestamp)
+                remote.Add(partition, requested.Timestamp == MaxTimestamp ? null : requested.Timestamp, row);
+            return row;
         }
         catch (Exception e) when (e is StorageFailedException or LogCorruptException)
         {
@@ -181,12 +185,18 @@ internal sealed class ListOffsetsHandler(
         {
             case Latest:
                 return At(onlyStable ? status.LastStableOffset : status.HighWatermark, -1, status.LeaderEpoch);
-            case Earliest or EarliestLocal:
-                return At(status.LogStartOffset, -1, partition.EpochAt(status.LogStartOffset));
+            case Earliest:
+                return AtOffset(status.LogStartOffset);
+            case EarliestLocal:
+                return AtOffset(partition.Tiering.Status.LocalStartOffset);
             case LatestTiered:
-                return Failed(ErrorCode.None);
+                return AtOffset(partition.Tiering.Status.TieredEndOffset - 1);
             case EarliestPendingUpload:
-                return Failed(ErrorCode.None);
+                return AtOffset(
+                    partition.Tiering.Status.TieredEndOffset is { } next
+                        ? Offset.Max(next, status.LogStartOffset)
+                        : null
+                );
         }
 
         // Ignore matches beyond the last offset that this isolation level may read.
@@ -198,6 +208,9 @@ internal sealed class ListOffsetsHandler(
         return found is { } record && record.Offset < end
             ? At(record.Offset, record.TimestampMs, record.LeaderEpoch)
             : Failed(ErrorCode.None);
+
+        ListOffsetsResponse.ListOffsetsPartitionResponse AtOffset(Offset? offset) =>
+            offset is { } known ? At(known, -1, partition.EpochAt(known)) : Failed(ErrorCode.None);
     }
 
     /// <summary>Executes one request, inline or on an I/O thread.</summary>
@@ -206,7 +219,8 @@ internal sealed class ListOffsetsHandler(
         IClusterMetadata cluster,
         ILogger logger,
         RequestContext context,
-        ListOffsetsRequest request
+        ListOffsetsRequest request,
+        RemoteOffsetSearches remote
     ) : IThreadPoolWorkItem
     {
         /// <summary>An upper bound on quorum confirmation. The Raft group normally times out first.</summary>
@@ -260,7 +274,9 @@ internal sealed class ListOffsetsHandler(
             }
         }
 
-        public void Execute()
+        public void Execute() => _ = RespondAsync();
+
+        private async Task RespondAsync()
         {
             try
             {
@@ -269,7 +285,9 @@ internal sealed class ListOffsetsHandler(
                     .Where(static read => read.Read is { IsCompletedSuccessfully: true, Result: not null })
                     .Select(static read => read.Partition)
                     .ToHashSet();
-                context.Respond(Build(request, (topic, partition) => FindOffset(image, topic, partition, confirmed)));
+                var response = Build(request, (topic, partition) => FindOffset(image, topic, partition, confirmed));
+                await remote.Completion;
+                context.Respond(response);
             }
 #pragma warning disable CA1031 // The request's exception boundary on the continuation thread.
             catch (Exception e)
@@ -290,7 +308,7 @@ internal sealed class ListOffsetsHandler(
             // KP-4: duplicate entries for a partition are ambiguous.
             var row = _repeated.Contains(new TopicPartition(topic.Name, partition.PartitionIndex))
                 ? Failed(ErrorCode.InvalidRequest)
-                : handler.FindOffset(context, request, image, topic.Name, partition, confirmed);
+                : handler.FindOffset(context, request, image, topic.Name, partition, confirmed, remote);
             context.RecordError(row.ErrorCode);
             return row;
         }

@@ -268,6 +268,14 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 node.Time
             ),
             Corruption = new CorruptionCalls(selfId, node.Partitions, node.PeerCalls, node.Calls, node.Time),
+            Backups = new BackupCalls(
+                member.Backup,
+                member.Metadata,
+                node.Options.Security.Audit.Topic,
+                node.PeerCalls,
+                node.Calls,
+                node.Time
+            ),
             HighWatermarks = highWatermarks,
             Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),
             DecompressedBytesMax = handlers.DecompressedBytesMax,

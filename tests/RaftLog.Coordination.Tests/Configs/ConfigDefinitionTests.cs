@@ -91,7 +91,7 @@ public class ConfigDefinitionTests
     [InlineData("min.insync.replicas", "1", "min.insync.replicas")]
     [InlineData("message.timestamp.after.max.ms", "3600000", "log.message.timestamp.after.max.ms")]
     [InlineData("cleanup.policy", "delete", "log.cleanup.policy")]
-    [InlineData("remote.storage.enable", "false", "")]
+    [InlineData("remote.log.copy.disable", "false", "")]
     public void Defaults_and_synonyms_are_kafkas(string name, string @default, string synonyms)
     {
         var definition = TopicConfigs.Registry.Find(name)!;

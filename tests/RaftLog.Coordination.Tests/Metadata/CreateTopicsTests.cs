@@ -214,7 +214,7 @@ public class CreateTopicsTests
     [InlineData(
         "remote.storage.enable",
         "true",
-        "Invalid value true for configuration remote.storage.enable: Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
+        "Invalid value true for configuration remote.storage.enable: Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage. Set tiering.url on every broker."
     )]
     public void A_bad_config_is_refused(string name, string? value, string text)
     {

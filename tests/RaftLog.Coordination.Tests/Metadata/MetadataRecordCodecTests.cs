@@ -83,6 +83,15 @@ public class MetadataRecordCodecTests
             new(new("alice"), QuotaName.Default, null),
             [new(QuotaKeys.ProducerByteRate, 1024), new(QuotaKeys.RequestPercentage, null)]
         ),
+        new BackupRecord(
+            new("b")
+            {
+                RestoredFrom = "a",
+                Plan = "plan",
+                RestoredTopics = [Topic],
+                TakenOver = ["a"],
+            }
+        ),
     ];
 
     private static ReportedState State(int leader, int epoch) =>

@@ -21,6 +21,9 @@ public sealed class RouteCostTests
             "produceRecord" => $$"""{"headers":[{{Repeat(Values / 2, static _ => """{"key":"k"}""")}}]}""",
             "discardCorruptRanges" =>
                 $$"""{"ranges":[{{Repeat(Values / 3, static i => $$"""{"firstOffset":{{i}},"endOffset":{{i}} }""")}}]}""",
+            "backUp" => "{}",
+            "verifyBackup" => """{"topicId":"AAAAAAAAAAAAAAAAAAAAAg","partition":0}""",
+            "restoreBackup" => $$"""{"excludedTopics":[{{Repeat(Values, static i => $"\"t{i}\"")}}]}""",
             "moveOffsets" => $$"""{"topic":"t","to":"start","partitions":[{{Repeat(Values, static _ => "0")}}]}""",
             _ => throw new ArgumentException($"Add the largest body of {operation}."),
         };

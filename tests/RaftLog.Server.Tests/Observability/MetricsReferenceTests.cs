@@ -1,9 +1,12 @@
 using System.Collections;
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging.Abstractions;
 using Prometheus;
+using RaftLog.Replication.Tiering;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
+using RaftLog.Storage.Objects;
 using static RaftLog.Server.Tests.Configuration.ConfigurationReferenceTests;
 
 namespace RaftLog.Server.Tests.Observability;
@@ -53,6 +56,14 @@ public partial class MetricsReferenceTests
             new MetricsOptions(),
             new MetricNames(new Dictionary<short, string>(), static _ => "")
         );
+        using var remote = new RemoteStorage(
+            new MemoryObjectStore(),
+            new(),
+            default,
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        metrics.Tiering.Watch(remote, static () => []);
         metrics.Resources.SetMemoryBudget(1);
         metrics.Resources.WatchOutOfFiles(static () => 0);
         metrics.Resources.WatchDiskReserve(static () => 0);

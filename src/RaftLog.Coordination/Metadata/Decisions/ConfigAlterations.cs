@@ -164,7 +164,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         return new(target.Resource);
     }
 
-    private static AlterConfigsResult? Check(
+    private AlterConfigsResult? Check(
         Target target,
         ImmutableSortedDictionary<string, string> after,
         ImmutableArray<ConfigChange>.Builder changes
@@ -172,7 +172,12 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
     {
         if (target.Topic is { } topic)
         {
-            return TopicConfigRules.Check(after, topic.IsInternal) is { } wrongTopic
+            return
+                (
+                    TopicConfigRules.Check(after, topic.IsInternal)
+                    ?? TieringConfigRules.Check(image, lookup, topic.Configs, after)
+                )
+                    is { } wrongTopic
                 ? Reject(target, ErrorCode.InvalidConfig, wrongTopic)
                 : null;
         }

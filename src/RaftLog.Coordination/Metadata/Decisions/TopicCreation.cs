@@ -128,7 +128,7 @@ internal sealed class TopicCreation(
             : Created(topic, partitions);
     }
 
-    private static string? CheckConfigs(NewTopic topic)
+    private string? CheckConfigs(NewTopic topic)
     {
         var configs = MetadataImage.NoConfigs.ToBuilder();
         var nulls = topic
@@ -139,7 +139,8 @@ internal sealed class TopicCreation(
             return $"Null value not supported for topic configs: {string.Join(",", nulls)}";
         foreach (var (name, value) in topic.Configs)
             configs[name] = value!;
-        return TopicConfigRules.Check(configs.ToImmutable(), TopicNames.IsInternal(topic.Name));
+        return TopicConfigRules.Check(configs.ToImmutable(), TopicNames.IsInternal(topic.Name))
+            ?? TieringConfigRules.Check(_image, lookup, MetadataImage.NoConfigs, configs.ToImmutable());
     }
 
     private CreateTopicResult? Place(NewTopic topic, out ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions)

@@ -76,6 +76,9 @@ public enum MetadataRecordType
 
     /// <summary><see cref="SetQuotasRecord"/></summary>
     SetQuotas = 23,
+
+    /// <summary><see cref="BackupRecord"/></summary>
+    Backup = 56,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

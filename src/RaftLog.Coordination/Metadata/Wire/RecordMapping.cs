@@ -13,7 +13,7 @@ internal static class RecordMapping
     /// </summary>
     public const short WrittenVersion = 0;
 
-    public static bool IsKnown(uint type) => type is >= 1 and <= (uint)MetadataRecordType.SetQuotas;
+    public static bool IsKnown(uint type) => type > 0 && Enum.IsDefined((MetadataRecordType)type);
 
     public static IWireMessage ToLayout(MetadataRecord record)
     {
@@ -95,6 +95,8 @@ internal static class RecordMapping
                 return AclRecordMapping.ToLayout(r);
             case DeleteAclRecord r:
                 return AclRecordMapping.ToLayout(r);
+            case BackupRecord r:
+                return BackupMapping.ToLayout(r.Backup);
             case SetQuotasRecord r:
                 return QuotaMapping.ToLayout(r);
             default:
@@ -155,6 +157,8 @@ internal static class RecordMapping
                 return AclRecordMapping.FromLayout(Keep(AddAclLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.DeleteAccessRule:
                 return AclRecordMapping.FromLayout(Keep(DeleteAclLayout.Read(ref reader, version), out layout));
+            case MetadataRecordType.Backup:
+                return BackupMapping.FromLayout(Keep(BackupLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.SetQuotas:
                 return QuotaMapping.FromLayout(Keep(SetQuotasLayout.Read(ref reader, version), out layout));
             default:

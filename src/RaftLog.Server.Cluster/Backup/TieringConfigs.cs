@@ -1,0 +1,58 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tiering;
+
+namespace RaftLog.Server.Cluster.Backup;
+
+/// <summary>Converts Kafka's tiered storage configs to partition settings.</summary>
+internal static class TieringConfigs
+{
+    /// <summary>The default segment size with local retention, which frees the disk in whole segments.</summary>
+    private const int SegmentBytes = 128 << 20;
+
+    internal static PartitionSettings WithTiering(
+        this PartitionSettings settings,
+        ConfigLookup configs,
+        MetadataImage image,
+        TopicImage topic
+    )
+    {
+        if (!configs.HasObjectStore)
+            return settings;
+        var tiering = Of(configs, image, topic);
+
+        // Find does not return null: segment.bytes is always registered.
+        var hasSmallSegments =
+            tiering is { Uploads: true } and not { LocalRetentionBytes: null, LocalRetentionMs: null }
+            && configs.TopicConfig(image, topic, TopicConfigs.Registry.Find(TopicConfigs.SegmentBytes)!).Source
+                == ConfigSource.Default;
+        return settings with
+        {
+            Tiering = tiering,
+            SegmentBytes = Math.Min(settings.SegmentBytes, hasSmallSegments ? SegmentBytes : int.MaxValue),
+        };
+    }
+
+    internal static TieringSettings Of(ConfigLookup configs, MetadataImage image, TopicImage topic)
+    {
+        // Internal topics ignore the broker's default, because a restore without group offsets would be of little use.
+        var settings = configs.TopicSettings(image, topic);
+        var isEnabled =
+            IsRestorable(topic)
+            && (
+                settings.RemoteStorageEnable
+                || (topic.IsInternal && !topic.Configs.ContainsKey(TopicConfigs.RemoteStorageEnable))
+            );
+        return new TieringSettings
+        {
+            Uploads = isEnabled && !settings.RemoteLogCopyDisable,
+            DeletesObjects = !isEnabled && settings.RemoteLogDeleteOnDisable,
+            LocalRetentionMs = settings.LocalRetentionMs < 0 ? null : settings.LocalRetentionMs,
+            LocalRetentionBytes = settings.LocalRetentionBytes < 0 ? null : settings.LocalRetentionBytes,
+        };
+    }
+
+    /// <summary>False for the transaction state, because no transaction is open after a restore.</summary>
+    internal static bool IsRestorable(TopicImage topic) => topic.Name != TopicNames.TransactionState;
+}
