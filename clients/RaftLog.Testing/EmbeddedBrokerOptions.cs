@@ -55,6 +55,9 @@ public sealed class EmbeddedBrokerOptions
     /// </summary>
     public string? DataDirectory { get; set; }
 
+    /// <summary>The bucket for tiered storage; null disables tiered storage.</summary>
+    public TestObjectStore? ObjectStore { get; set; }
+
     /// <summary>The broker's logger factory; null disables logging.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 

@@ -51,6 +51,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     private readonly ILoggerFactory? _loggers;
     private readonly ClusterNodeSettings? _node;
     private readonly SessionOptions _sessions;
+    private readonly TestObjectStore? _objectStore;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
     private ReservedPort? _port;
@@ -83,6 +84,9 @@ internal sealed class HostedBroker : IAsyncDisposable
         };
         if (node is not null)
             Join(node, options.DataDirectory);
+        _objectStore = options.ObjectStore;
+        if (_objectStore is not null)
+            _options.Tiering = new() { Url = $"file://{InMemoryPath}", UploadInterval = TimeSpan.FromSeconds(1) };
         SecuritySetup.Configure(options, _options);
         options.Alter?.Invoke(_options);
         Faults = new BrokerFaults(this);
@@ -235,6 +239,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         {
             LoggerFactory = _loggers,
             Calendar = Time,
+            ObjectStore = _objectStore?.Store,
             OpenDisk = location => new FaultyDisk((IDisk?)_memory ?? new PosixDisk(location), Faults.Disk),
             RequestFaults = Faults.Requests,
             BootId = _memory is null ? null : string.Create(CultureInfo.InvariantCulture, $"boot-{_boots}"),
