@@ -60,6 +60,7 @@ internal sealed class CommandTree : CliRootCommand
                 },
                 new TopicPartitions(),
                 new TopicTrim(),
+                new TopicTiering(),
                 new TopicDiscardCorrupt(),
                 new TopicCopy(),
                 new TopicDelete(),

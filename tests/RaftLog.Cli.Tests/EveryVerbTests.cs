@@ -136,7 +136,10 @@ public class EveryVerbTests(LiveCluster live)
     private async Task<Outcome> RunAsync(string verb, string example, params string[] more)
     {
         var traits = VerbTraits.Of(verb);
-        await using var own = traits.OwnBrokers > 0 ? await LiveCluster.StartAsync(traits.OwnBrokers) : null;
+        await using var own =
+            traits.OwnBrokers > 0
+                ? await LiveCluster.StartAsync(traits.OwnBrokers, store: traits.HasObjectStore ? new() : null)
+                : null;
         var hasGroup =
             example.Contains("billing", StringComparison.Ordinal) || verb.StartsWith("group", StringComparison.Ordinal);
         var scene = traits.IsLocal ? new CliScenario(live) : await CliScenario.SetAsync(own ?? live, hasGroup);

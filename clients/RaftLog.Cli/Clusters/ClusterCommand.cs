@@ -1,3 +1,5 @@
+using RaftLog.Cli.Backups;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster</c></summary>
@@ -27,6 +29,10 @@ internal sealed class ClusterCommand : Command
         };
         reassignments.Aliases.Add("moves");
         Add(reassignments);
+        Add(new BackUp());
+        Add(new ListBackups());
+        Add(new VerifyBackup());
+        Add(new RestoreBackup());
         Add(
             new Command("features", "List or upgrade cluster-wide feature levels.")
             {

@@ -39,11 +39,19 @@ public sealed class LiveCluster : IAsyncLifetime
     /// <summary>The bootstrap servers of the SASL listeners.</summary>
     internal string LoginServers { get; private set; } = "";
 
+    /// <summary>Null for a cluster without tiered storage.</summary>
+    internal TestObjectStore? Store { get; private init; }
+
     internal string AdminUrl { get; private set; } = "";
 
-    internal static async Task<LiveCluster> StartAsync(int nodes, bool isSteady = false)
+    internal static async Task<LiveCluster> StartAsync(int nodes, bool isSteady = false, TestObjectStore? store = null)
     {
-        var live = new LiveCluster { _nodes = nodes, _isSteady = isSteady };
+        var live = new LiveCluster
+        {
+            _nodes = nodes,
+            _isSteady = isSteady,
+            Store = store,
+        };
         await live.InitializeAsync();
         return live;
     }
@@ -59,6 +67,7 @@ public sealed class LiveCluster : IAsyncLifetime
             new EmbeddedBrokerOptions
             {
                 AutoCreateTopics = false,
+                ObjectStore = Store,
                 SessionTimeout = sessionTimeout,
                 Alter = options => Alter(options, token),
             }

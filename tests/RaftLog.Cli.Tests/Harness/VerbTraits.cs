@@ -24,6 +24,30 @@ internal sealed record VerbTraits
         ["broker storage dump"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
         ["broker metadata inspect"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
         ["broker metadata recover"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
+        ["cluster backup"] = new()
+        {
+            OwnBrokers = 1,
+            HasObjectStore = true,
+            Prepare = Operating.BackupTests.BackUpAsync,
+        },
+        ["cluster backups"] = new()
+        {
+            OwnBrokers = 1,
+            HasObjectStore = true,
+            Prepare = Operating.BackupTests.BackUpAsync,
+        },
+        ["cluster verify"] = new()
+        {
+            OwnBrokers = 1,
+            HasObjectStore = true,
+            Prepare = Operating.BackupTests.BackUpAsync,
+        },
+        ["cluster restore"] = new()
+        {
+            OwnBrokers = 1,
+            HasObjectStore = true,
+            Prepare = Operating.BackupTests.LoseClusterAsync,
+        },
         ["topic list"] = new() { HidesWhatIsForbidden = true },
         ["topic copy"] = new() { Prepare = Samples.PaymentsAsync },
         ["group list"] = new() { HidesWhatIsForbidden = true },
@@ -64,6 +88,9 @@ internal sealed record VerbTraits
 
     /// <summary>The size of a dedicated cluster, for examples that would disturb the shared one; 0 to share.</summary>
     internal int OwnBrokers { get; init; }
+
+    /// <summary>True if the dedicated cluster uses tiered storage.</summary>
+    internal bool HasObjectStore { get; init; }
 
     internal static IEnumerable<string> Verbs => ByVerb.Keys;
 

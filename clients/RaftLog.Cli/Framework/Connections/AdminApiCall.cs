@@ -32,7 +32,7 @@ internal static class AdminApiCall
     }
 
     /// <summary>
-    /// Gets the state that a change is based on, and the URL for <see cref="PostAsync"/>. A guessed endpoint must
+    /// Gets the state that a change is based on, and the URL for <c>PostAsync</c>. A guessed endpoint must
     /// belong to the bootstrap servers' cluster.
     /// </summary>
     /// <exception cref="CliException">As for <see cref="GetAsync"/>.</exception>
@@ -53,7 +53,7 @@ internal static class AdminApiCall
     /// the request failed.
     /// </summary>
     /// <exception cref="CliException">The broker does not respond, or rejects the change.</exception>
-    internal static async Task PostAsync<TBody>(
+    internal static async Task<string> PostAsync<TBody>(
         Invocation run,
         Uri url,
         string path,
@@ -69,9 +69,19 @@ internal static class AdminApiCall
             extraTimeout,
             run.Token
         );
-        if (status != HttpStatusCode.OK)
-            throw ErrorFromResponse(url, status, body);
+        return status == HttpStatusCode.OK ? body : throw ErrorFromResponse(url, status, body);
     }
+
+    /// <summary>Sends a change to one broker, and parses the response.</summary>
+    internal static async Task<TResponse> PostAsync<TBody, TResponse>(
+        Invocation run,
+        Uri url,
+        string path,
+        TBody change,
+        JsonTypeInfo<TBody> typeInfo,
+        JsonTypeInfo<TResponse> responseType,
+        TimeSpan extraTimeout
+    ) => Read(url, HttpStatusCode.OK, await PostAsync(run, url, path, change, typeInfo, extraTimeout), responseType);
 
     /// <summary>Parses an admin API error response. Returns null if the body has another format.</summary>
     internal static (string Detail, string Code)? ParseProblem(string body)
