@@ -22,7 +22,7 @@ internal static class BrokerSettings
             DrainRoundsMax = int.MaxValue,
             TickInterval = TimeSpan.FromMilliseconds(TickMs),
             FreeDiskBytesMin = 0,
-            MaintenanceInterval = TimeSpan.FromSeconds(2),
+            MaintenanceInterval = TimeSpan.FromSeconds(swarm.Tiering is null ? 2 : 0.2),
             QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
             StateIntervalBytes = swarm.StateIntervalBytes,
 
@@ -43,6 +43,7 @@ internal static class BrokerSettings
         {
             SegmentBytes = swarm.SegmentBytes,
             IndexIntervalBytes = 512,
+            Tiering = swarm.Tiering?.Settings ?? default,
             MinInSyncReplicas = swarm.MinInSync,
             SyncsBeforeAck = !swarm.MemoryGroups[group],
             RetentionMs = 365L * 24 * 3600 * 1000,

@@ -3,6 +3,7 @@ using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Simulator.Tiering;
 
 namespace RaftLog.Simulator;
 
@@ -64,7 +65,7 @@ internal sealed class Clients(
         else if (choice < 87 && leader is not null)
             On(leader, () => ReadByLease(leader, group));
         else if (choice < 91)
-            On(node, () => Consume(node, group));
+            On(node, () => NodeContext.Observe(ConsumeAsync(node, group)));
         else if (choice < 94 && swarm.Trims && leader is not null)
             On(leader, () => Trim(leader.Partitions[group]));
         else if (leader is not null && !swarm.IsOutage)
@@ -358,7 +359,7 @@ internal sealed class Clients(
     /// <summary>
     /// Checks that a fetch from any replica returns committed batches at the right offsets, or an error.
     /// </summary>
-    private void Consume(Node node, int group)
+    private async Task ConsumeAsync(Node node, int group)
     {
         var partition = node.Partitions[group];
         var status = partition.Status;
@@ -367,6 +368,8 @@ internal sealed class Clients(
             return;
         var from = status.LogStartOffset + world.Random.NextInt64(room);
         var read = partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: false);
+        if (read.Status == ReadStatus.Remote)
+            read = await partition.Tiering.ReadAsync(from, 4000, atLeastOne: true, onlyStable: false);
         if (read.Status is ReadStatus.StorageError or ReadStatus.Corrupt && node.IsCorruptionExpected[group])
             world.Statistics.Sometimes("damage found by a reader");
         using var batches = read.Batches;

@@ -18,7 +18,13 @@ public sealed partial class Cluster
         )
             throw new ViolationException("TransactionsEnd", problem);
         foreach (var (leader, group) in PromisedLeaders())
-            transactions.ReadAll(leader, group);
+        {
+            var read = World.Start(leader, () => transactions.ReadAllAsync(leader, group));
+            if (!read.IsCompleted && !RunUntil(BreakMaxMs, () => read.IsCompleted))
+                throw new ViolationException("TransactionsEnd", $"reading group {group} does not end");
+            read.GetAwaiter().GetResult();
+        }
+
         transactions.End();
     }
 

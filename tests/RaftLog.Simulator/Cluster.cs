@@ -2,6 +2,7 @@ using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;
 using RaftLog.Simulator.Outages;
+using RaftLog.Simulator.Tiering;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator;
@@ -39,6 +40,7 @@ public sealed partial class Cluster
     private readonly Faults _faults;
     private readonly Reassignments _reassignments;
     private readonly Convergence _convergence;
+    private readonly TieringWatch? _tiering;
 
     /// <summary>Null except in an outage run.</summary>
     private readonly MetadataGroup? _metadata;
@@ -85,6 +87,8 @@ public sealed partial class Cluster
             _metadata = new MetadataGroup(_world, _invariants, [.. _nodes.Take(3)]);
         if (_swarm.Compaction is not null)
             _invariants.Compaction = new(_world, _lost);
+        if (_swarm.Tiering is { } tiering)
+            _tiering = new TieringWatch(_world, tiering, _network, _clients, _groups).Start();
         if (_swarm.HasTransactions)
             _invariants.Transactions = new(_world, _swarm.Groups, _network, _nodes, _clients);
     }
@@ -102,11 +106,12 @@ public sealed partial class Cluster
             cluster.Break(events);
             cluster.Recover();
             cluster.SettleTransactions();
+            cluster._tiering?.Check(cluster.RunUntil, group => cluster._invariants.Committed[group]);
             cluster.LoseMajority();
             if (cluster._swarm.IsWide)
                 cluster.CorruptEveryReplica();
         });
-        if (first.Violation is not null || seed < Swarm.FirstWideSeed)
+        if (first.Violation is not null || seed is < Swarm.FirstWideSeed or >= Swarm.FirstTieredSeed)
             return first;
         var second = new Cluster(seed, trace, isOutage: true).Run(static cluster => cluster.RunOutage());
         second.Statistics.Add(first.Statistics);
@@ -316,6 +321,7 @@ public sealed partial class Cluster
     private void LossIsReported(int group, Offset end, LogIndex kept)
     {
         _clients.WereTold(group, end);
+        _tiering?.GiveUp(group);
         _invariants.Transactions?.GiveUp(group);
         foreach (var node in _nodes)
         {

@@ -26,6 +26,12 @@ internal sealed class ErrorLog : ILoggerFactory, ILogger
         Func<TState, Exception?, string> formatter
     )
     {
+        // The upload scheduler survives a bug by retrying, which would hide it from the run.
+        if (eventId.Name == "UploadFailedUnexpectedly")
+            SynchronizationContext.Current?.Post(
+                _ => throw new ViolationException("NothingThrows", $"{exception}"),
+                null
+            );
         if (IsEnabled(logLevel))
             Last = $"{formatter(state, exception)} {exception}";
     }

@@ -6,6 +6,7 @@ using RaftLog.Replication.Replicas;
 using RaftLog.Simulation;
 using RaftLog.Simulator.Claims;
 using RaftLog.Simulator.Outages;
+using RaftLog.Simulator.Tiering;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -106,6 +107,9 @@ internal sealed class Node
 
     /// <summary>The data replicas or witnesses, one per group.</summary>
     internal RaftReplica[] Replicas { get; private set; } = [];
+
+    /// <summary>Null in a run without tiered storage.</summary>
+    internal NodeContext? Context { get; private set; }
 
     internal ErrorLog Errors { get; } = new();
 
@@ -486,6 +490,7 @@ internal sealed class Node
     {
         Incarnation++;
         _failedSyncsAtStart = Disk.Counters.FailedSyncs;
+        Context = _swarm.Tiering is null ? null : new NodeContext(_world, this);
         _clock = new NodeClock(_world, this, _clockRate, World.Ms(BrokerSettings.TickMs));
         _directory = DataDirectory.Open(
             Disk,
@@ -547,6 +552,7 @@ internal sealed class Node
                 Random = new RandomAdapter(_world.Random.Fork()),
                 Time = _clock!,
                 Loggers = Errors,
+                Remote = _swarm.Tiering?.Open(this, _clock!),
                 Options = BrokerSettings.Replication(_swarm),
                 Checkpoint = _checkpoint,
                 Checkpoints = checkpoints,

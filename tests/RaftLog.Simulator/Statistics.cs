@@ -61,6 +61,7 @@ public sealed class Statistics
         );
         var faults = Enum.GetValues<FaultKind>().Select(kind => $"{kind} {_faults[(int)kind]}");
         output.WriteLine($"{Faults} faults: {string.Join(", ", faults)}; {MessagesStruck} messages struck");
-        output.WriteLine($"sometimes: {string.Join(", ", Points.All.Select(point => $"{point} {Reached(point)}"))}");
+        var points = Points.All.Union(_sometimes.Keys.Order(StringComparer.Ordinal));
+        output.WriteLine($"sometimes: {string.Join(", ", points.Select(point => $"{point} {Reached(point)}"))}");
     }
 }

@@ -1,5 +1,6 @@
 using RaftLog.Simulation;
 using RaftLog.Simulator.Compaction;
+using RaftLog.Simulator.Tiering;
 
 namespace RaftLog.Simulator;
 
@@ -14,6 +15,9 @@ internal sealed class Swarm
     /// rotate through the other topic features.
     /// </summary>
     internal const ulong FirstWideSeed = 1_000_000;
+
+    /// <summary>Seeds starting here also use tiered storage.</summary>
+    internal const ulong FirstTieredSeed = 10_000_000_000_000_000;
 
     /// <summary>Disabled in an outage run, which injects disk faults separately.</summary>
     private static readonly FaultKind[] DiskFaults =
@@ -93,6 +97,8 @@ internal sealed class Swarm
             ];
         }
 
+        if (seed >= FirstTieredSeed)
+            (Tiering, Forms, Trims) = (new TieringSwarm(random), false, Trims && random.Chance(0.4));
         if (isOutage || seed < FirstWideSeed || seed % 4 < 2)
             return;
         Compaction = new CompactionSwarm(random);
@@ -122,6 +128,9 @@ internal sealed class Swarm
 
     /// <summary>Null unless the groups are compacted.</summary>
     internal CompactionSwarm? Compaction { get; }
+
+    /// <summary>Null unless the groups are uploaded to an object store.</summary>
+    internal TieringSwarm? Tiering { get; }
 
     /// <summary>The number of nodes that start as voters. The other nodes may be added later.</summary>
     internal int InitialVoters { get; }

@@ -71,8 +71,16 @@ internal sealed class World(ulong seed, TextWriter? trace)
 
         if (item.Counts)
             Statistics.Events++;
-        item.Action();
+        RunOn(item.Node, item.Action);
         return item.Node;
+    }
+
+    /// <summary>Starts asynchronous work whose continuations are events of the node.</summary>
+    internal static Task Start(Node node, Func<Task> work)
+    {
+        var started = Task.CompletedTask;
+        RunOn(node, () => started = work());
+        return started;
     }
 
     /// <summary>Counts the messages sent by the current event, to detect a pump that loops forever.</summary>
@@ -96,6 +104,20 @@ internal sealed class World(ulong seed, TextWriter? trace)
     {
         Mix((long)message, a, b, c, d);
         trace?.WriteLine($"{Now / (double)TimeSpan.TicksPerMillisecond, 12:F3} {message} {a} {b} {c} {d}");
+    }
+
+    private static void RunOn(Node? node, Action action)
+    {
+        var outer = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(node?.Context ?? outer);
+        try
+        {
+            action();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(outer);
+        }
     }
 
     private void Mix(long what, long a, long b, long c, long d)

@@ -35,9 +35,12 @@ internal sealed class StableOffsetIsBehindOpenTransactions
             throw Ahead($"the high watermark is {status.HighWatermark}");
         if (status.HighWatermark > _end)
             return;
+
+        // After a restart, a tiered replica reports the start of its objects until its trims have committed again.
+        var start = status.CanServe ? status.LogStartOffset : partition.Tiering.Status.LocalStartOffset;
         foreach (var (producer, first) in _open)
         {
-            if (status.LastStableOffset > Offset.Max(first, status.LogStartOffset))
+            if (status.LastStableOffset > Offset.Max(first, start))
                 throw Ahead($"producer {producer} has a transaction open since {first}");
         }
 

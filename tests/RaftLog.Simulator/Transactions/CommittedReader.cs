@@ -1,4 +1,5 @@
 using RaftLog.Records;
+using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Transactions;
 using RaftLog.Simulator.Claims;
 
@@ -16,11 +17,22 @@ internal sealed class CommittedReader(World world, TransactionFates fates)
     internal Offset Position { get; set; }
 
     /// <summary>False when there was nothing to read.</summary>
-    internal bool Fetch(Node node, int group)
+    internal async Task<bool> FetchAsync(Node node, int group)
     {
         var partition = node.Partitions[group];
         Position = Offset.Max(Position, partition.Status.LogStartOffset);
         var read = partition.ReadFromDisk(Position, 1 + world.Random.Next(6000), atLeastOne: true, onlyStable: true);
+        if (read.Status == ReadStatus.Remote)
+        {
+            world.Statistics.Sometimes("tiering: remote read_committed");
+            read = await partition.Tiering.ReadAsync(
+                Position,
+                1 + world.Random.Next(6000),
+                atLeastOne: true,
+                onlyStable: true
+            );
+        }
+
         using var batches = read.Batches;
         if (batches is null)
             return false;

@@ -1,5 +1,6 @@
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;
+using RaftLog.Simulator.Tiering;
 
 namespace RaftLog.Simulator.Transactions;
 
@@ -107,13 +108,13 @@ internal sealed class TransactionWorkload
     }
 
     /// <summary>Reads a group from its log start offset to its last stable offset.</summary>
-    internal void ReadAll(Node leader, int group)
+    internal async Task ReadAllAsync(Node leader, int group)
     {
         // A read would detect the corruption, and force the group to recover again.
         if (!IsTrusted(leader, group) || leader.IsCorruptionExpected[group])
             return;
         var reader = new CommittedReader(_world, _fates);
-        while (reader.Fetch(leader, group)) { }
+        while (await reader.FetchAsync(leader, group)) { }
 
         var status = leader.Partitions[group].Status;
         if (status.CanServe && status.LastStableOffset == status.HighWatermark)
@@ -154,13 +155,15 @@ internal sealed class TransactionWorkload
     {
         if (_network.IsHealed || !IsTrusted(node, group))
             return;
-        _tailing[group].Fetch(node, group);
+        NodeContext.Observe(_tailing[group].FetchAsync(node, group));
         var status = node.Partitions[group].Status;
         var room = status.LastStableOffset - status.LogStartOffset;
         if (room > 0)
-            new CommittedReader(_world, _fates)
-            {
-                Position = status.LogStartOffset + _world.Random.NextInt64(room),
-            }.Fetch(node, group);
+            NodeContext.Observe(
+                new CommittedReader(_world, _fates)
+                {
+                    Position = status.LogStartOffset + _world.Random.NextInt64(room),
+                }.FetchAsync(node, group)
+            );
     }
 }
