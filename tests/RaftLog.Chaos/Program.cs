@@ -5,10 +5,11 @@ using RaftLog.Chaos.Groups;
 using RaftLog.Chaos.Limits;
 using RaftLog.Chaos.Operations;
 using RaftLog.Chaos.Replicas;
+using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|compaction|tiering|tiering-chaos|clients|groups|group-failover|transactions|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -198,6 +199,20 @@ try
                 Number(4, Environment.TickCount),
                 verdict
             ).RunAsync();
+            break;
+        case "tiering" or "tiering-chaos":
+            if (Programs.Find(args.Length > 2 ? args[2] : "weed") is not { } store)
+                verdict.Skip(args[0], "the S3 server is not installed; conda-forge has seaweedfs and garage");
+            else if (args[0] == "tiering")
+                await new TieringSuite(broker, store, Number(3, 256), Number(4, 10), verdict).RunAsync();
+            else
+                await new TieringChaosSuite(
+                    broker,
+                    store,
+                    Number(3, 12),
+                    Number(4, Environment.TickCount),
+                    verdict
+                ).RunAsync();
             break;
         case "growth":
             await new GrowthSuite(broker, verdict).RunAsync();

@@ -1,0 +1,183 @@
+using System.Diagnostics;
+using RaftLog.Chaos.Clusters;
+using RaftLog.S3;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Chaos.Tiering;
+
+/// <summary>
+/// A SeaweedFS or Garage process with one bucket and dummy keys. It listens on loopback, without telemetry.
+/// </summary>
+internal sealed class S3Server : IDisposable
+{
+    internal const string Bucket = "bucket";
+    internal const string AccessKey = "GK000000000000000000000000";
+    internal const string Region = "us-east-1";
+
+    internal static readonly string SecretKey = new('0', 64);
+
+    private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(2);
+
+    private readonly string _work = Directory.CreateTempSubdirectory("raftlog-s3-").FullName;
+    private readonly List<int> _ports = FreePorts.Take(8);
+    private readonly string _program;
+    private Process? _process;
+
+    /// <param name="program">The path of <c>weed</c> or <c>garage</c>.</param>
+    internal S3Server(string program)
+    {
+        // Nothing here uses the SDK's credential chain. These settings also keep the SDK away from the host's profile.
+        Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
+        Environment.SetEnvironmentVariable("AWS_CONFIG_FILE", Path.Combine(_work, "none"));
+        Environment.SetEnvironmentVariable("AWS_SHARED_CREDENTIALS_FILE", Path.Combine(_work, "none"));
+        Environment.SetEnvironmentVariable("no_proxy", "127.0.0.1");
+        _program = program;
+        Store = Connect(Bucket, AccessKey, SecretKey, Port);
+    }
+
+    internal int Port => _ports[0];
+
+    /// <summary>A direct connection to the brokers' prefix.</summary>
+    internal S3ObjectStore Store { get; }
+
+    internal static S3ObjectStore Connect(string bucket, string accessKey, string secretKey, int port) =>
+        S3ObjectStore.WithKeys(
+            new(bucket, "prefix/", Region, $"http://127.0.0.1:{port}", UsesPathStyle: true),
+            accessKey,
+            secretKey
+        );
+
+    /// <summary>Returns the settings of a broker that reaches the store through a port.</summary>
+    internal static string[] SettingsFor(int port) =>
+        [
+            $"tiering.url=s3://{Bucket}/prefix",
+            $"tiering.endpoint=http://127.0.0.1:{port}",
+            $"tiering.accessKey={AccessKey}",
+            $"tiering.secretKey={SecretKey}",
+        ];
+
+    /// <summary>Writes an object. Returns the error message, or null.</summary>
+    internal static async Task<string?> TryPutAsync(S3ObjectStore store)
+    {
+        try
+        {
+            await store.PutAsync("ready", new byte[1], CancellationToken.None);
+            return null;
+        }
+        catch (ObjectStoreException e)
+        {
+            return e.Message;
+        }
+    }
+
+    internal async Task StartAsync()
+    {
+        if (Path.GetFileName(_program) == "garage")
+            StartGarage();
+        else
+            StartSeaweed();
+        if (!await Polling.UntilAsync(async () => await TryPutAsync(Store) is null, StartMax))
+            throw new TimeoutException($"The store accepts no object: {await TryPutAsync(Store)}");
+    }
+
+    public void Dispose()
+    {
+        Store.Dispose();
+        _process?.Kill();
+        _process?.WaitForExit();
+        _process?.Dispose();
+        Directory.Delete(_work, recursive: true);
+    }
+
+    private void StartSeaweed()
+    {
+        File.WriteAllText(
+            Path.Combine(_work, "s3.json"),
+            $$"""{"identities":[{"name":"test","credentials":[{"accessKey":"{{AccessKey}}","secretKey":"{{SecretKey}}"}],"actions":["Read","Write","List"]}]}"""
+        );
+        string[] services = ["s3", "master", "volume", "filer"];
+        var ports = services.Select(
+            (name, i) => $"-{name}.port={_ports[2 * i]} -{name}.port.grpc={_ports[(2 * i) + 1]}"
+        );
+        Serve(
+            "server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -s3 -s3.ip.bind=127.0.0.1 -s3.port.iceberg=0 -s3.config=s3.json -master.telemetry=false "
+                + $"-master.volumeSizeLimitMB=1024 -volume.max=64 -filer.localSocket={_work}/filer.sock -s3.localSocket={_work}/s3.sock {string.Join(' ', ports)}"
+        );
+        Run(
+            $"shell -master=127.0.0.1:{_ports[2]}.{_ports[3]} -filer=127.0.0.1:{_ports[6]}.{_ports[7]}",
+            $"s3.bucket.create -name {Bucket}\n"
+        );
+    }
+
+    private void StartGarage()
+    {
+        File.WriteAllText(
+            Path.Combine(_work, "garage.toml"),
+            $"""
+            metadata_dir = "{_work}/meta"
+            data_dir = "{_work}/data"
+            db_engine = "sqlite"
+            replication_factor = 1
+            rpc_bind_addr = "127.0.0.1:{_ports[1]}"
+            rpc_public_addr = "127.0.0.1:{_ports[1]}"
+            rpc_secret = "{SecretKey}"
+            [s3_api]
+            s3_region = "{Region}"
+            api_bind_addr = "127.0.0.1:{Port}"
+            """
+        );
+        Serve("-c garage.toml server");
+        var node = Run("-c garage.toml node id -q").Split('@')[0];
+        foreach (
+            var command in (string[])
+                [
+                    $"layout assign -z test -c 50G {node}",
+                    "layout apply --version 1",
+                    $"bucket create {Bucket}",
+                    $"key import --yes {AccessKey} {SecretKey}",
+                    $"bucket allow --read --write {Bucket} --key {AccessKey}",
+                ]
+        )
+            Run($"-c garage.toml {command}");
+    }
+
+    private void Serve(string arguments)
+    {
+        _process = Launch(arguments);
+        _process.BeginOutputReadLine();
+        var listeners = System.Net.NetworkInformation.IPGlobalProperties.GetIPGlobalProperties();
+        if (
+            !Polling.Until(
+                () => _process.HasExited || listeners.GetActiveTcpListeners().Any(each => each.Port == Port),
+                StartMax
+            ) || _process.HasExited
+        )
+            throw new InvalidOperationException($"{_program} {arguments} does not listen.");
+    }
+
+    private string Run(string arguments, string input = "")
+    {
+        using var process = Launch(arguments);
+        process.StandardInput.Write(input);
+        process.StandardInput.Close();
+        var output = process.StandardOutput.ReadToEndAsync();
+        if (!process.WaitForExit(StartMax))
+            process.Kill();
+        return output.Result;
+    }
+
+    private Process Launch(string arguments)
+    {
+        var process = Process.Start(
+            new ProcessStartInfo(_program, arguments)
+            {
+                WorkingDirectory = _work,
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
+        process.BeginErrorReadLine();
+        return process;
+    }
+}
