@@ -181,3 +181,22 @@ tests:
       - expr: ALERTS
         eval_time: 30m
         exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionHeldBack",alertstate="firing",severity="warning",job="raftlog",topic="orders",partition="0"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_tiering_failing_partitions{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogTieringFails",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_tiering_upload_lag_seconds{job="raftlog",instance="a"}', values: 240x9 700x60 }
+      - { series: 'raftlog_tiering_upload_interval_seconds{job="raftlog",instance="a"}', values: 300x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBackupBehind",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]

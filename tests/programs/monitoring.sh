@@ -48,6 +48,7 @@ check "each alert fires when it should, and not before" promtool test rules "$he
 
 read -r -a ports < <(free_ports 3)
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=localhost -keyout "$work/key" -out "$work/certificate" 2>/dev/null
+mkdir "$work/bucket"
 cat >"$work/broker.yaml" <<END
 node: { dataDir: "$work/data-{node.id}" }
 cluster: { seeds: "1@127.0.0.1:${ports[0]},2@127.0.0.1:${ports[1]},3@127.0.0.1:${ports[2]}", electionTimeout: 2s }
@@ -58,6 +59,7 @@ admin: { address: 127.0.0.1, port: 0 }
 topicDefaults: { num.partitions: 3, default.replication.factor: 3, min.insync.replicas: 2 }
 groups: { group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 3 }
 storage: { minFreeDisk: 0 }
+tiering: { url: "file://$work/bucket" }
 metrics: { kafkaNames: true }
 END
 for id in 1 2 3; do

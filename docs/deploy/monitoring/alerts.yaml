@@ -155,3 +155,19 @@ groups:
         annotations:
           summary: The last stable offset of {{ $labels.topic }}/{{ $labels.partition }} has been stuck for 20 minutes, which blocks read_committed consumers.
           description: An open transaction may be unknown to its coordinator. raftlog txn list --topic {{ $labels.topic }} shows its producer, and whether it is hanging.
+
+      - alert: RaftLogTieringFails
+        expr: raftlog_tiering_failing_partitions > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Uploads of {{ $labels.instance }} fail, or objects are missing. Its disk grows, and old records may be unreadable.
+          description: raftlog explain partition names the cause. See docs/operating/tiered-storage.md.
+
+      - alert: RaftLogBackupBehind
+        expr: raftlog_tiering_upload_lag_seconds > 2 * raftlog_tiering_upload_interval_seconds + 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup lacks records that {{ $labels.instance }} committed more than two upload intervals ago.
+          description: The object store is slow or down, or a transaction is open. raftlog cluster backup lists the partitions.
