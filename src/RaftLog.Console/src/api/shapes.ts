@@ -105,6 +105,7 @@ export interface Partition {
     lag: number | null;
     isMoving: boolean;
     replicas: Replica[];
+    tiering?: { remoteBytes: number; uploadLagMs: number | null; isOverdue: boolean; problem: string | null } | null;
 }
 
 export interface Replica {

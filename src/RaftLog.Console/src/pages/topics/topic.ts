@@ -17,6 +17,7 @@ import '../records/browser';
 import { ProduceDialog } from '../records/produce';
 import { recordHref } from '../records/record';
 import { topicStatus } from './list';
+import { remoteColumns, remoteFigures } from './tiering';
 
 @customElement('rl-topic')
 export class TopicPage extends Page {
@@ -44,6 +45,7 @@ export class TopicPage extends Page {
                 figures(
                     ['Records', count(topic.summary.records), 'estimated'],
                     ['Size', bytes(topic.summary.bytes), 'per replica'],
+                    ...remoteFigures(topic.partitions),
                     ['Partitions', count(topic.summary.partitions)],
                     ['Replicas', count(topic.summary.replicationFactor)],
                     ['Cleanup', topic.summary.cleanupPolicy ?? unknown],
@@ -115,6 +117,7 @@ function partitionTable(partitions: readonly Partition[]): Table<Partition> {
                 classes: 'minor',
                 cell: (one) => meter(bytes(one.bytes), one.bytes, most),
             }),
+            ...remoteColumns(partitions),
             { title: 'Diagnosis', cell: explainButton },
         ],
     };
