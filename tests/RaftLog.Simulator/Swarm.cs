@@ -1,5 +1,6 @@
 using RaftLog.Simulation;
 using RaftLog.Simulator.Compaction;
+using RaftLog.Simulator.Tiering;
 
 namespace RaftLog.Simulator;
 
@@ -17,6 +18,9 @@ internal sealed class Swarm
 
     /// <summary>Two thirds of the seeds starting here use a write-ahead log.</summary>
     internal const ulong FirstWalSeed = 10_000_000;
+
+    /// <summary>Seeds starting here also use tiered storage.</summary>
+    internal const ulong FirstTieredSeed = 10_000_000_000_000_000;
 
     /// <summary>Disabled in an outage run, which injects disk faults separately.</summary>
     private static readonly FaultKind[] DiskFaults =
@@ -109,6 +113,8 @@ internal sealed class Swarm
             ];
         }
 
+        if (seed >= FirstTieredSeed)
+            (Tiering, Forms, Trims) = (new TieringSwarm(random), false, Trims && random.Chance(0.4));
         if (isOutage || seed < FirstWideSeed || seed % 4 < 2)
             return;
         Compaction = new CompactionSwarm(random);
@@ -141,6 +147,9 @@ internal sealed class Swarm
 
     /// <summary>Null unless the groups are compacted.</summary>
     internal CompactionSwarm? Compaction { get; }
+
+    /// <summary>Null unless the groups are uploaded to an object store.</summary>
+    internal TieringSwarm? Tiering { get; }
 
     /// <summary>The number of nodes that start as voters. The other nodes may be added later.</summary>
     internal int InitialVoters { get; }

@@ -1,6 +1,8 @@
 using RaftLog.Cli.Clusters.Balancing;
 using RaftLog.Cli.Clusters.Maintenance;
 
+using RaftLog.Cli.Backups;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster</c></summary>
@@ -57,6 +59,10 @@ internal sealed class ClusterCommand : Command
         };
         reassignments.Aliases.Add("moves");
         Add(reassignments);
+        Add(new BackUp());
+        Add(new ListBackups());
+        Add(new VerifyBackup());
+        Add(new RestoreBackup());
         Add(
             new Command("features", "List or upgrade cluster-wide feature levels.")
             {

@@ -107,6 +107,11 @@ public static class ClusterFeatures
     /// <summary>The first format level with group configs, share groups and their delivery state (ADR 0034).</summary>
     public const int SharesLevel = 6;
 
+    /// <summary>
+    /// The first format level with catalogs of objects in partitions, and a backup id in the metadata.
+    /// </summary>
+    public const int TieringLevel = 6;
+
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
     [

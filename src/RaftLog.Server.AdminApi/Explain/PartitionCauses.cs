@@ -25,7 +25,8 @@ internal static class PartitionCauses
             cause is { Code: ProblemCodes.DiskFull, Severity: Severity.Error }
         );
         if (partition.Leader is null)
-            return [.. fullDisks, NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying.Except(fullDisks)];
+            return [.. fullDisks,
+                TieringCauses.OfRestore(partition) ??NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying.Except(fullDisks),];
         if (partition.LeaderState is not { } led)
             return underlying;
         List<Cause> causes =
@@ -35,6 +36,7 @@ internal static class PartitionCauses
             .. ReassignmentCauses.Of(partition),
             .. underlying.Except(fullDisks),
             .. LaggingFollowers(partition, underlying),
+            .. TieringCauses.Of(partition),
         ];
         if (TransactionCause.Of(partition) is { } transaction)
             causes.Add(transaction);

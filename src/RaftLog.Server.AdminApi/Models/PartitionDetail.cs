@@ -20,6 +20,7 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="IsMoving">True during a reassignment.</param>
 /// <param name="Replicas">The replicas, with the preferred leader first and any witness last.</param>
 /// <param name="IsStale">True if there is no controller, and no leader has confirmed the state.</param>
+/// <param name="Tiering">The state in the object store; null if the partition does not use one.</param>
 internal sealed record PartitionDetail(
     string Topic,
     int Partition,
@@ -33,7 +34,8 @@ internal sealed record PartitionDetail(
     long? Lag,
     bool IsMoving,
     IReadOnlyList<ReplicaDetail> Replicas,
-    bool IsStale = false
+    bool IsStale = false,
+    TieringDetail? Tiering = null
 );
 
 /// <summary>The health of a partition.</summary>

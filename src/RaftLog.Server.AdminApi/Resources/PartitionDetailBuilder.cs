@@ -59,7 +59,8 @@ internal sealed class PartitionDetailBuilder
             replicas.Max(static replica => replica.Lag),
             partition.IsReassigning,
             replicas,
-            isStale
+            isStale,
+            best?.Tiering
         );
     }
 

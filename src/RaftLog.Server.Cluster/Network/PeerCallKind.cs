@@ -130,4 +130,7 @@ internal enum PeerCallKind : byte
 
     /// <summary>Asks the controller to create a dead-letter topic. Format level 6.</summary>
     CreateDeadLetterTopic = 67,
+
+    /// <summary>Uploads a broker's partitions now, or starts a restore. Earlier releases reject this call.</summary>
+    Backup = 72,
 }

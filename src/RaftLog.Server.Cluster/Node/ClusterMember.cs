@@ -8,6 +8,7 @@ using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster.Balancing;
+using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Partitions;
 using RaftLog.Storage.Log;
@@ -34,6 +35,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly BrokerClocks _clocks;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILogger _logger;
+    private readonly RestoringReplicas _restoring;
+    private Task _backupWork = Task.CompletedTask;
 
     /// <summary>Opens this broker's replica of the metadata. Blocks the calling thread.</summary>
     /// <param name="node">The broker.</param>
@@ -46,6 +49,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         var configs = new ConfigLookup(self.Node, StaticConfigs.Create(EffectiveBrokerConfigs.Of(node.Options), out _))
         {
             BrokerDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
+            HasObjectStore = node.Remote is not null,
         };
         _state = new MetadataState(
             new MetadataMachine(configs)
@@ -53,6 +57,15 @@ internal sealed class ClusterMember : IAsyncDisposable
                 FormatLevelMax = node.FormatLevelMax,
                 ReplicasPerBrokerMax = node.Limits.Memory.Replicas,
             }
+        );
+        _restoring = new RestoringReplicas(
+            node.Host,
+            node.Remote,
+            new ReplicaIdentity(self.Node, self.NodeUuid),
+            () => _state.Committed,
+            node.Time,
+            _logger,
+            _stopping.Token
         );
         _applier = new PartitionApplier(
             node.Host,
@@ -63,6 +76,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         )
         {
             KeyMapBytesMax = node.Limits.Memory.KeyMapBytes,
+            Restoring = _restoring,
         };
         _state.Advanced += _applier.Post;
         Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
@@ -133,11 +147,19 @@ internal sealed class ClusterMember : IAsyncDisposable
             _logger
         );
         Balancer.Register(node.Calls);
+        if (node.Remote is { } remote)
+        {
+            Backup = new ClusterBackup(remote, node.Host, Metadata, Metadata, node.Time);
+            _applier.Applying += Backup.ApplyMetadata;
+        }
     }
 
     internal ClusterMetadata Metadata { get; }
 
     internal Balancer Balancer { get; }
+
+    /// <summary>Null on a broker without an object store.</summary>
+    internal ClusterBackup? Backup { get; }
 
     /// <summary>The metadata state, for in-process tests.</summary>
     internal MetadataState State => _state;
@@ -202,6 +224,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             _registration.StartHeartbeats(_stopping.Token);
         _reports.Start(_stopping.Token);
         Balancer.Start(_state, _stopping.Token);
+        _backupWork = Backup?.RunAsync(_stopping.Token) ?? _backupWork;
         await WaitUntilUnfencedAsync(cancellationToken);
         NodeLog.Recovered(
             _logger,
@@ -243,6 +266,8 @@ internal sealed class ClusterMember : IAsyncDisposable
             Balancer.StoppedAsync(),
             _applier.StopAsync()
         );
+        _node.Remote?.Dispose();
+        await Task.WhenAll(_backupWork, _restoring.StoppedAsync());
         _reports.Dispose();
         _stopping.Dispose();
     }

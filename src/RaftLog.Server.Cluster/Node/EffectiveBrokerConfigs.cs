@@ -64,6 +64,8 @@ internal static class EffectiveBrokerConfigs
             pairs[BrokerConfigs.AuthorizerClassName] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
         foreach (var (name, value) in BalancerSettings.StaticConfigsOf(options.Cluster.Balancer))
             pairs[name] = value;
+        if (options.Tiering.Url is not null)
+            pairs.TryAdd(TopicConfigs.RemoteStorageEnable, "true");
         if (!options.DeleteTopics)
             pairs[BrokerConfigs.DeleteTopicEnable] = "false";
         if (options.Node.Rack is { } rack)

@@ -87,6 +87,15 @@ public class MetadataRecordCodecTests
             "mailers",
             [new("share.delivery.count.limit", "3"), new("share.isolation.level", null)]
         ),
+        new BackupRecord(
+            new("b")
+            {
+                RestoredFrom = "a",
+                Plan = "plan",
+                RestoredTopics = [Topic],
+                TakenOver = ["a"],
+            }
+        ),
     ];
 
     private static ReportedState State(int leader, int epoch) =>

@@ -126,6 +126,7 @@ export interface Partition {
     isMoving: boolean;
     isStale: boolean;
     replicas: Replica[];
+    tiering?: { remoteBytes: number; uploadLagMs: number | null; isOverdue: boolean; problem: string | null } | null;
 }
 
 export interface Replica {

@@ -178,7 +178,12 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
                 : null;
         if (target.Topic is { } topic)
         {
-            return TopicConfigRules.Check(after, topic.IsInternal) is { } wrongTopic
+            return
+                (
+                    TopicConfigRules.Check(after, topic.IsInternal)
+                    ?? TieringConfigRules.Check(image, lookup, topic.Configs, after)
+                )
+                    is { } wrongTopic
                 ? Reject(target, ErrorCode.InvalidConfig, wrongTopic)
                 : null;
         }

@@ -79,6 +79,9 @@ public enum MetadataRecordType
 
     /// <summary><see cref="SetGroupConfigsRecord"/></summary>
     SetGroupConfigs = 48,
+
+    /// <summary><see cref="BackupRecord"/></summary>
+    Backup = 56,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

@@ -22,6 +22,7 @@ import { AddPartitionsDialog } from './add-partitions';
 import { deleteTopicDialog } from './delete';
 import { topicStatus } from './list';
 import { TrimDialog } from './trim';
+import { remoteColumns, remoteFigures } from './tiering';
 
 @customElement('rl-topic')
 export class TopicPage extends Page {
@@ -48,6 +49,7 @@ export class TopicPage extends Page {
                 figures(
                     ['Records', count(topic.summary.records), 'estimated'],
                     ['Size', bytes(topic.summary.bytes), 'per replica'],
+                    ...remoteFigures(topic.partitions),
                     ['Partitions', count(topic.summary.partitions)],
                     ['Replicas', count(topic.summary.replicationFactor)],
                     ['Cleanup', topic.summary.cleanupPolicy ?? unknown],
@@ -129,6 +131,7 @@ function partitionTable(partitions: readonly Partition[], actions: Actions): Tab
                 classes: 'minor',
                 cell: (one) => meter(bytes(one.bytes), one.bytes, most),
             }),
+            ...remoteColumns(partitions),
             { title: 'Actions', cell: (one) => rowActions(explainButton(one), reassignButton(one)), classes: 'number' },
         ],
     };
