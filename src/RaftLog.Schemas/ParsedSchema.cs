@@ -1,0 +1,160 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using RaftLog.Schemas.Avro;
+using RaftLog.Schemas.Json;
+using RaftLog.Schemas.Protobuf;
+
+namespace RaftLog.Schemas;
+
+/// <summary>A valid schema in one of the three formats, with its references resolved. Immutable.</summary>
+public abstract class ParsedSchema
+{
+    /// <summary>The <c>schemaType</c> of Avro, which is the default.</summary>
+    public const string AvroType = "AVRO";
+
+    /// <summary>The <c>schemaType</c> of JSON Schema.</summary>
+    public const string JsonType = "JSON";
+
+    /// <summary>The <c>schemaType</c> of Protobuf.</summary>
+    public const string ProtobufType = "PROTOBUF";
+
+    /// <summary>The <c>schemaType</c>.</summary>
+    public abstract string Type { get; }
+
+    /// <summary>The length of this schema's text and the texts of all schemas that it references.</summary>
+    public int TotalChars => Chars + Dependencies.Sum(static each => each.Schema.Chars);
+
+    /// <summary>The direct references, followed by the indirect references.</summary>
+    private IReadOnlyList<(string Name, ParsedSchema Schema)> Dependencies { get; set; } = [];
+
+    private int Chars { get; set; }
+
+    /// <summary>Parses a schema. Never reads from the network or the disk.</summary>
+    /// <param name="type">The <c>schemaType</c>.</param>
+    /// <param name="text">The schema. A Protobuf schema may also be a Base64-encoded file descriptor.</param>
+    /// <param name="references">The referenced schemas, by type name, import path or URI.</param>
+    /// <exception cref="SchemaException">The schema is invalid.</exception>
+    public static ParsedSchema Parse(
+        string type,
+        string text,
+        params IReadOnlyList<(string Name, ParsedSchema Schema)> references
+    )
+    {
+        text = text.TrimStart('\uFEFF');
+        if (string.IsNullOrWhiteSpace(text))
+            throw new SchemaException("the schema is empty");
+        RequireSize(text);
+        var all = references
+            .Concat(references.SelectMany(static each => each.Schema.Dependencies))
+            .DistinctBy(static each => each.Name)
+            .ToList();
+        if (all.Count > SchemaLimits.ReferencesMax)
+            throw new SchemaException(
+                $"the schema references {all.Count} schemas, and the limit is {SchemaLimits.ReferencesMax}"
+            );
+        if (text.Length + all.Sum(static each => each.Schema.Chars) > SchemaLimits.TotalCharsMax)
+            throw new SchemaException(
+                $"the schema and its references have more than {SchemaLimits.TotalCharsMax} characters"
+            );
+        ParsedSchema parsed = type switch
+        {
+            AvroType => new AvroSchema(text, Dependencies<AvroSchema>()),
+            JsonType => new JsonSchema(text, Dependencies<JsonSchema>()),
+            ProtobufType => new ProtobufSchema(text, Dependencies<ProtobufSchema>()),
+            _ => throw new SchemaException(
+                $"unknown schemaType '{SchemaException.Clip(type)}'; use AVRO, JSON or PROTOBUF"
+            ),
+        };
+        (parsed.Dependencies, parsed.Chars) = (all, text.Length);
+        return parsed;
+
+        Dictionary<string, T> Dependencies<T>()
+            where T : ParsedSchema =>
+            all.ToDictionary(
+                static each => each.Name,
+                each =>
+                    each.Schema as T
+                    ?? throw new SchemaException($"the reference '{each.Name}' is {each.Schema.Type}, not {type}")
+            );
+    }
+
+    /// <summary>Returns the text, after checking that it is small enough to be parsed.</summary>
+    /// <exception cref="SchemaException">The text is too large.</exception>
+    public static string RequireSize(string text) =>
+        Encoding.UTF8.GetByteCount(text) is var bytes and > SchemaLimits.BytesMax
+            ? throw new SchemaException(
+                $"the schema has {bytes} bytes, and the limit is {SchemaLimits.BytesMax}; split it with references"
+            )
+            : text;
+
+    /// <summary>Prints the schema. Stored fingerprints depend on the output, so it must never change.</summary>
+    /// <exception cref="SchemaException">The schema is too complex.</exception>
+    public abstract string Print(SchemaForm form);
+
+    /// <summary>
+    /// Runs the checks that apply only with <c>normalize</c>, because many existing schemas fail them.
+    /// </summary>
+    /// <exception cref="SchemaException">A check failed.</exception>
+    public virtual void ValidateStrictly()
+    {
+        // Only Avro has such checks.
+    }
+
+    /// <summary>Returns the reasons that this schema cannot read all data of the writer's schema.</summary>
+    public IReadOnlyList<Incompatibility> FindIncompatibilities(ParsedSchema writer)
+    {
+        if (writer.Type != Type)
+            return [new("SCHEMA_TYPE_CHANGED", "$", $"the reader is {Type} and the writer is {writer.Type}")];
+        try
+        {
+            return Compare(writer, new WorkBudget());
+        }
+        catch (SchemaException e)
+        {
+            return [new("UNDECIDABLE", "$", $"the schemas cannot be compared: {e.Message}")];
+        }
+    }
+
+    /// <summary>Converts the bytes that follow a record's schema id to JSON.</summary>
+    /// <exception cref="SchemaException">The bytes do not match the schema.</exception>
+    public byte[] Decode(ReadOnlyMemory<byte> payload) =>
+        JsonText.Write(json => Decode(payload, json, new WorkBudget()));
+
+    /// <summary>Converts JSON to the bytes that follow a record's schema id.</summary>
+    /// <param name="json">The value.</param>
+    /// <param name="output">Receives the bytes.</param>
+    /// <param name="message">The name of the Protobuf message; null for the first message.</param>
+    /// <exception cref="SchemaException">The JSON is invalid or does not match the schema.</exception>
+    public void Encode(ReadOnlyMemory<byte> json, IBufferWriter<byte> output, string? message = null)
+    {
+        if (message is not null && Type != ProtobufType)
+            throw new SchemaException($"a message name applies only to Protobuf, and the schema is {Type}");
+        output.Write(Encode(new JsonText(json).Root, message, new WorkBudget()));
+    }
+
+    private protected abstract IReadOnlyList<Incompatibility> Compare(ParsedSchema writer, WorkBudget budget);
+
+    private protected abstract void Decode(ReadOnlyMemory<byte> payload, Utf8JsonWriter json, WorkBudget budget);
+
+    private protected abstract byte[] Encode(JsonElement value, string? message, WorkBudget budget);
+}
+
+/// <summary>The ways to print a schema.</summary>
+public enum SchemaForm
+{
+    /// <summary>The stored text: uniform white space, and no comments.</summary>
+    Canonical,
+
+    /// <summary>The text that decides whether two schemas share an id. It qualifies Protobuf's type names.</summary>
+    Identity,
+
+    /// <summary>Like <see cref="Identity"/>, but sorted wherever the order has no meaning.</summary>
+    Normalized,
+
+    /// <summary>Protobuf's Base64-encoded file descriptor; the canonical text for the other formats.</summary>
+    Serialized,
+
+    /// <summary>Avro with its references inlined; the canonical text for the other formats.</summary>
+    Resolved,
+}

@@ -1,0 +1,81 @@
+using System.Text;
+using System.Text.Json;
+using FieldType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
+
+namespace RaftLog.Schemas.Protobuf;
+
+/// <summary>Converts a binary message to ProtoJSON. An <c>Any</c> is shown as its type URL and bytes.</summary>
+internal sealed class ProtoDecoder(Utf8JsonWriter json, WorkBudget budget)
+{
+    internal void WriteMessage(ProtoMessage type, ReadOnlyMemory<byte> bytes)
+    {
+        JsonText.RequireDepth(json);
+        budget.Spend(8);
+        if (WellKnownJson.Format(type, bytes) is { } special)
+        {
+            new JsonText(budget.SpendOn(special)).Root.WriteTo(json);
+            return;
+        }
+
+        var wire = new WireMessage(bytes, budget);
+        json.WriteStartObject();
+        foreach (var field in wire.Numbers.Select(type.Fields.GetValueOrDefault).OfType<ProtoField>())
+        {
+            json.WritePropertyName(budget.SpendOn(field.Proto.JsonName));
+            WriteField(field, wire.ValuesOf(field));
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static string TextOf(ProtoField field, WireValue value) =>
+        field.IsNumeric ? ProtoScalars.Format(field, value.Bits) : Encoding.UTF8.GetString(value.Bytes.Span);
+
+    private void WriteField(ProtoField field, List<WireValue> values)
+    {
+        if (field.Map is var (key, value))
+        {
+            json.WriteStartObject();
+            foreach (var entry in values.Select(each => new WireMessage(each.Bytes, budget)))
+            {
+                json.WritePropertyName(TextOf(key, entry.ValueOf(key)));
+                WriteValue(value, entry.ValueOf(value));
+            }
+
+            json.WriteEndObject();
+        }
+        else if (field.IsRepeated)
+        {
+            json.WriteStartArray();
+            values.ForEach(each => WriteValue(field, each));
+            json.WriteEndArray();
+        }
+        else
+        {
+            WriteValue(field, values[0]);
+        }
+    }
+
+    private void WriteValue(ProtoField field, WireValue value)
+    {
+        var type = field.Proto.Type;
+        var isQuoted =
+            type
+            is FieldType.String
+                or FieldType.Int64
+                or FieldType.Uint64
+                or FieldType.Sint64
+                or FieldType.Fixed64
+                or FieldType.Sfixed64;
+        if (field.Message is { } message)
+            WriteMessage(message, value.Bytes);
+        else if (type == FieldType.Bytes)
+            json.WriteBase64StringValue(value.Bytes.Span);
+        else if (type is FieldType.Float or FieldType.Double)
+            JsonText.WriteFloat(json, ProtoScalars.FloatOf(field, value.Bits), isSingle: type == FieldType.Float);
+        else if (isQuoted || field.Enum?.Names.ContainsKey((int)value.Bits) == true)
+            json.WriteStringValue(budget.SpendOn(TextOf(field, value)));
+        else
+            json.WriteRawValue(TextOf(field, value));
+    }
+}
