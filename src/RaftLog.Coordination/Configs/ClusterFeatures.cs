@@ -67,7 +67,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = TransactionsLevel;
+    public const int FormatLevelMax = SchemasLevel;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -90,6 +90,9 @@ public static class ClusterFeatures
 
     /// <summary>The first format level that supports log compaction.</summary>
     public const int CompactionLevel = 5;
+
+    /// <summary>The first format level with the schema registry and schema id validation (ADR 0036).</summary>
+    public const int SchemasLevel = 6;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

@@ -176,6 +176,7 @@ public static class TopicConfigs
 
     private static ConfigDefinition[] Messages() =>
         [
+            .. SchemaValidationConfigs.Definitions,
             Int(
                     MaxMessageBytes,
                     1_048_588,

@@ -109,6 +109,12 @@ public sealed record TopicSettings
     /// <summary><c>message.timestamp.after.max.ms</c></summary>
     public required long TimestampAfterMaxMs { get; init; }
 
+    /// <summary><c>raftlog.key.schema.validation</c></summary>
+    public bool ValidatesKeySchemas { get; init; }
+
+    /// <summary><c>raftlog.value.schema.validation</c></summary>
+    public bool ValidatesValueSchemas { get; init; }
+
     /// <summary><c>min.insync.replicas</c></summary>
     public required int MinInsyncReplicas { get; init; }
 
@@ -162,6 +168,8 @@ public sealed record TopicSettings
             TimestampType = Enum.Parse<TopicTimestampType>(value(TopicConfigs.MessageTimestampType)),
             TimestampBeforeMaxMs = Long(TopicConfigs.MessageTimestampBeforeMaxMs),
             TimestampAfterMaxMs = Long(TopicConfigs.MessageTimestampAfterMaxMs),
+            ValidatesKeySchemas = bool.Parse(value(SchemaValidationConfigs.Keys)),
+            ValidatesValueSchemas = bool.Parse(value(SchemaValidationConfigs.Values)),
             MinInsyncReplicas = Int(TopicConfigs.MinInsyncReplicas),
             DeleteRetentionMs = Long(TopicConfigs.DeleteRetentionMs),
             MinCompactionLagMs = Long(TopicConfigs.MinCompactionLagMs),

@@ -17,11 +17,15 @@ public static class TopicNames
     /// <summary>The internal topic for share group state.</summary>
     public const string ShareGroupState = "__share_group_state";
 
+    /// <summary>The internal topic of the schema registry.</summary>
+    public const string Schemas = "__raftlog_schemas";
+
     /// <summary>The metadata log itself; never a topic.</summary>
     public const string ClusterMetadata = "__cluster_metadata";
 
     /// <summary>True for the topics that belong to the coordinators.</summary>
-    public static bool IsInternal(string name) => name is ConsumerOffsets or TransactionState or ShareGroupState;
+    public static bool IsInternal(string name) =>
+        name is ConsumerOffsets or TransactionState or ShareGroupState or Schemas;
 
     /// <summary>Validates a topic name. Returns Kafka's error message, or null.</summary>
     public static string? Check(string name)

@@ -45,11 +45,16 @@ public class ConfigDefinitionTests
     ];
 
     [Fact]
-    public void Every_kafka_topic_config_is_there_and_only_one_of_our_own()
+    public void Every_kafka_topic_config_is_there_and_few_of_our_own()
     {
         var names = TopicConfigs.Registry.Definitions.Select(static d => d.Name);
 
-        Assert.Equal(KafkaTopicConfigs.Append("raftlog.durability").Order(StringComparer.Ordinal), names);
+        Assert.Equal(
+            KafkaTopicConfigs
+                .Concat(["raftlog.durability", "raftlog.key.schema.validation", "raftlog.value.schema.validation"])
+                .Order(StringComparer.Ordinal),
+            names
+        );
     }
 
     [Fact]

@@ -159,6 +159,8 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
 
         if (Check(target, after, changes) is { } rejected)
             return rejected;
+        if (SchemaValidationConfigs.CheckLevel(after.Keys, image.FormatLevel) is { } levelError)
+            return Reject(target, ErrorCode.InvalidConfig, levelError);
         if (changes.Count > 0)
             _records.Add(target.RecordOf(changes.ToImmutable()));
         return new(target.Resource);

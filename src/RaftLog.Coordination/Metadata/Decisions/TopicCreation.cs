@@ -83,7 +83,7 @@ internal sealed class TopicCreation(
                 new(TopicConfigs.SegmentBytes, segmentBytes.ToString(CultureInfo.InvariantCulture)),
             ],
         };
-        var result = Create(topic);
+        var result = Create(name == TopicNames.Schemas ? topic with { Partitions = 1 } : topic);
         return new([.. _records], result);
     }
 
@@ -119,6 +119,11 @@ internal sealed class TopicCreation(
 
         if (CheckConfigs(topic) is { } configError)
             return Failed(topic, ErrorCode.InvalidConfig, configError);
+        if (
+            SchemaValidationConfigs.CheckLevel(topic.Configs.Select(static each => each.Key), _image.FormatLevel) is
+            { } levelError
+        )
+            return Failed(topic, ErrorCode.InvalidConfig, levelError);
         if (Place(topic, out var partitions) is { } placementError)
             return placementError;
         if (limit?.TryAdd(partitions) is { } tooMany)

@@ -1,0 +1,199 @@
+namespace RaftLog.Coordination.Schemas;
+
+/// <summary>The records of a change to the registry, and its result.</summary>
+public sealed record SchemaDecision<T>(IReadOnlyList<SchemaRecord> Records, T Result);
+
+/// <summary>A parsed schema that has passed its compatibility check.</summary>
+/// <param name="Subject">The subject.</param>
+/// <param name="Schema">The schema.</param>
+/// <param name="CheckedAgainst">The image from which the references and the earlier versions were read.</param>
+/// <param name="Id">The id to import; null to assign one.</param>
+/// <param name="Version">The version to import or to expect; null to assign one.</param>
+public sealed record Registration(
+    string Subject,
+    StoredSchema Schema,
+    SchemaImage CheckedAgainst,
+    int? Id = null,
+    int? Version = null
+);
+
+/// <summary>
+/// The registry's decisions (ADR 0009). Each throws <see cref="RegistryException"/> to reject a change. A large
+/// decision can span batches, so the records are ordered such that every prefix leaves each version with its schema.
+/// </summary>
+public static class SchemaDecisions
+{
+    /// <summary>Returns the new version and the image with it, or null if the check must be repeated.</summary>
+    public static SchemaDecision<(SubjectVersion Key, SchemaImage Image)?> Register(
+        SchemaImage image,
+        Registration registration
+    )
+    {
+        if (!IsCurrent(image, registration))
+            return new([], null);
+        var (subject, schema) = (registration.Subject, registration.Schema);
+        var isImport = RequireWritable(image, subject) == SubjectSettings.Import;
+        if (isImport != registration.Id is not null)
+            throw NotPermitted(
+                isImport
+                    ? $"Subject '{subject}' is in IMPORT mode, so the request needs an id."
+                    : $"Subject '{subject}' is not in IMPORT mode, so the request cannot choose an id."
+            );
+        var equal = image.IdsOf(schema).ToList();
+        var id = registration.Id ?? (equal.Count > 0 ? equal[0] : Next(image.HighestId, "id"));
+        if (image.Schemas.ContainsKey(id) && !equal.Contains(id))
+            throw NotPermitted($"The id {id} belongs to a different schema, and cannot be overwritten.");
+        var last = image.VersionsOf(subject, withDeleted: true).LastOrDefault().Version;
+        var key = new SubjectVersion(subject, registration.Version ?? Next(last, "version"));
+        if (!isImport && key.Version - 1 != last)
+            throw new RegistryException(
+                RegistryError.InvalidSchema,
+                $"Version {key.Version} does not follow version {last} of subject '{subject}'."
+            );
+        if (image.Find(key) is { } existing && existing.Id != id)
+            throw NotPermitted($"The id of {key} is {existing.Id}, and cannot be overwritten.");
+
+        List<SchemaRecord> records = id > image.HighestId ? [new HighestIdRecord(id)] : [];
+        if (!image.Schemas.ContainsKey(id))
+            records.Add(new SchemaContentRecord(id, schema));
+        records.Add(new SchemaVersionRecord(key, new(id)));
+        return new(records, (key, records.Aggregate(image, static (before, record) => before.Replay(record))));
+    }
+
+    /// <summary>Deletes a subject's versions and settings, and returns the version numbers.</summary>
+    public static SchemaDecision<int[]> DeleteSubject(SchemaImage image, string subject, bool isPermanent)
+    {
+        var all = image.RequireVersions(subject, withDeleted: true);
+        var live = image.VersionsOf(subject).ToList();
+        if (isPermanent && live.Count > 0)
+            throw new RegistryException(
+                RegistryError.SubjectNotSoftDeleted,
+                $"Subject '{subject}' was not deleted first. Soft-delete it before deleting it permanently."
+            );
+        if (!isPermanent && live.Count == 0)
+            throw new RegistryException(
+                RegistryError.SubjectSoftDeleted,
+                $"Subject '{subject}' was soft deleted. Add permanent=true to delete it permanently."
+            );
+        return Delete(image, subject, [.. isPermanent ? all : live], isPermanent);
+    }
+
+    /// <summary>Deletes one version, and returns its number.</summary>
+    public static SchemaDecision<int[]> DeleteVersion(SchemaImage image, SubjectVersion requested, bool isPermanent)
+    {
+        var key = image.RequireVersion(requested, withDeleted: isPermanent || requested.Version != SchemaImage.Latest);
+        return (isPermanent, image.Find(key)?.Deleted) switch
+        {
+            (true, false) => throw new RegistryException(
+                RegistryError.VersionNotSoftDeleted,
+                $"Subject '{key.Subject}' Version {key.Version} was not deleted first. Soft-delete it before deleting it permanently."
+            ),
+            (false, true) => throw new RegistryException(
+                RegistryError.VersionSoftDeleted,
+                $"Subject '{key.Subject}' Version {key.Version} was soft deleted. Add permanent=true to delete it permanently."
+            ),
+            _ => Delete(image, key.Subject, [key], isPermanent),
+        };
+    }
+
+    /// <summary>Merges a config, or removes it if it is null. Returns the previous effective settings.</summary>
+    public static SchemaDecision<SubjectSettings> SetConfig(SchemaImage image, string subject, SubjectSettings? config)
+    {
+        RequireWritable(image, subject);
+        var own = image.OwnSettings(subject);
+        return Store(image, subject, config?.Or(own) ?? new(Mode: own.Mode));
+    }
+
+    /// <summary>Sets a mode, or removes it if it is null. Returns the previous effective settings.</summary>
+    public static SchemaDecision<SubjectSettings> SetMode(
+        SchemaImage image,
+        string subject,
+        string? mode,
+        bool isForced
+    )
+    {
+        var affected = subject.Length == 0 ? image.Subjects.Keys : [subject];
+        if (
+            mode == SubjectSettings.Import
+            && !isForced
+            && image.EffectiveSettings(subject).Mode != mode
+            && affected.Any(each => image.VersionsOf(each).Any())
+        )
+            throw NotPermitted("Cannot import, because there are existing subjects. Delete them, or add force=true.");
+        return Store(image, subject, image.OwnSettings(subject) with { Mode = mode });
+    }
+
+    /// <summary>Returns the subject's mode, and throws if it is read-only.</summary>
+    public static string? RequireWritable(SchemaImage image, string subject) =>
+        image.EffectiveSettings(subject).Mode
+            is var mode
+                and not (SubjectSettings.ReadOnly or SubjectSettings.ReadOnlyOverride)
+            ? mode
+            : throw NotPermitted(
+                $"{(subject.Length == 0 ? "The registry" : $"Subject '{subject}'")} is in read-only mode. Set the mode to READWRITE first."
+            );
+
+    /// <summary>Unchanged parts of an image are shared, so reference equality serves as their revision.</summary>
+    private static bool IsCurrent(SchemaImage image, Registration registration)
+    {
+        var (subject, old) = (registration.Subject, registration.CheckedAgainst);
+        return ReferenceEquals(image.Subjects.GetValueOrDefault(subject), old.Subjects.GetValueOrDefault(subject))
+            && image.EffectiveSettings(subject) == old.EffectiveSettings(subject)
+            && registration.Schema.References.All(each =>
+                ReferenceEquals(image.Find(new(each.Subject, each.Version)), old.Find(new(each.Subject, each.Version)))
+            );
+    }
+
+    private static SchemaDecision<int[]> Delete(
+        SchemaImage image,
+        string subject,
+        HashSet<SubjectVersion> keys,
+        bool isPermanent
+    )
+    {
+        RequireWritable(image, subject);
+        List<SchemaRecord> records = [];
+        foreach (var key in keys.OrderByDescending(static key => key.Version))
+        {
+            // A soft-deleted schema can still be read by its id, so it still needs its references.
+            if (
+                image
+                    .ReferrersOf(key, withDeleted: isPermanent)
+                    .Where(each => !keys.Contains(each))
+                    .Select(image.IdOf)
+                    .FirstOrDefault()
+                is > 0
+                    and var referrer
+            )
+                throw new RegistryException(
+                    RegistryError.ReferenceExists,
+                    $"Schema {referrer} references {key}. Delete that schema {(isPermanent ? "permanently " : "")}first."
+                );
+            records.Add(new SchemaVersionRecord(key, isPermanent ? null : new(image.IdOf(key), Deleted: true)));
+        }
+
+        if (isPermanent)
+            records.AddRange(
+                keys.Select(image.IdOf)
+                    .Distinct()
+                    .Where(id => image.UsesOf(id, withDeleted: true).All(keys.Contains))
+                    .Select(static id => new SchemaContentRecord(id, null))
+            );
+        else if (image.VersionsOf(subject).All(keys.Contains))
+            records.AddRange(Store(image, subject, SubjectSettings.None).Records);
+        return new(records, [.. keys.Select(static key => key.Version).Order()]);
+    }
+
+    private static SchemaDecision<SubjectSettings> Store(SchemaImage image, string subject, SubjectSettings settings) =>
+        new(
+            settings == image.OwnSettings(subject)
+                ? []
+                : [new SubjectSettingsRecord(subject, settings == SubjectSettings.None ? null : settings)],
+            image.EffectiveSettings(subject)
+        );
+
+    private static int Next(int last, string kind) =>
+        last < int.MaxValue ? last + 1 : throw NotPermitted($"No {kind} is left after {last}, which was imported.");
+
+    private static RegistryException NotPermitted(string message) => new(RegistryError.OperationNotPermitted, message);
+}
