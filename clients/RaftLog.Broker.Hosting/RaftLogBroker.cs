@@ -19,6 +19,10 @@ public sealed class RaftLogBroker : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The broker has not started yet.</exception>
     public Uri AdminAddress => new(ReadyLine.AdminUrl(Started.AdminEndpoint, Started.IsAdminEncrypted));
 
+    /// <summary>The URL of the schema registry; null unless <c>schemaRegistry.port</c> is set.</summary>
+    /// <exception cref="InvalidOperationException">The broker has not started yet.</exception>
+    public string? SchemaRegistryUrl => Started.SchemaRegistryUrl;
+
     /// <summary>Null until the broker has started.</summary>
     internal BrokerServer? Server
     {

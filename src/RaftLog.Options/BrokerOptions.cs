@@ -22,6 +22,9 @@ public sealed class BrokerOptions
     /// <summary>The HTTP endpoint for metrics and health checks.</summary>
     public AdminOptions Admin { get; set; } = new();
 
+    /// <summary>The built-in schema registry.</summary>
+    public SchemaRegistryOptions SchemaRegistry { get; set; } = new();
+
     /// <summary>
     /// Default topic configs, keyed by their Kafka names. Contains only overrides of the built-in defaults.
     /// </summary>

@@ -24,6 +24,8 @@ namespace RaftLog.Server.AdminApi;
 [JsonSerializable(typeof(RecordPage))]
 [JsonSerializable(typeof(NewRecord))]
 [JsonSerializable(typeof(RecordReceipt))]
+[JsonSerializable(typeof(Page<SubjectDetail>))]
+[JsonSerializable(typeof(SchemaText))]
 [JsonSerializable(typeof(CorruptRangeList))]
 [JsonSerializable(typeof(CorruptRangeDiscard))]
 [JsonSerializable(typeof(DiscardReceipt))]

@@ -79,7 +79,7 @@ internal static class ApiRoutes
                 "listRecords",
                 "Reads or searches records",
                 json.RecordPage,
-                RecordBrowser.ListAsync,
+                static async request => await TypedRecords.DecodeAsync(request, await RecordBrowser.ListAsync(request)),
                 RecordQuery.Parameters
             ) with
             {
@@ -147,6 +147,7 @@ internal static class ApiRoutes
                 EventResource.ListAsync,
                 EventResource.Parameters
             ),
+            .. SchemaResource.Routes(json),
             ApiRoute.Get(
                 "explain/partitions/{topic}/{partition}",
                 "explainPartition",

@@ -2,6 +2,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.SchemaRegistry;
 
 namespace RaftLog.Server.AdminApi;
 
@@ -15,6 +16,8 @@ internal sealed record ApiServices
     public required Leadership Leadership { get; init; }
 
     public required GroupCoordinator Groups { get; init; }
+
+    public required RegistryService Schemas { get; init; }
 
     public required CallerFactory Callers { get; init; }
 

@@ -39,6 +39,7 @@ internal static class BrokerKeys
                 ItemsByDefault = 1,
             },
             Admin(),
+            SchemaRegistryKeys.Section(Port),
             new KafkaConfigsKey(
                 "topicDefaults",
                 "topic config",

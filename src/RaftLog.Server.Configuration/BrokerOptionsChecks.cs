@@ -46,6 +46,7 @@ public static class BrokerOptionsChecks
                 );
         }
 
+        SchemaRegistryKeys.AddWarnings(options, warnings);
         AuthenticationChecks.AddWarnings(options, warnings);
         AuthorizationChecks.AddWarnings(options, warnings);
 
@@ -111,6 +112,7 @@ public static class BrokerOptionsChecks
         ListenerTlsChecks.Add(options, errors);
         AuthenticationChecks.AddErrors(options, errors);
         AuthorizationChecks.AddErrors(options, errors);
+        SchemaRegistryKeys.AddErrors(options, errors);
         if (HasValidPeerConfig(options, errors))
             PeerChecks.AddErrors(options, errors);
         if (
@@ -173,6 +175,8 @@ public static class BrokerOptionsChecks
             .Append((Owner: "admin", options.Admin.Address, options.Admin.Port));
         if (HasValidPeerConfig(options, errors) && PeerListener.AddressOf(options) is { } peers)
             wanted = wanted.Append(("cluster.listener", peers, PeerListener.PortOf(options)));
+        if (SchemaRegistryKeys.EndpointOf(options) is { } registry)
+            wanted = wanted.Append((SchemaRegistryKeys.Name, registry.Listener.Address, registry.Port));
         foreach (var (owner, text, port) in wanted)
         {
             if (port == 0 || !HostAddress.TryParseIp(text, out var address))

@@ -66,6 +66,9 @@ public sealed class BrokerServer : IAsyncDisposable
     /// <summary>Host and port of the first listener, for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => KafkaEndpoints[0].ToString();
 
+    /// <summary>The URL of the schema registry; null unless <c>schemaRegistry.port</c> is set.</summary>
+    public string? SchemaRegistryUrl => _endpoints.Composition.Registry?.Url;
+
     /// <summary>True when this start created the data directory. Always true for an in-memory broker.</summary>
     public bool IsFirstStart => _node.IsFirstStart;
 

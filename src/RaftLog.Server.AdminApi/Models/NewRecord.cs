@@ -9,12 +9,16 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="Key">The record key.</param>
 /// <param name="Value">The record value; null for a tombstone.</param>
 /// <param name="Headers">The record headers.</param>
+/// <param name="KeySubject">A subject whose latest schema encodes the key, whose text must be JSON.</param>
+/// <param name="ValueSubject">A subject whose latest schema encodes the value, whose text must be JSON.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record NewRecord(
     int? Partition = null,
     NewBytes? Key = null,
     NewBytes? Value = null,
-    IReadOnlyList<NewHeader?>? Headers = null
+    IReadOnlyList<NewHeader?>? Headers = null,
+    string? KeySubject = null,
+    string? ValueSubject = null
 );
 
 /// <summary>A header to produce.</summary>

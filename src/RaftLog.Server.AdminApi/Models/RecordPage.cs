@@ -58,4 +58,10 @@ internal sealed record StoredHeader(StoredBytes Key, StoredBytes? Value);
 /// <param name="Base64">The bytes, truncated to valueBytes.</param>
 /// <param name="Size">The size before truncation.</param>
 /// <param name="IsTruncated">True if the bytes were truncated.</param>
-internal sealed record StoredBytes(byte[] Base64, int Size, bool IsTruncated);
+/// <param name="Decoded">Present for a key or value that has a registered schema.</param>
+internal sealed record StoredBytes(
+    byte[] Base64,
+    int Size,
+    bool IsTruncated,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DecodedBytes? Decoded = null
+);

@@ -110,4 +110,10 @@ internal enum PeerCallKind : byte
     /// returns 503.
     /// </summary>
     CorruptRanges = 48,
+
+    /// <summary>
+    /// To the schema registry's leader: execute a REST request. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.SchemasLevel"/>.
+    /// </summary>
+    SchemaRegistryRequest = 80,
 }

@@ -29,6 +29,8 @@ internal static class CompactionConfigs
             : InternalDeleteRetentionMsMax;
         return settings with
         {
+            // Retention must never delete schemas, even if a client created or altered their topic.
+            CleanupPolicy = topic.Name == TopicNames.Schemas ? CleanupPolicy.Compact : settings.CleanupPolicy,
             SegmentBytes = Math.Min(settings.SegmentBytes, InternalSegmentBytesMax),
             DeleteRetentionMs = Math.Min(settings.DeleteRetentionMs, retentionMsMax),
         };

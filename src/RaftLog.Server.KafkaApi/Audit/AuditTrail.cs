@@ -134,6 +134,16 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     internal void Changed(RequestContext context, string resource, string change, ErrorCode outcome) =>
         Write(context, resource, change, outcome);
 
+    /// <summary>Audits an attempted change that has no Kafka API.</summary>
+    internal void Changed(
+        ClientIdentity client,
+        string clientId,
+        string action,
+        string resource,
+        string change,
+        ErrorCode outcome
+    ) => Write(client, clientId, client.Principal, action, resource, change, outcome);
+
     /// <summary>If the request changes the cluster, audits it when it completes.</summary>
     internal void AuditOnResponse(RequestContext context, IWireMessage request)
     {

@@ -6,6 +6,7 @@ using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.KafkaApi.Audit;
+using RaftLog.Server.KafkaApi.Produce;
 using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.KafkaApi.Taps;
@@ -64,6 +65,12 @@ internal sealed record HandlerServices
 
     /// <summary>The audit log, for auto-created topics; null if disabled.</summary>
     public AuditTrail? Audit { get; init; }
+
+    /// <summary>The registered schema ids; null if there is no schema registry.</summary>
+    public ISubjectIds? SubjectIds { get; init; }
+
+    /// <summary>The URL of this broker's schema registry; null if its port is disabled.</summary>
+    public string? SchemaRegistryUrl { get; init; }
 
     /// <summary>Observers of produce and fetch traffic.</summary>
     public TrafficTaps Taps { get; } = new();

@@ -184,10 +184,11 @@ internal sealed class ProduceHandler(
         }
 
         var records = requested.Records.Bytes.Span;
+        var settings = cluster.Configs.TopicSettings(cluster.Image, topic);
         var rejection = BatchAdmission.Admit(
             new ReceivedRecords(records, context.Frame, payloads),
             new TopicPartition(topic.Name, requested.Index),
-            cluster.Configs.TopicSettings(cluster.Image, topic),
+            settings,
             context.Version,
             topic.IsInternal ? null : verifier,
             nowMs,
@@ -204,7 +205,13 @@ internal sealed class ProduceHandler(
         }
 
         operation.Admitted(slot, topic.Name, records.Length, summary.RecordsCount);
-        partition.Produce(batch, acks, operation, slot);
+        if (
+            (settings.ValidatesKeySchemas || settings.ValidatesValueSchemas)
+            && operationDependencies.SchemaIds is { } validation
+        )
+            validation.Produce(partition, settings, batch, acks, operation, slot);
+        else
+            partition.Produce(batch, acks, operation, slot);
     }
 
     /// <summary>

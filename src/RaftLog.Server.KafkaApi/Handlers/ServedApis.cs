@@ -29,7 +29,10 @@ internal static class ServedApis
             services.Metrics,
             services.Taps,
             services.DecompressedBytesMax
-        );
+        )
+        {
+            SchemaIds = services.SubjectIds is { } ids ? new(ids, services.DecompressedBytesMax) : null,
+        };
         var fetch = new FetchDependencies(
             authorizer,
             cluster,

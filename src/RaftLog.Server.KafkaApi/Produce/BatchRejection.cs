@@ -17,7 +17,7 @@ internal sealed record BatchRejection(ErrorCode Error, string Message)
     private const int ErrorsInMessage = 3;
 
     /// <summary>The invalid records, each with a message. Empty if the error applies to the whole batch.</summary>
-    internal IReadOnlyList<RecordError> RecordErrors { get; private init; } = [];
+    internal IReadOnlyList<RecordError> RecordErrors { get; init; } = [];
 
     /// <summary>Creates the rejection for a validation result.</summary>
     /// <param name="result">The validation result.</param>

@@ -16,4 +16,8 @@ internal sealed record ProduceDependencies(
     IRequestMetrics Metrics,
     TrafficTaps Taps,
     int DecompressedBytesMax
-);
+)
+{
+    /// <summary>Checks the batches of topics that require registered schemas.</summary>
+    internal SchemaIdValidation? SchemaIds { get; init; }
+}

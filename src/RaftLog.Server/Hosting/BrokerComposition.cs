@@ -19,6 +19,7 @@ using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Observability;
+using RaftLog.Server.SchemaRegistry;
 using RaftLog.Server.Security.Authentication;
 using RaftLog.Server.Security.Authorization;
 
@@ -38,6 +39,10 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private GroupCoordinator? _groups;
     private TransactionService? _transactions;
     private DeadlineWheel? _groupDeadlines;
+    private RegistryService? _schemas;
+
+    /// <summary>The schema registry's port; null if it is disabled.</summary>
+    internal RegistryListener? Registry { get; init; }
 
     /// <summary>The services that all Kafka connections share.</summary>
     internal ConnectionServices Connections =>
@@ -81,7 +86,15 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
-        var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
+        var (connections, handlers) = CreateConnections(
+            node,
+            member,
+            coordinators,
+            _groups,
+            _transactions,
+            metrics,
+            loggers
+        );
         _connections = connections;
         metrics.Resources.WatchMemory(
             "requests",
@@ -111,6 +124,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         // configured password. The services used here are not null: CreateServices has set them.
         access.Open(Connections.Authentication!, _authorizer!);
         api.Open(_apiServices!);
+        Registry?.Endpoint.Open(_schemas!, Connections.Authentication!);
     }
 
     /// <summary>Runs the coordinators' due work, for tests that advance the clock.</summary>
@@ -142,6 +156,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _connections?.Audit?.Flush();
         if (_connections?.Audit?.Topic is { } topic)
             await topic.DisposeAsync();
+        _schemas?.Dispose();
         _transactions?.Dispose();
         _groups?.Dispose();
         _groupDeadlines?.Dispose();
@@ -150,6 +165,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private (ConnectionServices Connections, HandlerServices Handlers) CreateConnections(
         BrokerNode node,
         ClusterMember member,
+        CoordinatorServices coordinators,
         GroupCoordinator groups,
         TransactionService transactions,
         BrokerMetrics metrics,
@@ -181,11 +197,22 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 )
                 : null,
         };
+        var authorizer = new AuditingAuthorizer(AuthorizerOf(node, member.Metadata, metrics, loggers), audit);
         var services = new HandlerServices
         {
             Cluster = member.Metadata,
             Partitions = node.Partitions,
-            Authorizer = new AuditingAuthorizer(AuthorizerOf(node, member.Metadata, metrics, loggers), audit),
+            Authorizer = authorizer,
+            SubjectIds = CreateSchemaRegistry(
+                node,
+                coordinators with
+                {
+                    Logger = loggers.CreateLogger(RegistryLog.Category),
+                },
+                authorizer,
+                audit
+            ),
+            SchemaRegistryUrl = Registry?.Url,
             Audit = audit,
             Metrics = requests,
             Quotas = quotas,
@@ -240,7 +267,28 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         return (connections, services);
     }
 
-    private static ApiServices CreateAdminApi(
+    private SubjectIdCache CreateSchemaRegistry(
+        BrokerNode node,
+        CoordinatorServices services,
+        IAuthorizer authorizer,
+        AuditTrail audit
+    )
+    {
+        _schemas = new RegistryService(
+            services,
+            node.PeerCalls,
+            authorizer,
+            audit,
+            node.Time,
+            node.Options.SchemaRegistry.MemoryMax
+        );
+        node.Calls.Register(PeerCallKind.SchemaRegistryRequest, _schemas.HandleAsync);
+        if (Registry is { Url: var url })
+            RegistryLog.Listening(services.Logger, url);
+        return new SubjectIdCache(_schemas, node.Time, services.Logger);
+    }
+
+    private ApiServices CreateAdminApi(
         BrokerNode node,
         ClusterMember member,
         HandlerServices handlers,
@@ -269,6 +317,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             ),
             Corruption = new CorruptionCalls(selfId, node.Partitions, node.PeerCalls, node.Calls, node.Time),
             HighWatermarks = highWatermarks,
+            Schemas = _schemas!, // CreateConnections has set it.
             Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),
             DecompressedBytesMax = handlers.DecompressedBytesMax,
             Time = node.Time,

@@ -47,7 +47,7 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
             ServerLog.ListensOnOneAddress(logger, taken.Port, taken.Address, section, endPoint.Address);
     }
 
-    private static ListenAddress Of(BrokerOptions options, string section, string address, int port)
+    internal static ListenAddress Of(BrokerOptions options, string section, string address, int port)
     {
         if (!HostAddress.IsLocalhost(address))
             return new ListenAddress(section, new ListenEndPoint(HostAddress.ParseIp(address), port));

@@ -45,6 +45,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private readonly ConnectionLimiter _adminConnections;
     private readonly ConnectionLimiter _waitingConnections;
     private readonly ListenAddress? _peerAddress;
+    private readonly RegistryListener? _registry;
     private IPeerNetwork? _network;
     private readonly AdminAccess _access;
     private readonly ApiEndpoint _api;
@@ -110,6 +111,14 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         );
         _api = new ApiEndpoint(new ApiAccessControl(options, _access), logger);
         var files = new EmbeddedFiles(options.Admin.Console, EmbeddedFiles.OfAssembly);
+        if (SchemaRegistryKeys.EndpointOf(options) is var (shared, port))
+        {
+            var index = options.Listeners.IndexOf(shared);
+            _registry = new RegistryListener(options, shared, port, _tls[index], _sasl[index]);
+            _registry.Address.EndPoint.Slots = clients;
+            _addresses.Add(_registry.Address);
+        }
+
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "RaftLog" });
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
@@ -118,6 +127,8 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         _app = builder.Build();
         var blocks = _app.Services.GetRequiredService<SocketBlockPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
+        if (_registry is not null)
+            _app.Use(next => context => _registry.InvokeAsync(context, next));
         _app.Use(next => context => _api.InvokeAsync(context, next)); // the admin API does its own access control
         if (AdminChecks.EndpointRequiresAuthentication(options.Admin))
             _app.Use(next => context => _access.InvokeAsync(context, next));
@@ -161,7 +172,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
         if (_peers is not null)
             ServerLog.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
-        var composition = new BrokerComposition(RequestFaults, () => _isOpen.Task.IsCompletedSuccessfully);
+        var composition = new BrokerComposition(RequestFaults, () => _isOpen.Task.IsCompletedSuccessfully)
+        {
+            Registry = _registry,
+        };
         return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer)
         {
             Composition = composition,
@@ -223,7 +237,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         kestrel.Listen(_addresses[_options.Listeners.Count].EndPoint, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
-            listen.Use(next => connection => AdmitAsync(connection, next));
+            listen.Use(next => connection => AdmitAsync(_adminConnections, connection, next));
             if (_adminTls is not null)
                 listen.UseHttps(
                     new TlsHandshakeCallbackOptions
@@ -234,6 +248,11 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
                 );
             _admin = listen;
         });
+        _registry?.Listen(
+            kestrel,
+            (connection, next) => AdmitAsync(_registry.Connections, connection, next),
+            AdminTlsOptions
+        );
         if (_peerAddress is null)
             return;
         kestrel.Listen(_peerAddress.EndPoint, listen =>
@@ -245,13 +264,13 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     }
 
     /// <summary>
-    /// Applies the connection limits to the admin endpoint. Its connections are counted separately, so operators can
+    /// Applies the connection limits to an HTTP endpoint. Its connections are counted separately, so operators can
     /// still connect when the Kafka listeners are full.
     /// </summary>
-    private async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
+    private async Task AdmitAsync(ConnectionLimiter limiter, ConnectionContext connection, ConnectionDelegate next)
     {
         var address = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
-        if (_adminConnections.Enter(address) is var (limit, allowed))
+        if (limiter.Enter(address) is var (limit, allowed))
         {
             AdminApiLog.AdminHandshakeFailed(
                 _loggers.CreateLogger("RaftLog.Server"),
@@ -268,7 +287,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         }
         finally
         {
-            _adminConnections.Leave(address);
+            limiter.Leave(address);
         }
     }
 

@@ -32,6 +32,7 @@ public sealed class RouteCostTests
         await using var cluster = new SharedCluster();
         await cluster.InitializeAsync();
         await cluster.CreateAsync("t");
+        await cluster.RegisterAsync("s", $$"""{"type":"int","doc":"{{new string('x', 1_000_000)}}"}""");
         await cluster.CommitAsync("g", "t", 0);
         await cluster.ProduceAsync("t", 0, Batches.Of(new string('x', 500_000)));
         List<(string Route, HttpStatusCode Status, long AllocatedMiB, int ResponseKiB, double CpuSeconds)> costs = [];
@@ -73,6 +74,7 @@ public sealed class RouteCostTests
                 {
                     "{topic}" => "t",
                     "{group}" => "g",
+                    "{subject}" => "s",
                     "{partition}" => "0",
                     "{broker}" => "1",
                     _ => segment,

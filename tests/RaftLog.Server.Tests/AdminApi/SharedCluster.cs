@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -27,6 +28,7 @@ public sealed class SharedCluster : IAsyncLifetime
                 .Range(1, 3)
                 .Select(id => Kafka.Nodes.StartAsync(id, static options =>
                     {
+                        options.SchemaRegistry.Port = 0;
                         options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "3";
                         options.Groups["group.initial.rebalance.delay.ms"] = "0";
                         options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
@@ -39,6 +41,16 @@ public sealed class SharedCluster : IAsyncLifetime
             )
         );
         _clients.AddRange(Kafka.Nodes.Brokers.Select(static broker => new ApiClient(broker)));
+    }
+
+    internal async Task RegisterAsync(string subject, string schema)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var response = await http.PostAsJsonAsync(
+            $"{Kafka.Nodes.Brokers.First().SchemaRegistryUrl}/subjects/{subject}/versions",
+            new { schema }
+        );
+        response.EnsureSuccessStatusCode();
     }
 
     public async ValueTask DisposeAsync()

@@ -59,7 +59,7 @@ internal static class AdminApis
             ),
             Concurrent(
                 ApiKey.DescribeConfigs,
-                new DescribeConfigsHandler(authorizer, cluster),
+                new DescribeConfigsHandler(authorizer, cluster, services.SchemaRegistryUrl),
                 OnConfigs(DescribeConfigs)
             ),
             Controlled(

@@ -13,9 +13,15 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 is
 /// flexible. Divergences from Kafka: broker loggers, client metrics and groups have no configs.
 /// </remarks>
-internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
-    : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
+internal sealed class DescribeConfigsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    string? registryUrl = null
+) : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
+    /// <summary>The read-only broker config by which tools find the schema registry.</summary>
+    internal const string RegistryUrlConfig = "raftlog.schema.registry.url";
+
     private readonly ConfigDescriber _describer = new(cluster.Configs);
 
     /// <inheritdoc/>
@@ -39,6 +45,7 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
                         )
                     )
                     : Failed(requested, rejection);
+            AddRegistryUrl(requested, row);
             context.RecordError(row.ErrorCode);
             response.Results.Add(row);
         }
@@ -57,6 +64,35 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
         foreach (var requested in request.Resources)
             response.Results.Add(Failed(requested, error));
         return response;
+    }
+
+    /// <summary>The URL is not a static config, because its port is known only after binding.</summary>
+    private void AddRegistryUrl(
+        DescribeConfigsRequest.DescribeConfigsResource requested,
+        DescribeConfigsResponse.DescribeConfigsResult row
+    )
+    {
+        if (
+            registryUrl is null
+            || row
+                is not {
+                    ErrorCode: ErrorCode.None,
+                    ResourceType: (sbyte)ConfigResourceType.Broker,
+                    ResourceName: not ""
+                }
+            || (requested.ConfigurationKeys is [_, ..] names && !names.Contains(RegistryUrlConfig))
+        )
+            return;
+        row.Configs.Add(
+            new()
+            {
+                Name = RegistryUrlConfig,
+                Value = registryUrl,
+                ReadOnly = true,
+                ConfigSource = (sbyte)ConfigSource.StaticBroker,
+                ConfigType = (sbyte)ConfigType.String,
+            }
+        );
     }
 
     private static ConfigResource ResourceOf(DescribeConfigsRequest.DescribeConfigsResource requested) =>

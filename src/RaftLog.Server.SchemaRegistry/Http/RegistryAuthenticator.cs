@@ -1,0 +1,80 @@
+using System.Buffers.Text;
+using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authentication;
+using RaftLog.Server.Security.Tls;
+
+namespace RaftLog.Server.SchemaRegistry.Http;
+
+/// <summary>
+/// Authenticates HTTP clients like the clients of a Kafka listener. Basic credentials and bearer tokens run through
+/// SASL, so that the same users, issuers, delays and audit events apply.
+/// </summary>
+/// <param name="tls">The listener's TLS settings; null without TLS.</param>
+/// <param name="sasl">The listener's SASL settings; null without SASL.</param>
+/// <param name="isOwnHost">Returns false for a Host header that indicates DNS rebinding.</param>
+internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSettings? sasl, Func<string, bool> isOwnHost)
+{
+    /// <summary>The listener name in logs and in the audit log.</summary>
+    internal const string Listener = "schemaRegistry";
+
+    internal async Task<ClientIdentity> AuthenticateAsync(HttpContext context, AuthenticationServices services)
+    {
+        var (request, connection) = (context.Request, context.Connection);
+        if (request.Headers.Origin.Count > 0 && !HttpMethods.IsGet(request.Method))
+            throw new RegistryException(
+                RegistryError.Forbidden,
+                "Requests with an Origin header are rejected to prevent cross-site request forgery."
+            );
+        var client = new ClientIdentity(
+            Listener,
+            new(connection.RemoteIpAddress ?? IPAddress.None, connection.RemotePort)
+        );
+        if (sasl is null)
+        {
+            if (tls is null && !isOwnHost(request.Host.Host))
+                throw new RegistryException(
+                    RegistryError.Forbidden,
+                    $"Requests for host '{request.Host.Host}' are rejected to prevent DNS rebinding. Use localhost or an IP address."
+                );
+            client.Principal = tls?.PrincipalOf(connection.ClientCertificate) ?? ClientIdentity.Anonymous;
+            if (client.Principal != ClientIdentity.Anonymous)
+                services.Audit?.Authenticated(client, "certificate");
+            return client;
+        }
+
+        var acceptsPasswords = sasl.Mechanisms.Any(static mechanism => mechanism != SaslMechanisms.OAuthBearer);
+        var header = request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries);
+        var (mechanism, token) = (header[0].ToUpperInvariant(), header[^1]) switch
+        {
+            ("BASIC", var encoded) when acceptsPasswords && Base64.IsValid(encoded) => (
+                SaslMechanisms.Plain,
+                "\0" + string.Join('\0', Encoding.UTF8.GetString(Convert.FromBase64String(encoded)).Split(':', 2))
+            ),
+            ("BEARER", var bearer) when sasl.Tokens is not null => (
+                SaslMechanisms.OAuthBearer,
+                $"n,,\u0001auth=Bearer {bearer}\u0001\u0001"
+            ),
+            _ => throw new RegistryException(
+                RegistryError.Unauthenticated,
+                $"Unauthorized. Send {(acceptsPasswords ? "the name and password of a cluster user (HTTP Basic)" : "a bearer token")}."
+            ),
+        };
+        var exchange = new SaslAuthenticator(
+            services,
+            sasl with
+            {
+                Mechanisms = [mechanism],
+            },
+            client,
+            context.RequestAborted
+        );
+        exchange.SelectMechanism(mechanism, 1);
+        await Task.Run(() => exchange.AuthenticateAsync(Encoding.UTF8.GetBytes(token)));
+        return client.Principal != ClientIdentity.Anonymous
+            ? client
+            : throw new RegistryException(RegistryError.Unauthenticated, "Unauthorized. The credentials are invalid.");
+    }
+}

@@ -1,0 +1,225 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.CoordinatorRuntime;
+using RaftLog.Server.KafkaApi.Audit;
+using RaftLog.Server.Observability;
+using RaftLog.Server.SchemaRegistry.Resources;
+using RaftLog.Server.Security.Authorization;
+
+namespace RaftLog.Server.SchemaRegistry;
+
+/// <summary>
+/// Executes registry requests on the leader of <c>__raftlog_schemas</c>, and retries through a failover. Every broker
+/// has this service, because any broker can become that leader. It does no work until the first request. Thread-safe.
+/// </summary>
+internal sealed class RegistryService(
+    CoordinatorServices services,
+    IPeerCalls peers,
+    IAuthorizer authorizer,
+    AuditTrail audit,
+    TimeProvider time,
+    long bytesMax
+) : IDisposable
+{
+    private const int CacheBytesMax = 8 << 20;
+
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(25);
+
+    /// <summary>The time for which another broker may still return a permanently deleted schema by its id.</summary>
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(5);
+
+    private readonly Leadership _leadership = new(services.Cluster, services.Partitions);
+    private readonly SchemaWorkers _workers = new();
+    private readonly Lock _lock = new();
+    private volatile BoundedCache<string, CachedResponse> _cache = new(CacheBytesMax);
+    private volatile bool _isStopped;
+    private SchemaCoordinator? _coordinator;
+
+    private SchemaCoordinator Coordinator
+    {
+        get
+        {
+            lock (_lock)
+                return _isStopped
+                    ? throw Unavailable("The broker is stopping.")
+                    : _coordinator ??= new(services, bytesMax);
+        }
+    }
+
+    /// <summary>Returns the response to a request. Failures are responses too.</summary>
+    internal async Task<RegistryResponse> SendAsync(RegistryRequest request, CancellationToken cancellationToken)
+    {
+        var (cache, started) = (_cache, time.GetTimestamp());
+        if (
+            HttpMethods.IsGet(request.Method)
+            && cache.Find(request.Target) is { Response.CacheFor: { } subject } cached
+            && time.GetElapsedTime(cached.Timestamp) < CacheLifetime
+            && new SubjectAccess(request.Sender, authorizer, audit).CanRead(subject)
+        )
+            return cached.Response;
+        while (true)
+        {
+            var response = await AttemptAsync(request, forwards: true, cancellationToken);
+            if (response.CacheFor is not null)
+                cache.Set(request.Target, new(response, started), request.Target.Length + response.Body.Length);
+            if (!IsRetriable(request, response) || _isStopped || time.GetElapsedTime(started) > RetryTimeout)
+                return response;
+            await Task.Delay(RetryInterval, time, cancellationToken);
+        }
+    }
+
+    /// <summary>Handles <see cref="PeerCallKind.SchemaRegistryRequest"/>.</summary>
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> bytes,
+        CancellationToken cancellationToken
+    )
+    {
+        var request = JsonSerializer.Deserialize(bytes.Span, RegistryJson.Default.RegistryRequest)
+            ?? throw new InvalidDataException("Empty schema registry request.");
+        return JsonSerializer.SerializeToUtf8Bytes(
+            await AttemptAsync(request, forwards: false, cancellationToken),
+            RegistryJson.Default.RegistryResponse
+        );
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+            _isStopped = true;
+        _coordinator?.Dispose();
+    }
+
+    /// <summary>
+    /// Every request but a deletion is idempotent. Deleting "latest" twice would delete two versions.
+    /// </summary>
+    private static bool IsRetriable(RegistryRequest request, RegistryResponse response) =>
+        response.Status == StatusCodes.Status503ServiceUnavailable
+        || (
+            response.Status == StatusCodes.Status500InternalServerError
+            && !HttpMethods.IsDelete(request.Method)
+            && response.Json.GetProperty("error_code").GetInt32() == (int)RegistryError.TimedOut
+        );
+
+    private static RegistryException Unavailable(string message) => new(RegistryError.Unavailable, message);
+
+    /// <summary>Runs one attempt on the thread pool. This is the request's exception boundary.</summary>
+    private async Task<RegistryResponse> AttemptAsync(
+        RegistryRequest request,
+        bool forwards,
+        CancellationToken cancellationToken
+    )
+    {
+        using var timeout = new CancellationTokenSource(AttemptTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        var token = either.Token;
+        try
+        {
+            return await Task.Run(() => ExecuteAsync(request, forwards, token), token).WaitAsync(token);
+        }
+        catch (RegistryException e)
+        {
+            return RegistryResponse.Failed(e.Error, e.Message);
+        }
+        catch (MetadataUnavailableException e)
+        {
+            return RegistryResponse.Failed(RegistryError.Unavailable, $"The controller is unavailable: {e.Message}");
+        }
+        catch (Exception e) when (e is PeerCallException or OperationCanceledException)
+        {
+            return RegistryResponse.Failed(
+                RegistryError.TimedOut,
+                $"The leader of {TopicNames.Schemas} did not respond, and may have executed the request. Check the cluster's health."
+            );
+        }
+        catch (Exception e)
+        {
+            RegistryLog.RequestFailed(services.Logger, request.Method, LoggedId.Of(request.Target), e);
+            return RegistryResponse.Failed(
+                RegistryError.InternalError,
+                "The request failed because of a bug in RaftLog. See the broker log."
+            );
+        }
+        finally
+        {
+            // Replacing the cache also discards the results of the lookups that are still running.
+            if (HttpMethods.IsDelete(request.Method))
+                _cache = new(CacheBytesMax);
+        }
+    }
+
+    private async Task<RegistryResponse> ExecuteAsync(RegistryRequest request, bool forwards, CancellationToken token)
+    {
+        var (route, values) = RegistryRoutes.Match(request);
+        var image = SchemaImage.Empty;
+        if (await FindTopicAsync(creates: forwards && route.Action is not null, token) is { } topic)
+        {
+            var leader = _leadership.Of(services.Cluster.Image, topic.GroupOf(0)).Leader;
+            if (forwards && !leader.IsNone && leader != services.Cluster.SelfId)
+            {
+                var bytes = await peers.CallAsync(
+                    leader,
+                    (byte)PeerCallKind.SchemaRegistryRequest,
+                    JsonSerializer.SerializeToUtf8Bytes(request, RegistryJson.Default.RegistryRequest),
+                    token
+                );
+                return JsonSerializer.Deserialize(bytes.Span, RegistryJson.Default.RegistryResponse)
+                    ?? throw new InvalidDataException("Empty schema registry response.");
+            }
+
+            image = await Coordinator.ReadAsync();
+        }
+        else if (!forwards)
+        {
+            // The sender knows the topic, so this broker has restarted and is still replaying the metadata.
+            throw Unavailable($"The last leader of {TopicNames.Schemas} is starting. Retry the request.");
+        }
+
+        return await route.RunAsync(
+            new RegistryCall(request, values, image)
+            {
+                Access = new SubjectAccess(request.Sender, authorizer, audit),
+                Coordinator = Coordinator,
+                Workers = _workers,
+                ClusterId = services.Cluster.ClusterId,
+                Token = token,
+            }
+        );
+    }
+
+    /// <summary>Returns null if the topic is confirmed not to exist. Only a change creates the topic.</summary>
+    private async Task<TopicImage?> FindTopicAsync(bool creates, CancellationToken token)
+    {
+        var cluster = services.Cluster;
+        if (
+            cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel
+            && !cluster.Image.TryGetTopic(TopicNames.Schemas, out _)
+        )
+            await cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, token);
+        if (cluster.Image.FormatLevel < ClusterFeatures.SchemasLevel)
+        {
+            return creates
+                ? throw new RegistryException(
+                    RegistryError.StoreError,
+                    $"The schema registry needs format level {ClusterFeatures.SchemasLevel}, and the cluster is at {cluster.Image.FormatLevel}. Upgrade all brokers first."
+                )
+                : null;
+        }
+
+        if (cluster.Image.TryGetTopic(TopicNames.Schemas, out var topic) || !creates)
+            return topic;
+        var result = await cluster.CreateInternalTopicAsync(TopicNames.Schemas, token);
+        return cluster.Image.TryGetTopic(TopicNames.Schemas, out topic)
+            ? topic
+            : throw Unavailable($"{TopicNames.Schemas} cannot be created yet: {result.Message}");
+    }
+
+    private sealed record CachedResponse(RegistryResponse Response, long Timestamp);
+}

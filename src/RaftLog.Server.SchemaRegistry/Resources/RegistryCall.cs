@@ -1,0 +1,140 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.Primitives;
+
+namespace RaftLog.Server.SchemaRegistry.Resources;
+
+/// <summary>
+/// A routed request on the registry's leader. Unknown query parameters are ignored, as clients expect.
+/// </summary>
+internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, string> pathValues, SchemaImage image)
+{
+    private const int NameCharsMax = 1000;
+
+    private readonly Dictionary<string, StringValues> _query = QueryHelpers.ParseQuery(
+        request.Target.Split('?', 2).ElementAtOrDefault(1)
+    );
+
+    internal required SubjectAccess Access { get; init; }
+
+    internal required SchemaCoordinator Coordinator { get; init; }
+
+    internal required SchemaWorkers Workers { get; init; }
+
+    internal required string ClusterId { get; init; }
+
+    internal required CancellationToken Token { get; init; }
+
+    /// <summary>The committed state, at least as new as the request.</summary>
+    internal SchemaImage Image { get; set; } = image;
+
+    /// <summary>The change for the audit log; null if the request changed nothing.</summary>
+    internal string? Change { get; set; }
+
+    /// <summary>The subject in the path; empty if the route has none.</summary>
+    internal string Subject { get; } =
+        pathValues.TryGetValue("{subject}", out var subject)
+            ? (image.OwnSettings(SubjectOf(subject)).Alias is { Length: > 0 } alias ? alias : SubjectOf(subject))
+        : pathValues.TryGetValue("{name}", out var name) ? SubjectOf(name)
+        : "";
+
+    internal string Id => pathValues["{id}"];
+
+    internal SubjectVersion Version =>
+        new(
+            Subject,
+            pathValues["{version}"] switch
+            {
+                "latest" or "-1" => SchemaImage.Latest,
+                var text when int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number > 0 => number,
+                var text => throw new RegistryException(
+                    RegistryError.InvalidVersion,
+                    $"The specified version '{text}' is not a valid version id. Use 1 to {int.MaxValue}, or \"latest\"."
+                ),
+            }
+        );
+
+    internal bool WithDeleted => Flag("deleted") || Flag("deletedOnly");
+
+    /// <summary>Validates a subject name, and removes the prefix of the default context.</summary>
+    internal static string SubjectOf(string name)
+    {
+        name = RequireName(
+            name.StartsWith(":.:", StringComparison.Ordinal) ? name[3..] : name,
+            "subject",
+            RegistryError.InvalidSubject
+        );
+        return name.StartsWith(":.", StringComparison.Ordinal)
+            ? throw new RegistryException(
+                RegistryError.InvalidSubject,
+                $"The subject '{name}' names a context. RaftLog has only the default context."
+            )
+            : name;
+    }
+
+    internal static string RequireName(string? name, string kind, RegistryError error) =>
+        name is { Length: > 0 and <= NameCharsMax } and not ("." or "..") && !name.Any(char.IsControl)
+            ? name
+            : throw new RegistryException(
+                error,
+                $"The {kind} is invalid. It needs 1 to {NameCharsMax} characters, and no control characters."
+            );
+
+    internal StringValues Query(string name) => _query.GetValueOrDefault(name);
+
+    internal bool Flag(string name) => string.Equals(Query(name), "true", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Applies <c>offset</c> and <c>limit</c>.</summary>
+    internal JsonArray Page<T>(IEnumerable<T> items, Func<T, JsonNode> toJson) =>
+        new([
+            .. items
+                .Skip(Integer("offset"))
+                .Take(Integer("limit") is > 0 and var limit ? limit : int.MaxValue)
+                .Select(toJson),
+        ]);
+
+    /// <summary>Lists the readable subjects that match <c>subjectPrefix</c>, including soft-deleted subjects.</summary>
+    internal IEnumerable<string> MatchingSubjects()
+    {
+        var prefix = Query("subjectPrefix").ToString() switch
+        {
+            [':', '*' or '.', ':', .. var rest] => rest,
+            var plain => plain,
+        };
+        return Image.Subjects.Keys.Where(each =>
+            each.StartsWith(prefix, StringComparison.Ordinal) && Access.CanRead(each)
+        );
+    }
+
+    internal T ReadBody<T>(JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(Encoding.UTF8.GetString(request.Body ?? []).TrimStart('\uFEFF'), type)
+                ?? throw new JsonException();
+        }
+        catch (JsonException e)
+        {
+            var hint =
+                e.Path == "$.schema"
+                    ? "The schema must be a string, with its quotes and line breaks escaped."
+                    : "It must be a JSON object with the documented fields.";
+            throw new RegistryException(
+                RegistryError.BadRequest,
+                $"The request body is invalid at line {e.LineNumber + 1 ?? 1}, column {e.BytePositionInLine + 1 ?? 1} ({e.Path ?? "$"}). {hint}"
+            );
+        }
+    }
+
+    private int Integer(string name) =>
+        StringValues.IsNullOrEmpty(Query(name)) ? 0
+        : int.TryParse(Query(name), CultureInfo.InvariantCulture, out var number) ? number
+        : throw new RegistryException(
+            RegistryError.BadRequest,
+            $"The parameter {name} is '{Query(name)}'. It must be an integer."
+        );
+}

@@ -1,0 +1,140 @@
+using System.Text.Json.Nodes;
+using RaftLog.Protocol;
+
+namespace RaftLog.Server.SchemaRegistry.Resources;
+
+/// <summary>The routes under <c>/config</c> and <c>/mode</c>, for the registry and for a subject.</summary>
+internal static class SettingsResource
+{
+    private static readonly string[] Modes =
+    [
+        SubjectSettings.ReadWrite,
+        SubjectSettings.ReadOnly,
+        SubjectSettings.ReadOnlyOverride,
+        SubjectSettings.Import,
+    ];
+
+    internal static JsonNode GetConfig(RegistryCall call) =>
+        HasConfig(call) || call.Flag("defaultToGlobal")
+            ? ConfigOf(call.Image.EffectiveSettings(call.Subject))
+            : throw new RegistryException(
+                RegistryError.SubjectConfigNotFound,
+                $"Subject '{call.Subject}' does not have subject-level compatibility configured"
+            );
+
+    internal static JsonNode GetMode(RegistryCall call) =>
+        HasMode(call) || call.Flag("defaultToGlobal")
+            ? ModeOf(call.Image.EffectiveSettings(call.Subject).Mode)
+            : throw new RegistryException(
+                RegistryError.SubjectModeNotFound,
+                $"Subject '{call.Subject}' does not have subject-level mode configured"
+            );
+
+    internal static async Task<RegistryResponse> SetConfigAsync(RegistryCall call)
+    {
+        var body = call.ReadBody(RegistryJson.Default.SettingsBody);
+        if (
+            new[] { body.DefaultMetadata, body.OverrideMetadata, body.DefaultRuleSet, body.OverrideRuleSet }.Any(
+                static each => SubmittedSchema.Prune(each) is not null
+            )
+        )
+            throw new RegistryException(
+                RegistryError.InvalidRuleSet,
+                "RaftLog does not support rule sets or metadata in a config. Remove them from the request."
+            );
+        var config = new SubjectSettings(
+            body.Compatibility,
+            body.Normalize,
+            body.CompatibilityGroup is { Length: > 0 } group
+                ? RegistryCall.RequireName(group, "compatibilityGroup", RegistryError.InvalidCompatibility)
+                : body.CompatibilityGroup,
+            body.Alias is { Length: > 0 } alias ? RegistryCall.SubjectOf(alias) : body.Alias
+        );
+        if (body.Compatibility is not null || config == SubjectSettings.None)
+            config = config with
+            {
+                Compatibility = OneOf(
+                    CompatibilityChecks.Levels,
+                    body.Compatibility,
+                    "compatibility level",
+                    RegistryError.InvalidCompatibility
+                ),
+            };
+        if (config.Alias is { Length: > 0 })
+            call.Access.Require(AclOperation.AlterConfigs, config.Alias);
+        await call.Coordinator.DecideAsync(image => SchemaDecisions.SetConfig(image, call.Subject, config));
+        var json = ConfigOf(config, "compatibility");
+        call.Change = string.Join(", ", json.Select(static each => $"{each.Key}={each.Value}"));
+        return RegistryResponse.Of(json);
+    }
+
+    internal static async Task<RegistryResponse> SetModeAsync(RegistryCall call)
+    {
+        var mode = call.Change = OneOf(
+            Modes,
+            call.ReadBody(RegistryJson.Default.SettingsBody).Mode,
+            "mode",
+            RegistryError.InvalidMode
+        );
+        await call.Coordinator.DecideAsync(image =>
+            SchemaDecisions.SetMode(image, call.Subject, mode, call.Flag("force"))
+        );
+        return RegistryResponse.Of(ModeOf(mode));
+    }
+
+    internal static async Task<RegistryResponse> DeleteConfigAsync(RegistryCall call) =>
+        RegistryResponse.Of(
+            ConfigOf(
+                await RemoveAsync(call, HasConfig(call), image => SchemaDecisions.SetConfig(image, call.Subject, null))
+            )
+        );
+
+    internal static async Task<RegistryResponse> DeleteModeAsync(RegistryCall call) =>
+        RegistryResponse.Of(
+            ModeOf(
+                (
+                    await RemoveAsync(call, HasMode(call), image =>
+                        SchemaDecisions.SetMode(image, call.Subject, null, isForced: false)
+                    )
+                ).Mode
+            )
+        );
+
+    private static Task<SubjectSettings> RemoveAsync(
+        RegistryCall call,
+        bool isSet,
+        Func<SchemaImage, SchemaDecision<SubjectSettings>> decide
+    )
+    {
+        call.Change = "removed";
+        return isSet
+            ? call.Coordinator.DecideAsync(decide)
+            : throw new RegistryException(RegistryError.SubjectNotFound, $"Subject '{call.Subject}' not found.");
+    }
+
+    private static bool HasConfig(RegistryCall call) =>
+        call.Subject.Length == 0 || call.Image.OwnSettings(call.Subject) with { Mode = null } != SubjectSettings.None;
+
+    private static bool HasMode(RegistryCall call) =>
+        call.Subject.Length == 0 || call.Image.OwnSettings(call.Subject).Mode is not null;
+
+    private static string OneOf(string[] allowed, string? value, string kind, RegistryError error) =>
+        Array.Find(allowed, each => each.Equals(value, StringComparison.OrdinalIgnoreCase))
+        ?? throw new RegistryException(
+            error,
+            $"Invalid {kind}. Set \"{kind.Split(' ')[0]}\" to one of {string.Join(", ", allowed)}."
+        );
+
+    private static JsonObject ModeOf(string? mode) => new() { ["mode"] = mode };
+
+    private static JsonObject ConfigOf(SubjectSettings config, string levelName = "compatibilityLevel") =>
+        new(
+            new Dictionary<string, JsonNode?>
+            {
+                ["alias"] = config.Alias,
+                ["normalize"] = config.Normalize,
+                [levelName] = config.Compatibility,
+                ["compatibilityGroup"] = config.CompatibilityGroup,
+            }.Where(static each => each.Value is not null)
+        );
+}

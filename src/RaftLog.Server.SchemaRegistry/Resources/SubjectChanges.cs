@@ -1,0 +1,84 @@
+using System.Text.Json.Nodes;
+using RaftLog.Protocol;
+
+namespace RaftLog.Server.SchemaRegistry.Resources;
+
+/// <summary>Registers and deletes versions.</summary>
+internal static class SubjectChanges
+{
+    internal static async Task<RegistryResponse> RegisterAsync(RegistryCall call)
+    {
+        // Repeats only when another change to this subject or to a reference was committed first.
+        for (; ; call.Image = await call.Coordinator.ReadAsync())
+        {
+            var schema = await SubmittedSchema.ReadAsync(call);
+            var (id, version) = (
+                schema.Body.Id > 0 ? schema.Body.Id : null,
+                schema.Body.Version > 0 ? schema.Body.Version : null
+            );
+            var existing = schema
+                .MatchesIn(call, withDeleted: false)
+                .FirstOrDefault(key =>
+                    (id is null || id == call.Image.IdOf(key)) && (version is null || version == key.Version)
+                );
+            if (existing.Version > 0)
+                return await RegisteredAsync(call, existing);
+
+            // All subjects share the ids, so choosing an id needs more than access to one subject.
+            if (SchemaDecisions.RequireWritable(call.Image, call.Subject) == SubjectSettings.Import)
+                call.Access.Require(AclOperation.AlterConfigs, "");
+            else if (
+                await CompatibilityChecks.FindAsync(call, schema, call.Image.VersionsOf(call.Subject))
+                is [_, ..] reasons
+            )
+                throw new RegistryException(
+                    RegistryError.IncompatibleSchema,
+                    $"Schema being registered is incompatible with an earlier schema for subject \"{call.Subject}\". {string.Join(' ', reasons)}"
+                );
+            var registration = new Registration(call.Subject, schema.Stored, call.Image, id, version);
+            if (
+                await call.Coordinator.DecideAsync(image => SchemaDecisions.Register(image, registration))
+                is not { } added
+            )
+                continue;
+            (call.Image, call.Change) = (
+                added.Image,
+                $"version {added.Key.Version} with id {added.Image.IdOf(added.Key)}"
+            );
+            call.Workers.Cache(schema.Stored, schema.Parsed);
+            return await RegisteredAsync(call, added.Key);
+        }
+    }
+
+    internal static async Task<RegistryResponse> DeleteAsync(RegistryCall call)
+    {
+        var versions = await DeleteAsync(call, (image, isPermanent) =>
+            SchemaDecisions.DeleteSubject(image, call.Subject, isPermanent)
+        );
+        return RegistryResponse.Of(new JsonArray([.. versions]));
+    }
+
+    internal static async Task<RegistryResponse> DeleteVersionAsync(RegistryCall call) =>
+        RegistryResponse.Of(
+            (
+                await DeleteAsync(call, (image, isPermanent) =>
+                    SchemaDecisions.DeleteVersion(image, call.Version, isPermanent)
+                )
+            )[0]
+        );
+
+    /// <summary>Returns the whole version. Clients that put the GUID in a record header read it from here.</summary>
+    private static async Task<RegistryResponse> RegisteredAsync(RegistryCall call, SubjectVersion key) =>
+        RegistryResponse.Of(SchemaViews.Of(call.Image, key, await SchemaViews.TextAsync(call, key)));
+
+    private static async Task<int[]> DeleteAsync(
+        RegistryCall call,
+        Func<SchemaImage, bool, SchemaDecision<int[]>> decide
+    )
+    {
+        var isPermanent = call.Flag("permanent");
+        var versions = await call.Coordinator.DecideAsync(image => decide(image, isPermanent));
+        call.Change = $"{(isPermanent ? "permanently deleted" : "soft-deleted")} versions {string.Join(',', versions)}";
+        return versions;
+    }
+}
