@@ -9,6 +9,7 @@ set -u
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 clone=$work/clone
 packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.Client.Hosting RaftLog.Testing"
+packages+=" $(echo RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf})"
 # A unique version prevents NuGet from using a previously cached package.
 version=0.0.0-commit.$(date +%s)
 dotnet8=${RAFTLOG_DOTNET8:-dotnet}
@@ -22,7 +23,7 @@ program() {
   local package=$1 folder=$work/$2/$1 readme=${4:-$clone/clients/$1/README.md} host="" sdk="" harmless=ASPIRE010 framework=net10.0 runner=dotnet
   [ "$2" = a-folder-on-net8 ] && framework=net8.0 runner=$dotnet8
   mkdir -p "$folder"
-  block csharp "$readme" | sed "s/localhost:9092/$servers/" >"$folder/Program.cs"
+  block csharp "$readme" | sed "s/localhost:9092/$servers/; s/localhost:8081/127.0.0.1:$registry_port/" >"$folder/Program.cs"
   case $package in
     RaftLog.Client.Hosting | RaftLog.Broker.Hosting) host='<PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.*" />' ;;
     RaftLog.Aspire.Hosting) sdk=$(grep -h '<Sdk Name="Aspire' "$clone/clients/samples/aspire/"*.csproj) ;;
@@ -60,7 +61,8 @@ END
     --Broker:Node:DataDir="$folder/data" --Broker:Listeners:0:Port=0 --Broker:Admin:Port=0 < <(block text "$readme")
 }
 
-start_broker
+registry_port=$(free_ports 1)
+RAFTLOG__SCHEMAREGISTRY__PORT=$registry_port start_broker
 git clone -q "$repository" "$clone"
 if ! dotnet pack "$clone" -o "$work/packages" -p:Version="$version" -v q >"$work/pack" 2>&1; then
   fail "dotnet pack" "$work/pack"
@@ -90,7 +92,7 @@ echo "$twice" >"$work/twice"
 # For .NET 8 the Generic Host needs packages that the packing did not restore, so the usual registries stay.
 mkdir "$work/a-folder-on-net8"
 sed 's/<clear \/>//' "$work/a-folder/nuget.config" >"$work/a-folder-on-net8/nuget.config"
-for package in RaftLog.Client RaftLog.Client.Hosting; do
+for package in RaftLog.Client RaftLog.Client.Hosting RaftLog.Client.SchemaRegistry.Json; do
   program "$package" a-folder-on-net8 "<PackageReference Include=\"$package\" Version=\"$version\" />"
 done
 program codecs a-folder-on-net8 "<PackageReference Include=\"RaftLog.Client\" Version=\"$version\" />" "$repository/tests/programs/codecs.md"

@@ -1,0 +1,177 @@
+using System.Diagnostics;
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace RaftLog.Client.SchemaRegistry;
+
+/// <summary>Sends authenticated requests, and retries them on the registry's other URLs. Thread-safe.</summary>
+internal sealed class RegistryTransport : IDisposable
+{
+    private const string MediaType = "application/vnd.schemaregistry.v1+json";
+    private const int ResponseBytesMax = 64 << 20;
+
+    private readonly SchemaRegistryClientOptions _options;
+    private readonly Uri[] _urls;
+    private readonly HttpClient _http;
+    private volatile int _current;
+
+    internal RegistryTransport(SchemaRegistryClientOptions options)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(options.Url);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.CallTimeout, TimeSpan.Zero);
+        _options = options;
+
+        // The error does not quote the URL, which may contain a password.
+        _urls = Array.ConvertAll(options.Url.Split(',', StringSplitOptions.TrimEntries), text =>
+            ParseUrl(text)
+            ?? throw new ArgumentException(
+                "Url must look like http://localhost:8081. Put credentials in Username and Password.",
+                nameof(options)
+            )
+        );
+        if (
+            (options.Username is not null || options.TokenProvider is not null)
+            && !options.AllowUnencryptedSecrets
+            && !Array.TrueForAll(_urls, IsConfidential)
+        )
+            throw new ArgumentException(
+                "Plain HTTP sends the password or token in clear text. Use https, or set AllowUnencryptedSecrets.",
+                nameof(options)
+            );
+        var handler = options.HttpHandler
+            ?? new SocketsHttpHandler
+            {
+                PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+                UseProxy = !_urls[0].IsLoopback,
+            };
+        _http = new(handler, disposeHandler: options.HttpHandler is null)
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            MaxResponseContentBufferSize = ResponseBytesMax,
+        };
+    }
+
+    /// <summary>False to fail at the first error, as an interactive tool should.</summary>
+    internal bool Retries { get; set; } = true;
+
+    internal Uri Url => _urls[_current];
+
+    public void Dispose() => _http.Dispose();
+
+    internal static Uri? ParseUrl(string text) =>
+        Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var url)
+        && url is { Scheme: "http" or "https", UserInfo: "" }
+            ? url
+            : null;
+
+    internal static bool IsConfidential(Uri url) => url.IsLoopback || url.Scheme == Uri.UriSchemeHttps;
+
+    internal async Task<T> SendAsync<T>(
+        HttpMethod method,
+        string path,
+        JsonNode? body,
+        Func<JsonElement, T> read,
+        CancellationToken ct
+    )
+    {
+        var started = Stopwatch.GetTimestamp();
+        for (var attempt = 0; ; attempt++)
+        {
+            var (index, delay) = (
+                _current,
+                TimeSpan.FromMilliseconds(Random.Shared.Next(25, 50) << Math.Min(attempt, 5))
+            );
+            using var request = new HttpRequestMessage(method, new Uri(_urls[index], path));
+            request.Headers.Accept.Add(new(MediaType));
+            request.Headers.Authorization = await CredentialsAsync(ct).ConfigureAwait(false);
+            request.Content = body is null
+                ? null
+                : new StringContent(body.ToJsonString(), new MediaTypeHeaderValue(MediaType));
+            try
+            {
+                // One URL that does not respond must leave time for the others.
+                var timeout = TimeSpan.FromTicks(
+                    Math.Clamp(Remaining().Ticks, 0, _options.CallTimeout.Ticks / _urls.Length)
+                );
+                return await AttemptAsync(request, read, timeout, ct).ConfigureAwait(false);
+            }
+            catch (SchemaRegistryException e) when (Retries && e.IsRetriable && Remaining() > 2 * delay)
+            {
+                _current = (index + 1) % _urls.Length;
+                await Task.Delay(delay, ct).ConfigureAwait(false);
+            }
+        }
+
+        TimeSpan Remaining() => _options.CallTimeout - Stopwatch.GetElapsedTime(started);
+    }
+
+    private static T Read<T>(HttpResponseMessage response, byte[] body, Func<JsonElement, T> read, Uri? url)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(body);
+            var json = document.RootElement;
+            return response.IsSuccessStatusCode
+                ? read(json)
+                : throw new SchemaRegistryException(
+                    json.GetProperty("error_code").GetInt32(),
+                    $"{json.GetProperty("message")} (error {json.GetProperty("error_code")})"
+                );
+        }
+        catch (Exception e)
+            when (e
+                    is JsonException
+                        or KeyNotFoundException
+                        or InvalidOperationException
+                        or FormatException
+                        or ArgumentException
+            )
+        {
+            throw new SchemaRegistryException(
+                (int)response.StatusCode,
+                $"{url} returned HTTP {(int)response.StatusCode} without a schema registry's response. Check the URL.",
+                e
+            );
+        }
+    }
+
+    private async Task<T> AttemptAsync<T>(
+        HttpRequestMessage request,
+        Func<JsonElement, T> read,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        deadline.CancelAfter(timeout);
+        try
+        {
+            using var response = await _http.SendAsync(request, deadline.Token).ConfigureAwait(false);
+            return Read(
+                response,
+                await response.Content.ReadAsByteArrayAsync(deadline.Token).ConfigureAwait(false),
+                read,
+                request.RequestUri
+            );
+        }
+        catch (Exception e)
+            when (e is (HttpRequestException and not SchemaRegistryException)
+                || (e is OperationCanceledException && !ct.IsCancellationRequested)
+            )
+        {
+            throw new SchemaRegistryException(
+                0,
+                $"The schema registry at {request.RequestUri?.Authority} is unreachable: {(e is HttpRequestException ? e.GetBaseException().Message : "the request timed out")}",
+                e
+            );
+        }
+    }
+
+    private async ValueTask<AuthenticationHeaderValue?> CredentialsAsync(CancellationToken ct) =>
+        _options.TokenProvider is { } provider ? new("Bearer", await provider(ct).ConfigureAwait(false))
+        : _options.Username is { } user
+            ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{_options.Password}")))
+        : null;
+}
