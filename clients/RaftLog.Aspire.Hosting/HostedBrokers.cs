@@ -26,7 +26,7 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
             await started
                 .Notifications.PublishUpdateAsync(resource, static s => s with { State = KnownResourceStates.Starting })
                 .ConfigureAwait(false);
-            var servers = await RunAsync(
+            var (servers, registry) = await RunAsync(
                     new EmbeddedBrokerOptions
                     {
                         DataDirectory = resource.DataFolder,
@@ -37,6 +37,7 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
                 .ConfigureAwait(false);
             _servers = servers;
             resource.Servers.Known.SetResult(servers);
+            resource.Registry.Known.SetResult(registry);
             await started
                 .Eventing.PublishAsync(new ConnectionStringAvailableEvent(resource, started.Services), ct)
                 .ConfigureAwait(false);
@@ -49,6 +50,7 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
                         Properties =
                         [
                             new("Bootstrap servers", servers),
+                            new("Schema registry", registry),
                             new("Data", resource.DataFolder ?? "in memory"),
                         ],
                     }
@@ -59,6 +61,7 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
         {
             // Error boundary: no caller handles this exception, so report it through the resource's state and log.
             resource.Servers.Known.TrySetException(e);
+            resource.Registry.Known.TrySetException(e);
             BrokersLog.CannotStart(started.Logger, e, resource.Name);
             await started
                 .Notifications.PublishUpdateAsync(resource, static s =>
@@ -96,17 +99,17 @@ internal sealed class HostedBrokers(RaftLogResource resource) : IHostedService
     Task IHostedService.StopAsync(CancellationToken cancellationToken) =>
         _running?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
-    private async Task<string> RunAsync(EmbeddedBrokerOptions options, CancellationToken ct)
+    private async Task<(string Servers, string Registry)> RunAsync(EmbeddedBrokerOptions options, CancellationToken ct)
     {
         if (resource.Nodes == 1)
         {
             var broker = await EmbeddedBroker.StartAsync(options, ct).ConfigureAwait(false);
             _running = broker;
-            return broker.BootstrapServers;
+            return (broker.BootstrapServers, broker.SchemaRegistryUrl);
         }
 
         var cluster = await TestCluster.StartAsync(resource.Nodes, options, ct).ConfigureAwait(false);
         _running = cluster;
-        return cluster.BootstrapServers;
+        return (cluster.BootstrapServers, cluster.Brokers[0].SchemaRegistryUrl);
     }
 }

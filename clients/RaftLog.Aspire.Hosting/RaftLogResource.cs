@@ -10,19 +10,27 @@ public sealed class RaftLogResource([ResourceName] string name)
     /// <summary>The bootstrap servers. Resolving the value waits until the brokers have started.</summary>
     public ReferenceExpression ConnectionStringExpression => ReferenceExpression.Create($"{Servers}");
 
-    internal BootstrapServers Servers { get; } = new(name);
+    /// <summary>The schema registry's URL. Resolving the value waits until the brokers have started.</summary>
+    public ReferenceExpression SchemaRegistryUrl => ReferenceExpression.Create($"{Registry}");
+
+    internal Address Servers { get; } = new($"{name}.connectionString");
+
+    internal Address Registry { get; } = new($"{name}.schemaRegistryUrl");
 
     /// <summary>The full path of the data folder, or null to keep all data in memory.</summary>
     internal string? DataFolder { get; set; }
 
     internal int Nodes { get; set; } = 1;
 
-    /// <summary>Provides the bootstrap servers once the brokers are running.</summary>
-    internal sealed class BootstrapServers(string resource) : IValueProvider, IManifestExpressionProvider
+    IEnumerable<KeyValuePair<string, ReferenceExpression>> IResourceWithConnectionString.GetConnectionProperties() =>
+        [new(nameof(SchemaRegistryUrl), SchemaRegistryUrl)];
+
+    /// <summary>Provides an address once the brokers are running.</summary>
+    internal sealed class Address(string path) : IValueProvider, IManifestExpressionProvider
     {
         internal TaskCompletionSource<string> Known { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public string ValueExpression => $"{{{resource}.connectionString}}";
+        public string ValueExpression => $"{{{path}}}";
 
         public async ValueTask<string?> GetValueAsync(CancellationToken cancellationToken = default) =>
             await Known.Task.WaitAsync(cancellationToken).ConfigureAwait(false);

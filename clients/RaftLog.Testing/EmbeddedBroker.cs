@@ -21,6 +21,9 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     /// <summary>The address for a client's <c>bootstrap.servers</c>. It is stable across restarts.</summary>
     public string BootstrapServers => _broker.BootstrapServers;
 
+    /// <summary>The URL for a client's <c>schema.registry.url</c>. The broker's TLS settings and users apply.</summary>
+    public string SchemaRegistryUrl => _broker.SchemaRegistryUrl;
+
     /// <summary>Injects faults into this broker.</summary>
     public BrokerFaults Faults => _broker.Faults;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Net;
 using RaftLog.Protocol;
 using RaftLog.Server;
 using RaftLog.Server.Cluster.Controller;
@@ -54,6 +55,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     private MemoryDisk? _memory;
     private BrokerServer? _server;
     private ReservedPort? _port;
+    private ReservedPort? _registryPort;
     private int _boots;
     private bool _isDisposed;
 
@@ -76,6 +78,7 @@ internal sealed class HostedBroker : IAsyncDisposable
             Node = { DataDir = options.DataDirectory ?? InMemoryPath },
             Listeners = [ListenerOf(options.Tls)],
             Admin = { Address = "127.0.0.1", Port = 0 },
+            SchemaRegistry = { Port = 0 },
             AutoCreateTopics = options.AutoCreateTopics,
             TopicDefaults = new(options.TopicDefaults, StringComparer.Ordinal),
             Groups = new(options.Groups, StringComparer.Ordinal),
@@ -92,6 +95,9 @@ internal sealed class HostedBroker : IAsyncDisposable
     /// <summary>The broker's address for clients. Valid after the first start.</summary>
     internal string BootstrapServers =>
         string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_options.Listeners[0].Port}");
+
+    /// <summary>Valid after the first start.</summary>
+    internal string SchemaRegistryUrl { get; private set; } = "";
 
     internal BrokerFaults Faults { get; }
 
@@ -116,11 +122,15 @@ internal sealed class HostedBroker : IAsyncDisposable
         if (_server is not null)
             throw new InvalidOperationException("The broker is already running.");
         _port?.OnBrokerStarting();
+        _registryPort?.OnBrokerStarting();
         (Faults.Requests.IsSilent, Faults.Disk.IsOff) = (false, false);
-        _server = await BrokerServer.StartAsync(_options, Dependencies(), cancellationToken).ConfigureAwait(false);
+        _server = await StartServerAsync(cancellationToken).ConfigureAwait(false);
+        if (_server.SchemaRegistryUrl is { } url)
+            (SchemaRegistryUrl, _options.SchemaRegistry.Port) = (url, new Uri(url).Port);
         ServedApis = _server.ServedApis;
         _options.Listeners[0].Port = _server.KafkaEndpoints[0].Port;
         _port?.Dispose();
+        _registryPort?.Dispose();
         _port = null;
     }
 
@@ -186,6 +196,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         Faults.Heal();
         await StopAsync().ConfigureAwait(false);
         _port?.Dispose();
+        _registryPort?.Dispose();
         _memory = null;
     }
 
@@ -216,10 +227,28 @@ internal sealed class HostedBroker : IAsyncDisposable
         ];
     }
 
+    private async Task<BrokerServer> StartServerAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await BrokerServer.StartAsync(_options, Dependencies(), cancellationToken).ConfigureAwait(false);
+        }
+        catch (BrokerStartException e)
+            when (e.InnerException is ListenException { Address.Port: > 0 and var taken }
+                && taken == _options.SchemaRegistry.Port
+            )
+        {
+            // Another program took the registry's port during the restart. A test without schemas must still pass.
+            _options.SchemaRegistry.Port = 0;
+            return await StartServerAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     private void MarkStopped()
     {
         _server = null;
         _port = new ReservedPort(_options.Listeners[0].Port);
+        _registryPort = _options.SchemaRegistry.Port is { } port ? new ReservedPort(port) : null;
     }
 
     private static ListenerOptions ListenerOf(ListenerTlsOptions? tls)

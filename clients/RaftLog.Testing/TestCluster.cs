@@ -37,6 +37,9 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The brokers' addresses for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', _brokers.Select(static b => b.BootstrapServers));
 
+    /// <summary>The brokers' comma-separated URLs for a client's <c>schema.registry.url</c>.</summary>
+    public string SchemaRegistryUrl => string.Join(',', _brokers.Select(static b => b.SchemaRegistryUrl));
+
     /// <summary>The brokers, sorted by id.</summary>
     public IReadOnlyList<EmbeddedBroker> Brokers => _brokers;
 

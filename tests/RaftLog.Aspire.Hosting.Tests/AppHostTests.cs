@@ -49,6 +49,9 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
         Assert.Contains(environment, line =>
             line.EndsWith($"ConnectionStrings__kafka={servers}", StringComparison.Ordinal)
         );
+        Assert.Contains(environment, static line =>
+            line.Contains("KAFKA_SCHEMAREGISTRYURL=http://127.0.0.1:", StringComparison.Ordinal)
+        );
         await notifications.WaitForResourceHealthyAsync("kafka", Cancel);
         await app.StopAsync(Cancel);
     }
