@@ -9,6 +9,7 @@ using RaftLog.Cli.Groups;
 using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Records;
+using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Cli.Transactions;
 using RaftLog.Cli.Users;
@@ -67,6 +68,7 @@ internal sealed class CommandTree : CliRootCommand
         );
         Add(new Produce());
         Add(new Consume());
+        Add(new SchemaCommand());
         Add(
             new Command("group", "Inspect consumer groups and their lag, and reset offsets.")
             {

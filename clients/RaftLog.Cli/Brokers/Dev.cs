@@ -8,6 +8,7 @@ internal sealed class Dev : Verb
 {
     private const int DefaultPort = 9092;
     private const int DefaultAdminPort = 9644;
+    private const int DefaultRegistryPort = 8081;
     private const int NodesMax = 9;
     private const int PortMax = ushort.MaxValue - NodesMax;
 
@@ -26,6 +27,12 @@ internal sealed class Dev : Verb
     private readonly Option<int?> _adminPort = Values.Number(
         "--admin-port",
         $"The first broker's port for the console and metrics; additional brokers use consecutive ports. 0 picks free ports. Default: {DefaultAdminPort}.",
+        0,
+        PortMax
+    );
+    private readonly Option<int?> _registryPort = Values.Number(
+        "--schema-registry-port",
+        $"The first broker's schema registry port; additional brokers use consecutive ports. 0 picks free ports. Default: {DefaultRegistryPort} if it is free.",
         0,
         PortMax
     );
@@ -51,6 +58,7 @@ internal sealed class Dev : Verb
         Add(_nodes);
         Add(_port);
         Add(_adminPort);
+        Add(_registryPort);
         Add(_dataDir);
         Add(_ephemeral);
         Add(_settings);
@@ -70,7 +78,11 @@ internal sealed class Dev : Verb
             throw run.UsageError(
                 $"--port {ports.First} and --admin-port {adminPorts.First} must be at least {nodes} apart, because each broker uses one port from each range."
             );
-        var options = new DevOptions(nodes, ports, adminPorts, folder).Read(run, run.Get(_settings));
+        var registryPorts = RegistryPorts(run, ports, adminPorts);
+        var options = new DevOptions(nodes, ports, adminPorts, folder) { RegistryPorts = registryPorts }.Read(
+            run,
+            run.Get(_settings)
+        );
         var summary = $"{DisplayFormat.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
         if (run.IsDryRun)
         {
@@ -87,7 +99,7 @@ internal sealed class Dev : Verb
             return;
         }
 
-        DevPorts.RequireFree(ports, adminPorts);
+        DevPorts.RequireFree(ports, adminPorts, registryPorts);
         folder?.Create(nodes);
         await using var cluster = await DevCluster.StartAsync(options, run.Terminal, run.Token);
         PrintReadyMessage(run, cluster.Brokers, summary, folder);
@@ -99,6 +111,25 @@ internal sealed class Dev : Verb
         {
             run.Terminal.WriteInfo("Stopping.");
         }
+    }
+
+    /// <summary>Falls back to free ports, so that a taken default port does not stop the broker.</summary>
+    private DevPorts RegistryPorts(Invocation run, DevPorts kafka, DevPorts admin)
+    {
+        var ports = new DevPorts(
+            _registryPort.Name,
+            "the schema registry",
+            run.Get(_registryPort) ?? (kafka.First == 0 ? 0 : DefaultRegistryPort),
+            kafka.Nodes
+        );
+        return
+            run.Has(_registryPort)
+            || !(ports.Overlaps(kafka) || ports.Overlaps(admin) || ports.FindProblem() is not null)
+            ? ports
+            : ports with
+            {
+                First = 0,
+            };
     }
 
     private static void PrintReadyMessage(
@@ -119,6 +150,7 @@ internal sealed class Dev : Verb
             { "status", "done" },
             { "bootstrapServers", servers },
             { "consoleUrl", console },
+            { "schemaRegistryUrl", brokers[0].SchemaRegistryUrl },
         };
         run.Output.ItemWithMessage(
             "DevCluster",
@@ -131,6 +163,7 @@ internal sealed class Dev : Verb
                     "",
                     $"  Kafka    {servers}",
                     $"  Console  {console}",
+                    $"  Schemas  {brokers[0].SchemaRegistryUrl ?? "disabled"}",
                     "",
                     "Try it in another terminal:",
                     "",

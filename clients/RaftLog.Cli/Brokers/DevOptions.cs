@@ -21,6 +21,9 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
     /// </summary>
     private static readonly string[] FixedSections = ["node", "cluster", "listeners", "admin"];
 
+    /// <summary>The schema registry's ports; null for no registry.</summary>
+    internal DevPorts? RegistryPorts { get; init; }
+
     /// <param name="run">Used to report errors.</param>
     /// <param name="settings">The user's <c>key=value</c> overrides.</param>
     /// <exception cref="CliException">An override is invalid.</exception>
@@ -53,6 +56,8 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
         yield return "cluster.name=dev";
         yield return $"listeners.0.port={Ports.PortOf(node)}";
         yield return $"admin.port={AdminPorts.PortOf(node)}";
+        if (RegistryPorts is not null)
+            yield return $"schemaRegistry.port={RegistryPorts.PortOf(node)}";
         yield return "logging.level=warn";
         yield return $"topicDefaults.{BrokerConfigs.DefaultReplicationFactor}={replicas}";
         yield return $"groups.{BrokerConfigs.OffsetsTopicReplicationFactor}={replicas}";

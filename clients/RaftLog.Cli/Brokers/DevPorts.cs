@@ -36,7 +36,7 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
         );
     }
 
-    private string? FindProblem()
+    internal string? FindProblem()
     {
         foreach (var port in Fixed)
         {

@@ -1,3 +1,6 @@
+using RaftLog.Client.SchemaRegistry;
+using RaftLog.Schemas;
+
 namespace RaftLog.Cli;
 
 /// <summary>Translates library exceptions into CLI error messages and exit codes.</summary>
@@ -31,6 +34,13 @@ internal static class Failures
         {
             CliException explained => explained,
             RaftLogException failure => Translate(failure),
+            SchemaRegistryException failure => SchemaFailures.Translate(failure),
+            SchemaException => new CliException(
+                ExitCode.Failed,
+                "The registered schema cannot be parsed.",
+                exception.Message,
+                "Use another version of the subject."
+            ),
             IOException or UnauthorizedAccessException => new CliException(
                 ExitCode.Failed,
                 "A file operation failed.",

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 
 namespace RaftLog.Cli;
 
@@ -74,6 +75,24 @@ internal readonly struct Cell
         new(numbers.Select(static Cell (number) => number).ToArray());
 
     internal static Cell List(IEnumerable<string> words) => new(words.Select(static Cell (word) => word).ToArray());
+
+    /// <summary>Any JSON value. A number stays a <see cref="JsonElement"/>, so that it keeps all its digits.</summary>
+    internal static Cell Json(JsonElement json)
+    {
+        if (json.ValueKind != JsonValueKind.Object)
+            return new(
+                json.ValueKind switch
+                {
+                    JsonValueKind.Array => json.EnumerateArray().Select(Json).ToArray(),
+                    JsonValueKind.String or JsonValueKind.Null => json.GetString(),
+                    _ => json,
+                }
+            );
+        var row = new Row();
+        foreach (var member in json.EnumerateObject())
+            row.Add(member.Name, Json(member.Value));
+        return row;
+    }
 
     /// <summary>A nested table. Table output shows it below a single item, or as a row count in a list.</summary>
     internal static Cell Table(IEnumerable<Row> rows) => new(rows.ToArray());

@@ -114,6 +114,9 @@ internal sealed class JsonResult : IDocument, IDisposable
             case bool flag:
                 _json.WriteBooleanValue(flag);
                 break;
+            case JsonElement scalar:
+                scalar.WriteTo(_json);
+                break;
             case Row row:
                 _json.WriteStartObject();
                 foreach (var field in row)

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using System.Threading.Channels;
+using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Cli.Transactions;
 
@@ -44,6 +45,10 @@ internal sealed class Consume : Verb
         static text => RecordTemplate.Parse(text, RecordPrinter.Fields),
         "-f"
     );
+    private readonly Option<bool> _noDecode = new("--no-decode")
+    {
+        Description = "Print the stored bytes of records that have a registered schema, instead of JSON.",
+    };
     private readonly Option<Isolation> _isolation = Values.Choice<Isolation>(
         "--isolation",
         "The isolation level. Default: read-committed."
@@ -67,6 +72,7 @@ internal sealed class Consume : Verb
         Add(_partitions);
         Add(_grep);
         Add(_format);
+        Add(_noDecode);
         Add(_isolation);
     }
 
@@ -92,7 +98,11 @@ internal sealed class Consume : Verb
         string[] topics = [.. run.Get(_topics).Distinct()];
         foreach (var topic in topics)
             await client.Admin.DescribeTopicAsync(topic, run.Token);
-        var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue);
+        using var decoder = new RecordDecoder(run, isEnabled: !run.Get(_noDecode));
+        var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue)
+        {
+            Decoder = decoder,
+        };
         run.Output.Begin("RecordList");
         // Position is not null when a group is given: the options were validated above.
         if (group is not null && !run.IsDryRun)
@@ -141,7 +151,7 @@ internal sealed class Consume : Verb
         {
             var printed = 0;
             while (printed < batch.Count && !printer.IsLimitReached)
-                printer.Print(batch[printed++]);
+                await printer.PrintAsync(batch[printed++]);
             run.Output.Flush();
             for (var i = 0; i < printed; i++)
                 consumer.Acknowledge(batch[i]);
@@ -170,7 +180,7 @@ internal sealed class Consume : Verb
             while (!printer.IsLimitReached && await records.Reader.WaitToReadAsync(run.Token))
             {
                 while (!printer.IsLimitReached && records.Reader.TryRead(out var record))
-                    printer.Print(record);
+                    await printer.PrintAsync(record);
                 run.Output.Flush();
             }
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Records;
 
@@ -41,6 +42,8 @@ internal sealed class Produce : Verb
         "-f"
     );
     private readonly Option<CompressionCodec> _compression = RecordSink.CompressionOption();
+    private readonly EncodingOptions _valueSchema;
+    private readonly EncodingOptions _keySchema;
 
     public Produce()
         : base(
@@ -58,6 +61,7 @@ internal sealed class Produce : Verb
         Add(_file);
         Add(_format);
         Add(_compression);
+        (_valueSchema, _keySchema) = (new(this, isKey: false), new(this, isKey: true));
     }
 
     internal override async Task RunAsync(Invocation run)
@@ -67,11 +71,22 @@ internal sealed class Produce : Verb
             ? UserFile.Open("--file", run.CliEnvironment.FullPath(path))
             : null;
         var client = await run.ConnectAsync();
+        var (encodeKey, encodeValue) = (
+            await _keySchema.CreateEncoderAsync(run),
+            await _valueSchema.CreateEncoderAsync(run)
+        );
         if (file is null && run.CliEnvironment.IsStdinTerminal)
             run.Terminal.WriteInfo(
                 $"Type one record per line. To finish, press {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}."
             );
         var records = ReadAsync(run, file ?? run.CliEnvironment.In);
+        records = records.Select(each =>
+            each with
+            {
+                Key = encodeKey(each.Key, each.Line),
+                Value = encodeValue(each.Value, each.Line),
+            }
+        );
         if (run.IsDryRun)
         {
             var count = await CheckAsync(client, topic, records, run.Token);

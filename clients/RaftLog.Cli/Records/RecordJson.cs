@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Records;
 
@@ -27,6 +28,7 @@ internal static class RecordJson
         "timestamp",
         "topic",
         "offset",
+        .. DecodedRecord.Fields,
     ];
 
     /// <summary>Adds key, value and headers to a row.</summary>

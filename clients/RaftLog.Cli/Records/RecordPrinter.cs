@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using RaftLog.Cli.Schemas;
 
 namespace RaftLog.Cli.Records;
 
@@ -27,8 +28,12 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
 
     internal bool IsLimitReached => _printed >= limit;
 
-    internal void Print(in ConsumedRecord<byte[], byte[]> record)
+    internal required RecordDecoder Decoder { get; init; }
+
+    internal async ValueTask PrintAsync(ConsumedRecord<byte[], byte[]> stored)
     {
+        var decoded = await Decoder.DecodeAsync(stored);
+        var record = decoded.ApplyTo(stored);
         if (pattern is not null && !Matches(pattern, record.Key) && !Matches(pattern, record.Value))
             return;
         _printed++;
@@ -41,7 +46,7 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
                 { "offset", record.Offset },
                 { "timestamp", record.Timestamp },
             };
-            run.Output.Add(RecordJson.WithContent(row, record.Key, record.Value, record.Headers));
+            run.Output.Add(decoded.AddTo(RecordJson.WithContent(row, stored.Key, stored.Value, stored.Headers)));
             return;
         }
 

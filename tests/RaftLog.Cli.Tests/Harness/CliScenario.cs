@@ -77,7 +77,10 @@ internal sealed partial class CliScenario(LiveCluster live)
     }
 
     /// <summary>Replaces the example names in a text with this scenario's unique names.</summary>
-    internal string Own(string text) => Names().Replace(text, name => name.Value + _suffix);
+    internal string Own(string text) =>
+        Names()
+            .Replace(text, name => name.Value + _suffix)
+            .Replace("http://old-registry:8081", live.Cluster[1].SchemaRegistryUrl, StringComparison.Ordinal);
 
     /// <summary>Runs a command with this scenario's names.</summary>
     internal Task<Outcome> RunAsync(string line, string input = "") => Shell.RunAsync(Own(line), input);

@@ -129,5 +129,6 @@ public sealed class LiveCluster : IAsyncLifetime
             Administrator = { Name = User, Password = Password },
         };
         options.Admin.TokenFile = tokenFile;
+        options.SchemaRegistry.Listener = options.Listeners[1].Name;
     }
 }

@@ -26,6 +26,17 @@ internal sealed record VerbTraits
         ["broker metadata recover"] = new() { IsLocal = true, Prepare = Samples.DataAsync },
         ["topic list"] = new() { HidesWhatIsForbidden = true },
         ["topic copy"] = new() { Prepare = Samples.PaymentsAsync },
+        ["schema list"] = new() { Prepare = SchemaTests.RegisterOrderAsync },
+        ["schema get"] = new() { Prepare = SchemaTests.RegisterProtoAsync },
+        ["schema register"] = new() { Prepare = SchemaTests.RegisterOrderAsync },
+        ["schema check"] = new() { Prepare = SchemaTests.RegisterOrderAsync },
+        ["schema delete"] = new() { Prepare = SchemaTests.RegisterOrderAsync },
+        ["schema import"] = new()
+        {
+            More = ["--source-user", LiveCluster.User, "--source-password-file", "password"],
+            Prepare = SchemaTests.RegisterOrderAsync,
+            OwnBrokers = 1,
+        },
         ["group list"] = new() { HidesWhatIsForbidden = true },
         ["group remove-member"] = new() { Prepare = Samples.WorkerAsync },
         ["profile list"] = new() { IsLocal = true, Prepare = Samples.StagingAsync },

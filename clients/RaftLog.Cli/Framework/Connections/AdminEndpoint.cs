@@ -31,6 +31,7 @@ internal sealed class AdminEndpoint : IDisposable
         };
         if (url.Scheme == Uri.UriSchemeHttps)
             ConfigureTls(handler, tls, tls.ServerName ?? url.IdnHost);
+        Handler = handler;
         (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Timeout.InfiniteTimeSpan });
         if (sasl is { Username: { } user, Password: { } password })
             _credentials = new AuthenticationHeaderValue(
@@ -40,6 +41,9 @@ internal sealed class AdminEndpoint : IDisposable
     }
 
     internal Uri Url { get; }
+
+    /// <summary>The handler with the TLS settings, which the schema registry client also uses.</summary>
+    internal HttpMessageHandler Handler { get; }
 
     /// <summary>
     /// True to withhold the password until the endpoint sends RaftLog's authentication challenge. Any program may be

@@ -24,6 +24,15 @@ internal sealed class ConnectionOptions
             )
         );
 
+    internal Setting SchemaRegistryUrl { get; } =
+        new(
+            Values.Text(
+                "--schema-registry-url",
+                "URL",
+                "The schema registry. Default: the URL that a broker advertises."
+            )
+        );
+
     internal Setting Tls { get; } =
         Switch("--tls", "Connect with TLS. Implied by --tls-ca, --tls-cert and --tls-server-name.");
 
@@ -76,6 +85,7 @@ internal sealed class ConnectionOptions
         [
             BootstrapServers,
             AdminUrl,
+            SchemaRegistryUrl,
             Tls,
             TlsCa,
             TlsCert,

@@ -172,12 +172,12 @@ internal sealed class ConnectionSettings
                 : $"is '{value}', but must be one of {string.Join(", ", Mechanisms.Keys)}";
 
         // Do not echo addresses in errors: they may contain passwords.
-        if (setting == _options.AdminUrl)
+        if (setting == _options.AdminUrl || setting == _options.SchemaRegistryUrl)
             return
                 Uri.TryCreate(value, UriKind.Absolute, out var url)
                 && url is { Scheme: "http" or "https", UserInfo: "" }
                 ? null
-                : "must be a URL such as http://localhost:9644, without credentials";
+                : $"must be a URL such as http://localhost:{(setting == _options.AdminUrl ? 9644 : 8081)}, without credentials";
         return setting != _options.BootstrapServers || IsValidBrokerList(value)
             ? null
             : "must be a list of addresses such as localhost:9092 or node1:9092,node2:9092";

@@ -1,0 +1,76 @@
+using RaftLog.Client.SchemaRegistry;
+using RaftLog.Schemas;
+
+namespace RaftLog.Cli.Schemas;
+
+/// <summary>The options of <c>raftlog produce</c> that encode JSON keys or values with a registered schema.</summary>
+internal sealed class EncodingOptions
+{
+    private readonly string _part;
+    private readonly Option<string?> _subject;
+    private readonly Option<int?> _version;
+    private readonly Option<string?> _message;
+
+    internal EncodingOptions(Command verb, bool isKey)
+    {
+        var prefix = isKey ? "--key-" : "--";
+        _part = isKey ? "key" : "value";
+        verb.Add(
+            _subject = Values.Text(
+                prefix + "subject",
+                "SUBJECT",
+                $"Read each {_part} as JSON, and encode it with this subject's schema."
+            )
+        );
+        verb.Add(
+            _version = Values.Number(
+                prefix + "schema-version",
+                $"The version of {_subject.Name}. Default: the latest.",
+                1,
+                int.MaxValue
+            )
+        );
+        verb.Add(
+            _message = Values.Text(
+                prefix + "message",
+                "NAME",
+                $"The Protobuf message of {_subject.Name}. Default: the first in the file."
+            )
+        );
+    }
+
+    /// <summary>Returns a function that encodes the key or value of an input line. It passes null through.</summary>
+    internal async Task<Func<byte[]?, long?, byte[]?>> CreateEncoderAsync(Invocation run)
+    {
+        if (run.Get(_subject) is not { } subject)
+            return run.Has(_version) || run.Has(_message)
+                ? throw run.UsageError($"{_version.Name} and {_message.Name} require {_subject.Name}.")
+                : static (bytes, _) => bytes;
+        using var registry = await Registry.OpenAsync(run);
+        var encode = await new RecordTranscoder(registry.TryGetAsync).CreateEncoderAsync(
+            subject,
+            run.Get(_version),
+            run.Get(_message)
+        )
+            ?? throw new SchemaRegistryException(
+                404,
+                $"There is no {(run.Has(_version) ? $"version {run.Get(_version)} of " : "")}subject {subject}."
+            );
+        return (json, line) =>
+        {
+            try
+            {
+                return json is null ? null : encode(json);
+            }
+            catch (SchemaException e)
+            {
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"The {_part}{(line is null ? "" : $" in line {line}")} does not match subject {subject}.",
+                    e.Message + ".",
+                    "Fix the input and resume from there. To see the schema: raftlog schema get SUBJECT"
+                );
+            }
+        };
+    }
+}

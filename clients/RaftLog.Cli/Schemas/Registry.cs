@@ -1,0 +1,151 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using RaftLog.Client.SchemaRegistry;
+using RaftLog.Server.KafkaApi.Handlers.Admin;
+
+namespace RaftLog.Cli.Schemas;
+
+/// <summary>A command's connection to a schema registry.</summary>
+internal sealed class Registry : IDisposable
+{
+    private readonly AdminEndpoint _endpoint;
+    private readonly CancellationToken _token;
+
+    /// <param name="run">Provides the cancellation token.</param>
+    /// <param name="endpoint">Provides the URL and the TLS settings. This object disposes it.</param>
+    /// <param name="credentials">Sent only over HTTPS or to localhost, unless they allow clear text.</param>
+    internal Registry(Invocation run, AdminEndpoint endpoint, SaslOptions? credentials)
+    {
+        (_endpoint, _token) = (endpoint, run.Token);
+        var sent =
+            RegistryTransport.IsConfidential(endpoint.Url) || credentials?.AllowUnencryptedSecrets == true
+                ? credentials
+                : null;
+        Client = new(
+            new SchemaRegistryClientOptions
+            {
+                Url = Url,
+                HttpHandler = endpoint.Handler,
+                Username = sent?.Username,
+                Password = sent?.Password,
+                TokenProvider = sent?.TokenProvider,
+                AllowUnencryptedSecrets = true,
+            }
+        );
+        Client.Transport.Retries = false;
+    }
+
+    internal SchemaRegistryClient Client { get; }
+
+    internal string Url => _endpoint.Url.AbsoluteUri.TrimEnd('/');
+
+    public void Dispose()
+    {
+        Client.Dispose();
+        _endpoint.Dispose();
+    }
+
+    /// <exception cref="CliException">The cluster has no registry.</exception>
+    internal static async Task<Registry> OpenAsync(Invocation run) =>
+        await FindAsync(run)
+        ?? throw new CliException(
+            ExitCode.CannotConnect,
+            "Cannot find the schema registry.",
+            "No broker advertises a schema registry.",
+            "Set schemaRegistry.port in broker.yaml, or use --schema-registry-url."
+        );
+
+    /// <summary>Opens the configured registry, or else the registry that a broker advertises; null if none.</summary>
+    internal static async Task<Registry?> FindAsync(Invocation run) =>
+        RegistryTransport.ParseUrl(
+            run.Connection.Settings[run.Root.Connection.SchemaRegistryUrl] ?? await DiscoverAsync(run) ?? ""
+        )
+            is { } url
+            ? new(run, await run.Connection.OpenAdminAsync(url), (await run.Connection.ClientOptionsAsync()).Sasl)
+            : null;
+
+    /// <summary>Returns the path of <c>config</c> or <c>mode</c>, for a subject or for the whole registry.</summary>
+    internal static string SettingPath(string setting, string? subject) =>
+        subject is null ? setting : $"{setting}/{Uri.EscapeDataString(subject)}";
+
+    internal Task<JsonElement> SendAsync(HttpMethod method, string path, JsonNode? body = null) =>
+        Client.Transport.SendAsync(method, path, body, static json => json.Clone(), _token);
+
+    internal Task<T> GetAsync<T>(string path, Func<JsonElement, T> read) =>
+        Client.Transport.SendAsync(HttpMethod.Get, path, null, read, _token);
+
+    /// <summary>Returns null if the registry reports that the subject, version, schema or config is missing.</summary>
+    internal async Task<JsonElement?> TryGetAsync(string path)
+    {
+        try
+        {
+            return await SendAsync(HttpMethod.Get, path);
+        }
+        catch (SchemaRegistryException e) when (e is { Status: 404, InnerException: null })
+        {
+            return null;
+        }
+    }
+
+    internal Task<List<string>> SubjectsAsync(bool withDeleted) =>
+        GetAsync("subjects" + (withDeleted ? "?deleted=true" : ""), static json =>
+            json.EnumerateArray().Select(static each => each.ToString()).ToList()
+        );
+
+    internal async Task<List<int>> VersionsAsync(string subject, bool withDeleted) =>
+        (await TryGetAsync($"{SchemaRegistryClient.PathOf(subject)}/versions{(withDeleted ? "?deleted=true" : "")}"))
+            ?.EnumerateArray()
+            .Select(static each => each.GetInt32())
+            .ToList()
+        ?? [];
+
+    internal Task<string> CompatibilityAsync(string? subject) =>
+        GetAsync(SettingPath("config", subject) + "?defaultToGlobal=true", static json =>
+            json.GetProperty("compatibilityLevel").ToString()
+        );
+
+    internal Task<string> ModeAsync(string? subject) =>
+        GetAsync(SettingPath("mode", subject) + "?defaultToGlobal=true", static json =>
+            json.GetProperty("mode").ToString()
+        );
+
+    private static async Task<string?> DiscoverAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
+        using var others = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
+        try
+        {
+            // Ask all brokers at once, so that a broker that is down causes no delay.
+            var brokers = (await admin.DescribeClusterAsync(run.Token)).Brokers.Where(static broker =>
+                !broker.IsFenced
+            );
+            await foreach (
+                var configs in Task.WhenEach(
+                    brokers.Select(broker => admin.DescribeBrokerConfigAsync(broker.Id, others.Token))
+                )
+            )
+            {
+                if ((await configs).TryGetValue(DescribeConfigsHandler.RegistryUrlConfig, out var url))
+                    return url.Value;
+            }
+
+            return null;
+        }
+        catch (RaftLogException e) when (Failures.Translate(e) is var failure)
+        {
+            throw new CliException(
+                failure.ExitCode,
+                "Cannot ask the brokers for the schema registry's URL.",
+                failure.Reason,
+                "Use --schema-registry-url."
+            )
+            {
+                Code = failure.Code,
+            };
+        }
+        finally
+        {
+            await others.CancelAsync();
+        }
+    }
+}
