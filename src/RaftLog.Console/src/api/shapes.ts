@@ -126,6 +126,7 @@ export interface Bytes {
     base64: string;
     size: number;
     isTruncated: boolean;
+    decoded?: { schemaId: string; schemaType: string; json: string | null; problem: string | null };
 }
 
 export interface LogRecord {

@@ -9,6 +9,8 @@ import '../pages/groups/group';
 import '../pages/groups/list';
 import '../pages/overview';
 import '../pages/raft';
+import '../pages/schemas/list';
+import '../pages/schemas/subject';
 import '../pages/topics/list';
 import '../pages/topics/topic';
 import { empty } from '../parts/blocks';
@@ -26,6 +28,7 @@ export interface Section {
 export const sections: readonly Section[] = [
     { name: 'overview', title: 'Overview', key: 'o' },
     { name: 'topics', title: 'Topics', key: 't' },
+    { name: 'schemas', title: 'Schemas', key: 'm' },
     { name: 'groups', title: 'Groups', key: 'g' },
     { name: 'brokers', title: 'Brokers', key: 'b' },
     { name: 'raft', title: 'Raft', key: 'r' },
@@ -40,6 +43,8 @@ export function pageAt([section = 'overview', name, tab = '']: readonly string[]
             return html`<rl-overview .cluster=${cluster}></rl-overview>`;
         case 'topics':
             return name ? keyed(name, html`<rl-topic .name=${name} .tab=${tab}></rl-topic>`) : html`<rl-topics></rl-topics>`;
+        case 'schemas':
+            return name ? keyed(name, html`<rl-subject .name=${name}></rl-subject>`) : html`<rl-subjects></rl-subjects>`;
         case 'groups':
             return name ? keyed(name, html`<rl-group .name=${name}></rl-group>`) : html`<rl-groups></rl-groups>`;
         case 'brokers':

@@ -21,10 +21,10 @@ export class Payload extends View {
 
     protected override render() {
         if (!this.bytes?.size) return html`<header><strong>${this.name}</strong>${payloadPreview(this.bytes)}</header>`;
-        const { base64, size, isTruncated } = this.bytes;
+        const { base64, size, isTruncated, decoded } = this.bytes;
         const data = fromBase64(base64);
-        const text = asText(data);
-        const format = this.chosen ?? detect(data, isTruncated);
+        const text = decoded?.json ?? asText(data);
+        const format = this.chosen ?? (decoded?.json ? 'json' : detect(data, isTruncated));
         const shown = format === 'hex' ? hexDump(data) : format === 'json' ? json(text) : visible(text);
         const offered = (['json', 'text', 'hex'] as const).filter((one) => one !== 'json' || isJson(text));
         const copied = format === 'hex' ? hex(data) : text;
@@ -36,11 +36,13 @@ export class Payload extends View {
                 <span class=${isTruncated ? 'warn' : 'quiet'}>
                     ${isTruncated ? `the first ${bytes(data.length)} of ` : ''}${bytes(size)}
                 </span>
+                ${decoded ? tag(`${decoded.schemaType} schema ${decoded.schemaId}`) : nothing}
                 <span class="actions" role="group" aria-label="${this.name} as">
                     ${offered.map(button)}
                     ${isTruncated ? nothing : html`<rl-copy what=${this.name.toLowerCase()} .text=${copied}></rl-copy>`}
                 </span>
             </header>
+            ${decoded?.problem ? html`<p class="warn">${visible(decoded.problem)}</p>` : nothing}
             <pre class=${format} role="group" aria-label=${this.name} tabindex="0">${shown}</pre>
         `;
     }
@@ -49,7 +51,8 @@ export class Payload extends View {
 /** Renders the start of a key or a value. Null, empty and the text "null" look different. */
 export function payloadPreview(part: Bytes | null, charactersMax = 300) {
     if (!part?.size) return tag(part ? 'empty' : 'null');
-    const data = fromBase64(part.base64);
+    if (part.decoded && part.isTruncated) return tag(`${part.decoded.schemaType} schema ${part.decoded.schemaId}, ${bytes(part.size)}`);
+    const data = part.decoded?.json ? new TextEncoder().encode(part.decoded.json) : fromBase64(part.base64);
     const isBinary = detect(data, part.isTruncated) === 'hex';
     const text = isBinary ? hex(data.subarray(0, charactersMax)) : asText(data);
     const rest = part.isTruncated || text.length > charactersMax ? '…' : '';

@@ -36,6 +36,10 @@ export class ProduceDialog extends FormDialog {
                     html`<input name="partition" type="number" min="0" max=${this.partitions - 1} placeholder="Key hash, or random" />`,
                 )}
             </div>
+            <div class="fields">
+                ${field('Encode with subject', html`<input name="valueSubject" placeholder="None" />`, 'The value must then be JSON.')}
+                ${field('Subject for the key', html`<input name="keySubject" placeholder="None" />`)}
+            </div>
             ${field(
                 'Headers',
                 html`<textarea name="headers" class="mono" rows="2" placeholder="name=value"></textarea>`,
@@ -50,6 +54,8 @@ export class ProduceDialog extends FormDialog {
             partition: partition ? Number(partition) : undefined,
             key: key ? { text: key } : undefined,
             value: { text: this.fieldValue('value') },
+            keySubject: this.fieldValue('keySubject') || undefined,
+            valueSubject: this.fieldValue('valueSubject') || undefined,
             headers: this.pairs('headers').map(([name, text]) => ({ key: name, value: { text } })),
         });
     }
