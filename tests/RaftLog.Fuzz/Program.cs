@@ -12,9 +12,10 @@ if (FuzzOptions.TryParse(args) is not { } options)
 // Shares of the executions, in thousandths. Input that unauthenticated clients can send has priority.
 (FuzzTarget Target, int Share)[] targets =
 [
-    (RequestTarget.Real, 740),
+    (RequestTarget.Real, 735),
     (new LoginTarget(), 9),
     (new TokenTarget(), 1),
+    (new SchemaTarget(), 5),
     (new ResponseTarget(), 70),
     (new WireRecordTarget(), 30),
     (new BatchTarget(), 85),

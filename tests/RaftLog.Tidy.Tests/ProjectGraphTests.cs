@@ -34,10 +34,15 @@ public class ProjectGraphTests
         ["Replication"] = ["Raft", "Storage", "PeerProtocol", "Records", "Primitives"],
         ["Coordination"] = ["Raft", "Protocol", "Records", "Primitives", "Protocol.Generator"],
         ["Client"] = ["Protocol", "Records", "Primitives"],
+        ["Schemas"] = ["Records"],
+        ["Client.SchemaRegistry"] = ["Client"],
+        ["Client.SchemaRegistry.Avro"] = ["Client.SchemaRegistry"],
+        ["Client.SchemaRegistry.Json"] = ["Client.SchemaRegistry"],
+        ["Client.SchemaRegistry.Protobuf"] = ["Client.SchemaRegistry"],
         ["Client.Hosting"] = ["Client"],
         ["Broker.Hosting"] = ["Client", "Server"],
         ["Aspire.Hosting"] = ["Client", "Testing"],
-        ["Cli"] = ["Client", "Server.Launcher"],
+        ["Cli"] = ["Client", "Client.SchemaRegistry", "Server.Launcher"],
         ["Testing"] = ["Client", "Broker.Hosting"],
         ["Server.Observability"] = [.. ServerLibraries],
         ["Server.Security"] = ["Server.Observability", .. ServerLibraries],
@@ -52,8 +57,18 @@ public class ProjectGraphTests
             "Server.Observability",
             .. ServerLibraries,
         ],
+        ["Server.SchemaRegistry"] =
+        [
+            "Schemas",
+            "Server.KafkaApi",
+            "Server.CoordinatorRuntime",
+            "Server.Cluster",
+            "Server.Security",
+            "Server.Observability",
+        ],
         ["Server.AdminApi"] =
         [
+            "Server.SchemaRegistry",
             "Server.KafkaApi",
             "Server.CoordinatorRuntime",
             "Server.Cluster",
@@ -65,6 +80,7 @@ public class ProjectGraphTests
         ["Server"] =
         [
             "Server.AdminApi",
+            "Server.SchemaRegistry",
             "Server.KafkaApi",
             "Server.CoordinatorRuntime",
             "Server.Cluster",

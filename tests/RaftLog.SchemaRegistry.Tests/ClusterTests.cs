@@ -1,0 +1,60 @@
+using RaftLog.Client;
+using RaftLog.Client.SchemaRegistry;
+using RaftLog.Testing;
+
+namespace RaftLog.SchemaRegistry.Tests;
+
+public class ClusterTests
+{
+    [Fact]
+    public async Task Exactly_one_of_concurrent_incompatible_versions_is_accepted_and_survives_a_failover()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, cancellationToken: Cancel);
+        using var registry = new SchemaRegistryClient(cluster.SchemaRegistryUrl);
+        for (var round = 1; round <= 5; round++)
+        {
+            var responses = await Task.WhenAll(
+                cluster.Brokers.Select(
+                    (broker, i) =>
+                        new Rest(broker.SchemaRegistryUrl).SendAsync(
+                            $"POST /subjects/s{round}/versions",
+                            new { schema = RecordOf($"f{round}_{i}") }
+                        )
+                )
+            );
+            Assert.Equal(["error 409", "error 409", $"id {round} v1"], responses.Select(Rest.Summarize).Order());
+        }
+
+        await cluster[await cluster.LeaderOfAsync("__raftlog_schemas", cancellationToken: Cancel)].CrashAsync();
+
+        Assert.Equal(6, await registry.RegisterAsync("s5", new(SchemaFormat.Avro, RecordOf()), ct: Cancel));
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Validated_records_keep_their_order_through_an_outage_of_the_registry()
+    {
+        using var logs = new RecordingLogs();
+        await using var cluster = await TestCluster.StartAsync(
+            3,
+            new() { LoggerFactory = logs, TopicDefaults = { ["default.replication.factor"] = "1" } },
+            Cancel
+        );
+        await new Rest(cluster[1].SchemaRegistryUrl).RegisterAsync("t-value", Quoted("'bytes'"), "id 1 v1");
+        await cluster.CreateTopicAsync("t", 1, ValidationTests.Validated, Cancel);
+        var leader = await cluster.LeaderOfAsync("t", cancellationToken: Cancel);
+        await using var client = new RaftLogClient(cluster[leader].BootstrapServers);
+        await using var producer = client.CreateProducer<string, byte[]?>();
+        await producer.SendAsync("t", "tombstone", null, ct: Cancel);
+
+        cluster.Isolate(leader);
+        var sends = Enumerable
+            .Range(0, 5)
+            .Select(i => producer.SendAsync("t", "k", [0, 0, 0, 0, 1, .. new byte[600_000]], ct: Cancel).AsTask())
+            .ToList();
+        await Waiting.UntilAsync(() => logs.Lines.Any(static line => line.Event == 6602));
+        cluster.Heal();
+
+        Assert.Equal([1, 2, 3, 4, 5], (await Task.WhenAll(sends)).Select(static sent => sent.Offset));
+    }
+}
