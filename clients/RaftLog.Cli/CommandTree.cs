@@ -11,6 +11,7 @@ using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Queues;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Records;
+using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Cli.Transactions;
 using RaftLog.Cli.Users;
@@ -81,6 +82,7 @@ internal sealed class CommandTree : CliRootCommand
         );
         Add(new Produce());
         Add(new Consume());
+        Add(new SchemaCommand());
         Add(
             new Command("group", "Inspect consumer groups and their lag, and reset offsets.")
             {

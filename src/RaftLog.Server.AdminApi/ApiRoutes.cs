@@ -81,7 +81,7 @@ internal static class ApiRoutes
                 "listRecords",
                 "Reads or searches records",
                 json.RecordPage,
-                RecordBrowser.ListAsync,
+                static async request => await TypedRecords.DecodeAsync(request, await RecordBrowser.ListAsync(request)),
                 RecordQuery.Parameters
             ) with
             {
@@ -150,6 +150,7 @@ internal static class ApiRoutes
                 EventResource.ListAsync,
                 EventResource.Parameters
             ),
+            .. SchemaResource.Routes(json),
             ApiRoute.Get(
                 "explain/partitions/{topic}/{partition}",
                 "explainPartition",

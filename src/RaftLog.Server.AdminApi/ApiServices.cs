@@ -4,6 +4,7 @@ using RaftLog.Server.AdminApi.Management;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
+using RaftLog.Server.SchemaRegistry;
 
 namespace RaftLog.Server.AdminApi;
 
@@ -21,6 +22,8 @@ internal sealed record ApiServices
     public required TransactionCoordinator Transactions { get; init; }
 
     public required SecurityPolicy Security { get; init; }
+
+    public required RegistryService Schemas { get; init; }
 
     public required CallerFactory Callers { get; init; }
 

@@ -80,7 +80,7 @@ internal sealed class GroupConsumption(
         var partition = new TopicPartition(batch.Topic, batch.Partition);
         var printed = 0;
         while (printed < batch.Count && !printer.IsLimitReached && end?.Reach(partition, batch[printed].Offset) != true)
-            printer.Print(batch[printed++]);
+            await printer.PrintAsync(batch[printed++]);
         run.Output.Flush();
         for (var i = 0; i < printed; i++)
             consumer.Acknowledge(batch[i]);

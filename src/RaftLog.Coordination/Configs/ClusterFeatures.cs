@@ -112,6 +112,9 @@ public static class ClusterFeatures
     /// </summary>
     public const int TieringLevel = 6;
 
+    /// <summary>The first format level with the schema registry and schema id validation (ADR 0036).</summary>
+    public const int SchemasLevel = 6;
+
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
     [

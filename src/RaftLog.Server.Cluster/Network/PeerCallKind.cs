@@ -133,4 +133,10 @@ internal enum PeerCallKind : byte
 
     /// <summary>Uploads a broker's partitions now, or starts a restore. Earlier releases reject this call.</summary>
     Backup = 72,
+
+    /// <summary>
+    /// To the schema registry's leader: execute a REST request. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.SchemasLevel"/>.
+    /// </summary>
+    SchemaRegistryRequest = 80,
 }

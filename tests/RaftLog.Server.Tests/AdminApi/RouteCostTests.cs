@@ -46,6 +46,7 @@ public sealed class RouteCostTests
         await using var cluster = new SharedCluster();
         await cluster.InitializeAsync();
         await cluster.CreateAsync("t");
+        await cluster.RegisterAsync("s", $$"""{"type":"int","doc":"{{new string('x', 1_000_000)}}"}""");
         await cluster.CommitAsync("g", "t", 0);
         await cluster.ProduceAsync("t", 0, Batches.Of(new string('x', 500_000)));
         await cluster.InitProducerAsync("x");
@@ -90,6 +91,7 @@ public sealed class RouteCostTests
                 {
                     "{topic}" => "t",
                     "{group}" => "g",
+                    "{subject}" => "s",
                     "{partition}" => "0",
                     "{user}" => "u",
                     "{transactionalId}" => "x",

@@ -13,6 +13,8 @@ import '../pages/reassignments/list';
 import '../pages/security/acls';
 import '../pages/security/quotas';
 import '../pages/security/users';
+import '../pages/schemas/list';
+import '../pages/schemas/subject';
 import '../pages/topics/list';
 import '../pages/topics/topic';
 import '../pages/transactions';
@@ -31,6 +33,7 @@ export interface Section {
 export const sections: readonly Section[] = [
     { name: 'overview', title: 'Overview', key: 'o' },
     { name: 'topics', title: 'Topics', key: 't' },
+    { name: 'schemas', title: 'Schemas', key: 'm' },
     { name: 'groups', title: 'Groups', key: 'g' },
     { name: 'transactions', title: 'Transactions', key: 'x' },
     { name: 'brokers', title: 'Brokers', key: 'b' },
@@ -50,6 +53,8 @@ export function pageAt([section = 'overview', name, tab = '']: readonly string[]
             return html`<rl-overview .cluster=${cluster}></rl-overview>`;
         case 'topics':
             return name ? keyed(name, html`<rl-topic .name=${name} .tab=${tab}></rl-topic>`) : html`<rl-topics></rl-topics>`;
+        case 'schemas':
+            return name ? keyed(name, html`<rl-subject .name=${name}></rl-subject>`) : html`<rl-subjects></rl-subjects>`;
         case 'groups':
             return name ? keyed(name, html`<rl-group .name=${name}></rl-group>`) : html`<rl-groups></rl-groups>`;
         case 'brokers':

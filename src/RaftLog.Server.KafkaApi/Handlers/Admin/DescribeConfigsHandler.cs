@@ -14,11 +14,17 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// flexible. Divergences from Kafka: broker loggers and client metrics have no configs, and a request describes at most
 /// 1,000 groups.
 /// </remarks>
-internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
-    : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
+internal sealed class DescribeConfigsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    string? registryUrl = null
+) : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
     /// <summary>Bounds the response, because every group id has configs, even if no such group exists.</summary>
     private const int GroupsMax = 1000;
+
+    /// <summary>The read-only broker config by which tools find the schema registry.</summary>
+    internal const string RegistryUrlConfig = "raftlog.schema.registry.url";
 
     private readonly ConfigDescriber _describer = new(cluster.Configs);
 
@@ -49,6 +55,7 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
                         )
                     )
                     : Failed(requested, rejection);
+            AddRegistryUrl(requested, row);
             context.RecordError(row.ErrorCode);
             response.Results.Add(row);
         }
@@ -67,6 +74,35 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
         foreach (var requested in request.Resources)
             response.Results.Add(Failed(requested, error));
         return response;
+    }
+
+    /// <summary>The URL is not a static config, because its port is known only after binding.</summary>
+    private void AddRegistryUrl(
+        DescribeConfigsRequest.DescribeConfigsResource requested,
+        DescribeConfigsResponse.DescribeConfigsResult row
+    )
+    {
+        if (
+            registryUrl is null
+            || row
+                is not {
+                    ErrorCode: ErrorCode.None,
+                    ResourceType: (sbyte)ConfigResourceType.Broker,
+                    ResourceName: not ""
+                }
+            || (requested.ConfigurationKeys is [_, ..] names && !names.Contains(RegistryUrlConfig))
+        )
+            return;
+        row.Configs.Add(
+            new()
+            {
+                Name = RegistryUrlConfig,
+                Value = registryUrl,
+                ReadOnly = true,
+                ConfigSource = (sbyte)ConfigSource.StaticBroker,
+                ConfigType = (sbyte)ConfigType.String,
+            }
+        );
     }
 
     private static ConfigResource ResourceOf(DescribeConfigsRequest.DescribeConfigsResource requested) =>
