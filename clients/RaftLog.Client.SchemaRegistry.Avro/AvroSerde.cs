@@ -92,7 +92,8 @@ public sealed class AvroSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, IAsyncR
         var bytes = payload.ToArray();
         return reader.WriterSchema.Tag == Schema.Type.Bytes && bytes is T raw
             ? raw
-            : (T)reader.Read<object?>(null, new BinaryDecoder(new MemoryStream(bytes)))!; // Avro's null is returned as null.
+            // Avro's null is returned as null.
+            : (T)reader.Read<object?>(null, new BinaryDecoder(new MemoryStream(bytes)))!;
     }
 
     private static Schema SchemaOfType() =>

@@ -1,7 +1,6 @@
+using RaftLog.Cli.Backups;
 using RaftLog.Cli.Clusters.Balancing;
 using RaftLog.Cli.Clusters.Maintenance;
-
-using RaftLog.Cli.Backups;
 
 namespace RaftLog.Cli.Clusters;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Cli.Clusters;
 

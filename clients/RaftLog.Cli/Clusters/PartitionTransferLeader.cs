@@ -1,3 +1,5 @@
+using RaftLog.Server.Cluster.Balancing;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog partition transfer-leader</c></summary>

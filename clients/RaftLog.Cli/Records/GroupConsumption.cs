@@ -28,7 +28,7 @@ internal sealed class GroupConsumption(
         try
         {
             while (!printer.IsLimitReached && await WaitForBatchAsync(next = batches.MoveNextAsync().AsTask()))
-                Print(batches.Current);
+                await PrintAsync(batches.Current);
         }
         finally
         {
@@ -75,7 +75,7 @@ internal sealed class GroupConsumption(
     }
 
     /// <summary>Acknowledges records only after flushing them, so none is lost if the output fails.</summary>
-    private void Print(ConsumedBatch<byte[], byte[]> batch)
+    private async Task PrintAsync(ConsumedBatch<byte[], byte[]> batch)
     {
         var partition = new TopicPartition(batch.Topic, batch.Partition);
         var printed = 0;

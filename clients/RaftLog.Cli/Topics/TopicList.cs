@@ -1,7 +1,6 @@
 using RaftLog.Cli.Status;
-using RaftLog.Server.AdminApi.Status;
-
 using RaftLog.Client.Consuming;
+using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Topics;
 
@@ -52,8 +51,8 @@ internal sealed class TopicList : Verb
             run.Has(_regex)
                 ? "No topic matches --regex."
                 : run.WithConnectionFlags(
-                "There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"
-            )
+                    "There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"
+                )
         );
     }
 

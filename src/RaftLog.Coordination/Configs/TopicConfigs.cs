@@ -112,9 +112,16 @@ public static class TopicConfigs
 
     /// <summary>All topic configs.</summary>
     public static ConfigRegistry Registry { get; } =
-        new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. ShareConfigs.OfTopics(),
+        new([
+            .. Retention(),
+            .. Segments(),
+            .. Messages(),
+            .. Compaction(),
+            .. Replication(),
+            .. ShareConfigs.OfTopics(),
             .. TieredStorage(),
-            .. CompatibilityOnly(),]);
+            .. CompatibilityOnly(),
+        ]);
 
     private static ConfigDefinition[] Retention() =>
         [

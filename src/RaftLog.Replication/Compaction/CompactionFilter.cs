@@ -131,9 +131,14 @@ internal sealed class CompactionFilter : IRecordSelector
             return EntryAction.Keep;
 
         // A compaction order is stored after the range that it covers, so any order inside the range being compacted is
-        // obsolete. So are share commands and object catalogs, because the leader repeats both states before each order.
+        // obsolete. So are share commands and object catalogs, because the leader repeats both states before each
+        // order.
         if (entry.Kind != EntryKind.Data)
-            return CompactionOrder.IsCompactionOrder(payload) || payload is [ShareCommand.Type or RemoteCatalog.CommandType, ..] ? EntryAction.Drop : EntryAction.Keep;
+            return
+                CompactionOrder.IsCompactionOrder(payload)
+                || payload is [ShareCommand.Type or RemoteCatalog.CommandType, ..]
+                ? EntryAction.Drop
+                : EntryAction.Keep;
 
         var header = new RecordBatchHeader(payload);
         var action = header.IsControl ? FilterMarker(header) : FilterRecords(payload, out replacement);

@@ -215,7 +215,11 @@ internal sealed class PartitionCompaction : IDeferred
     private sealed class CompactionCommand(PartitionCompaction compaction) : ReplicatedCommand
     {
         protected internal override Payload? Decide(long nowMs) =>
-            compaction.Decide(nowMs) is { } order && compaction.Partition.Shares.TryCheckpoint() && compaction.Partition.Tiering.TryRepeatCatalog(nowMs) ? compaction._services.Payloads.Copy(order.ToBytes()) : null;
+            compaction.Decide(nowMs) is { } order
+            && compaction.Partition.Shares.TryCheckpoint()
+            && compaction.Partition.Tiering.TryRepeatCatalog(nowMs)
+                ? compaction._services.Payloads.Copy(order.ToBytes())
+                : null;
 
         /// <summary>Ignores the outcome, because the next check decides again.</summary>
         protected internal override void Completed(CommandOutcome outcome) { }

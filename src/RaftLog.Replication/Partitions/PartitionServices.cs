@@ -1,5 +1,4 @@
 using RaftLog.Replication.Partitions.Delivery;
-
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Replication.Partitions;

@@ -127,13 +127,21 @@ internal sealed partial class PartitionState : IReplicatedState
     }
 
     /// <inheritdoc/>
-    public long SnapshotBytes => Producers.SnapshotBytes + Transactions.Aborted.SnapshotBytes + Compaction.Last.Length + Shares.SnapshotBytes + Remote.CommandBytes;
+    public long SnapshotBytes =>
+        Producers.SnapshotBytes
+        + Transactions.Aborted.SnapshotBytes
+        + Compaction.Last.Length
+        + Shares.SnapshotBytes
+        + Remote.CommandBytes;
 
     /// <inheritdoc/>
     public void WriteSnapshot(IBufferWriter<byte> output)
     {
         var span = output.GetSpan(9);
-        span[0] = Producers.HasTransactions || !Compaction.Last.IsEmpty || Shares.IsUsed || Remote.CommandBytes > 0 ? SnapshotVersionWithSections : SnapshotVersion;
+        span[0] =
+            Producers.HasTransactions || !Compaction.Last.IsEmpty || Shares.IsUsed || Remote.CommandBytes > 0
+                ? SnapshotVersionWithSections
+                : SnapshotVersion;
         BinaryPrimitives.WriteInt64LittleEndian(span[1..], _appendedStart.Value);
         output.Advance(9);
         Producers.WriteTo(output);

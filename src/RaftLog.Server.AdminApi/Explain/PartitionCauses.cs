@@ -25,8 +25,12 @@ internal static class PartitionCauses
             cause is { Code: ProblemCodes.DiskFull, Severity: Severity.Error }
         );
         if (partition.Leader is null)
-            return [.. fullDisks,
-                TieringCauses.OfRestore(partition) ??NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying.Except(fullDisks),];
+            return
+            [
+                .. fullDisks,
+                TieringCauses.OfRestore(partition) ?? NoLeaderCause.Of(partition, underlying.Count > 0),
+                .. underlying.Except(fullDisks),
+            ];
         if (partition.LeaderState is not { } led)
             return underlying;
         List<Cause> causes =

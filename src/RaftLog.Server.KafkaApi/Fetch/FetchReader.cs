@@ -102,7 +102,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         var read =
             target.AllowsFollower ? partition.ReadInAnyRole(from, limit, atLeastOne, onlyStable, readsDisk)
             : readsDisk ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
-                : partition.Read(from, limit, atLeastOne, onlyStable);
+            : partition.Read(from, limit, atLeastOne, onlyStable);
         if (read.Status == ReadStatus.Remote && Operation is not null && !isAlmostFull && (limit > 0 || atLeastOne))
         {
             if (Operation.RemoteReads.TryRead(target, partition, limit, atLeastOne, onlyStable) is not { } arrived)

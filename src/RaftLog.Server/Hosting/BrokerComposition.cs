@@ -91,8 +91,16 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
-        var (connections, handlers) = CreateConnections(node, member,
-            coordinators, _groups, _transactions, shares, metrics, loggers);
+        var (connections, handlers) = CreateConnections(
+            node,
+            member,
+            coordinators,
+            _groups,
+            _transactions,
+            shares,
+            metrics,
+            loggers
+        );
         _connections = connections;
         metrics.Resources.WatchMemory(
             "requests",

@@ -64,7 +64,7 @@ internal sealed class StoreProxy : IDisposable
                 isObject = buffer.AsSpan().StartsWith("HTTP/1.1 206"u8);
             if (isObject && Current == Fault.Corrupt && Random.Shared.Next(2) == 0)
                 buffer[length - 1] ^= 1;
-            
+
             // Send a listing later than its headers. A broker that waits for it on a socket thread deadlocks.
             var headBytes = Math.Max(0, buffer.AsSpan(0, length).IndexOf("<ListBucketResult"u8));
             await to.WriteAsync(buffer.AsMemory(0, headBytes));

@@ -52,7 +52,15 @@ public class ConfigDefinitionTests
 
         Assert.Equal(
             KafkaTopicConfigs
-                .Concat(["raftlog.durability", "raftlog.share.scheduling.enable", "raftlog.key.schema.validation", "raftlog.value.schema.validation"]).Order(StringComparer.Ordinal), names);
+                .Concat([
+                    "raftlog.durability",
+                    "raftlog.share.scheduling.enable",
+                    "raftlog.key.schema.validation",
+                    "raftlog.value.schema.validation",
+                ])
+                .Order(StringComparer.Ordinal),
+            names
+        );
     }
 
     [Fact]

@@ -75,7 +75,8 @@ internal sealed class ShareWorkload
     internal void RequireEnded(Node leader, int partition)
     {
         foreach (var ledger in _ledgers.Where(ledger => ledger.Partition == partition))
-            ledger.RequireEnded(leader.Partitions[partition], ProgressOf(leader, ledger)!.StartOffset); // Drain has seen the progress.
+            // Drain has seen the progress.
+            ledger.RequireEnded(leader.Partitions[partition], ProgressOf(leader, ledger)!.StartOffset);
     }
 
     private static ShareProgress? ProgressOf(Node node, ShareLedger ledger) =>

@@ -33,7 +33,7 @@ export interface Section {
 export const sections: readonly Section[] = [
     { name: 'overview', title: 'Overview', key: 'o' },
     { name: 'topics', title: 'Topics', key: 't' },
-    { name: 'schemas', title: 'Schemas', key: 'm' },
+    { name: 'schemas', title: 'Schemas', key: 's' },
     { name: 'groups', title: 'Groups', key: 'g' },
     { name: 'transactions', title: 'Transactions', key: 'x' },
     { name: 'brokers', title: 'Brokers', key: 'b' },
