@@ -96,7 +96,7 @@ public sealed class ClientTests
         Assert.Equal(
             [
                 "RaftLog:BootstrapServer: unknown key. Did you mean BootstrapServers?",
-                "RaftLog:Colour: unknown key. Valid keys: ClientId, ConnectTimeout, ConnectionIdleMax, TcpKeepAlive, RequestTimeout, CallTimeout, RetryBackoff, RetryBackoffMax, MetadataAgeMax, MemoryBytesMax, BootstrapServers, Tls, Sasl.",
+                "RaftLog:Colour: unknown key. Valid keys: ClientId, ClientRack, ConnectTimeout, ConnectionIdleMax, TcpKeepAlive, RequestTimeout, CallTimeout, RetryBackoff, RetryBackoffMax, MetadataAgeMax, MemoryBytesMax, BootstrapServers, Tls, Sasl.",
                 "RaftLog:RequestTimeout: '30' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30.",
                 "RaftLog:Sasl:Mechanism: 'Scram' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.",
                 "RaftLog:Tls:Enabled: 'yes' is neither true nor false.",

@@ -67,6 +67,7 @@ public partial class MetricsReferenceTests
         metrics.Resources.SetMemoryBudget(1);
         metrics.Resources.WatchOutOfFiles(static () => 0);
         metrics.Resources.WatchDiskReserve(static () => 0);
+        metrics.Resources.WatchWal(static () => 0);
         return ValuesOf(metrics.Registry, "_families")
             .SelectMany(static family => ValuesOf(family, "_collectors"))
             .Cast<Collector>()
