@@ -18,6 +18,7 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     private readonly List<RaftReplica> _groups = [];
     private RaftReplica[] _ticked = [];
     private int _skippedTicks;
+    private volatile RaftReplica? _metadata;
 
     /// <summary>True if so many groups are awake that idle groups should quiesce without delay.</summary>
     internal bool IsCrowded => Count > options.AwakeGroupsPerTick;
@@ -48,6 +49,8 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
         {
             if (isAwake == replica.AwakeSlot >= 0)
                 return;
+            if (replica.Id == RaftGroupId.ClusterMetadata && (isAwake || _metadata == replica))
+                _metadata = isAwake ? replica : null;
             if (isAwake)
                 Add(replica);
             else
@@ -73,7 +76,12 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     internal void Tick()
     {
         if (++_skippedTicks < TickStride)
+        {
+            // Every partition may depend on the controller, so its failover is never slowed.
+            _metadata?.Tick();
             return;
+        }
+
         _skippedTicks = 0;
         var count = CopyTo(ref _ticked);
         for (var first = 0; first < count; first += TicksPerSendBatch)

@@ -264,7 +264,6 @@ internal sealed class PeerLivenessMonitor
 
     private void Notify(List<Wake>? wakes, List<NodeId>? lost, bool changed)
     {
-        using var batch = SendBatch.Begin();
         if (wakes is not null)
         {
             foreach (var (group, quiesceEpoch, cause) in wakes)
