@@ -90,7 +90,7 @@ internal sealed class Faults(
             case FaultKind.SlowDisk:
                 node.SlowUntil = world.Now + World.Ms(100 + world.Random.Next(5000));
                 return true;
-            case FaultKind.BitRot when swarm.WalBytes > 0 && world.Random.Chance(0.3):
+            case FaultKind.BitRot when swarm.CorruptsWal:
                 return CorruptWal(node);
             case FaultKind.BitRot:
                 var isUnreadable = world.Random.Chance(0.4);

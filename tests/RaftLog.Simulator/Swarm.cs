@@ -138,6 +138,11 @@ internal sealed class Swarm
     /// <summary>The capacity of each node's write-ahead log; 0 for none.</summary>
     internal int WalBytes { get; }
 
+    /// <summary>
+    /// True if bit rot strikes the WAL instead of the segments, where it would use up all spare replicas.
+    /// </summary>
+    internal bool CorruptsWal => WalBytes >= 32 << 10;
+
     internal int Nodes { get; }
 
     internal int Groups { get; }
