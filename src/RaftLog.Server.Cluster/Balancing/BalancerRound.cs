@@ -47,9 +47,12 @@ internal sealed class BalancerRound(
                 BalancerStatus.Blocked,
                 "At least half of the brokers are down. Start them, or drain the lost brokers."
             );
-        if (Lost.Any(id => _partitions.Exists(each => each.Partition.HasReplicaOn(new(id)))))
-            return PlanRepair();
-        return FindObstacle() is { } obstacle ? Idle(BalancerStatus.Waiting, obstacle) : PlanBalance();
+        if (!_partitions.Exists(each => NeedsRepair(each.Partition)))
+            return PlanBalance();
+
+        // A blocked repair keeps its status, because it needs an operator. The other partitions need not wait.
+        var (status, repairs) = PlanRepair();
+        return (status, status.State == BalancerStatus.Blocked ? PlanBalance().Reassignments : repairs);
     }
 
     /// <summary>Returns a lost metadata voter and its successor, preferably from a rack without a voter.</summary>
@@ -76,11 +79,12 @@ internal sealed class BalancerRound(
 
     private (BalancerStatus, List<PlannedReassignment>) PlanRepair()
     {
-        // A reassignment that waits for a dead broker copies nothing, and must not use up the limit.
+        // Only repairs use up the limit, so that they never wait for balancing.
         var active = _partitions.Count(each =>
-            each.Partition.HasTarget
-            && HasHealthyMajority(each.Partition)
-            && each.Partition.Target.Except(each.Partition.State.Voters).All(image.IsReplicaLive)
+            IsCopying(each.Partition)
+            && Lost.Any(id =>
+                each.Partition.HasReplicaOn(new(id)) && each.Partition.Target.All(replica => replica.Node.Value != id)
+            )
         );
         var room = Math.Max(0, reassignmentsMax - active);
         var placement = NewPlacement(room, HasHealthyMajority);
@@ -95,7 +99,7 @@ internal sealed class BalancerRound(
             return (new(BalancerStatus.Repairing, $"Recreating the replicas of {brokers}."), planned);
 
         var (topic, stuck) = _partitions
-            .Where(each => Lost.Any(id => each.Partition.HasReplicaOn(new(id))))
+            .Where(each => NeedsRepair(each.Partition))
             .MinBy(static each => each.Topic.IsInternal);
         var reason = HasHealthyMajority(stuck)
             ? $"no other broker can take {topic.Name}-{stuck.Index}. Add a broker, or free disk space"
@@ -130,23 +134,50 @@ internal sealed class BalancerRound(
         if (!IsSettled)
             return "A broker or the controller has just changed.";
         var (topic, partition) = _partitions.Find(each =>
-            !each.Partition.HasTarget && !IsFullyReplicated(each.Partition)
+            !each.Partition.HasTarget && !NeedsRepair(each.Partition) && !IsFullyReplicated(each.Partition)
         );
         return topic is null ? null : $"Partition {topic.Name}-{partition.Index} is not fully replicated.";
     }
 
-    private (BalancerStatus, List<PlannedReassignment>) PlanBalance()
+    /// <summary>
+    /// Moves replicas off disks that are filling up. This cannot wait for a healthy cluster, because a full disk
+    /// itself shrinks ISRs and stalls reassignments.
+    /// </summary>
+    private List<PlannedReassignment> PlanDiskRelief()
     {
+        if (!IsSettled || _partitions.Exists(each => IsCopying(each.Partition)))
+            return [];
+        var inMaintenance = image.BrokerInMaintenance();
+        var absent = image
+            .Brokers.Keys.Except(Lost)
+            .Where(id => id == inMaintenance.Value || !loads.ContainsKey(id))
+            .ToList();
+        var placement = NewPlacement(reassignmentsMax, partition =>
+            HasHealthyMajority(partition) && !absent.Exists(id => partition.HasReplicaOn(new(id)))
+        );
+        placement.RelieveDisks();
+        return [.. placement.Reassignments];
+    }
+
+    private (BalancerStatus Status, List<PlannedReassignment> Reassignments) PlanBalance()
+    {
+        if (PlanDiskRelief() is [_, ..] relief)
+            return (new(BalancerStatus.Balancing, "Moving replicas off disks that are filling up."), relief);
+        if (FindObstacle() is { } obstacle)
+            return Idle(BalancerStatus.Waiting, obstacle);
+
         // Plan in batches, because sizes and free space are unreliable while replicas are being copied.
-        if (_partitions.Count(static each => each.Partition.HasTarget) is > 0 and var ongoing)
+        var ongoing = _partitions.Count(each =>
+            NeedsRepair(each.Partition) ? IsCopying(each.Partition) : each.Partition.HasTarget
+        );
+        if (ongoing > 0)
             return Idle(
                 BalancerStatus.Balancing,
                 $"Waiting for {DisplayFormat.Count(ongoing, "reassignment")} to complete."
             );
-        var placement = NewPlacement(reassignmentsMax, static _ => true);
+        var placement = NewPlacement(reassignmentsMax, partition => !NeedsRepair(partition));
         (Action Plan, string Detail, int Limit)[] goals =
         [
-            (placement.RelieveDisks, "Moving replicas off disks that are filling up.", reassignmentsMax),
             (placement.SpreadRacks, "Spreading replicas over racks.", reassignmentsMax),
             (placement.BalanceReplicas, "Evening out replica counts.", reassignmentsMax),
             (placement.BalanceDisks, "Evening out disk usage.", reassignmentsMax),
@@ -204,6 +235,18 @@ internal sealed class BalancerRound(
         loads.ContainsKey(broker.Id.Value)
         && !image.IsExcludedFromBalancing(broker.Id)
         && broker.Id != image.BrokerInMaintenance();
+
+    private bool NeedsRepair(PartitionImage partition) => Lost.Any(id => partition.HasReplicaOn(new(id)));
+
+    /// <summary>True during a reassignment, unless it waits for a majority, a dead broker or a full disk.</summary>
+    private bool IsCopying(PartitionImage partition) =>
+        partition.HasTarget
+        && HasHealthyMajority(partition)
+        && partition
+            .Target.Except(partition.State.Voters)
+            .All(replica =>
+                image.IsReplicaLive(replica) && loads.GetValueOrDefault(replica.Node.Value) is not { FreeBytes: 0 }
+            );
 
     private bool HasHealthyMajority(PartitionImage partition) =>
         HealthyVoters(partition) > partition.State.Voters.Length / 2;

@@ -28,6 +28,9 @@ internal sealed class BalancerModel
 
     internal HashSet<int> Overdue { get; } = [];
 
+    /// <summary>The running brokers whose replicas are not in the ISR.</summary>
+    internal HashSet<int> Lagging { get; } = [];
+
     internal IEnumerable<PartitionImage> Partitions =>
         Machine.Image.TopicsByName.Values.SelectMany(static topic => topic.Partitions);
 
@@ -161,7 +164,7 @@ internal sealed class BalancerModel
     /// <summary>
     /// Lets each partition with a majority elect a leader, and complete a reassignment to live brokers.
     /// </summary>
-    private void Report()
+    internal void Report()
     {
         foreach (var group in _sizes.Keys)
         {
@@ -176,7 +179,11 @@ internal sealed class BalancerModel
                     : state.Voters;
             ImmutableArray<NodeId> inSync =
             [
-                .. voters.Copies().Where(image.IsReplicaLive).Select(static voter => voter.Node),
+                .. voters
+                    .Copies()
+                    .Where(image.IsReplicaLive)
+                    .Select(static voter => voter.Node)
+                    .Where(node => !Lagging.Contains(node.Value)),
             ];
             if (state.IsReported && voters == state.Voters && inSync.SequenceEqual(state.InSync))
                 continue;

@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Server.Tests.Cluster;
@@ -140,6 +141,77 @@ public sealed class BalancerTests
 
         Assert.Equal(BalancerStatus.Constrained, model.Converge());
         Assert.Equal([80, 120, 0], model.Bytes);
+    }
+
+    [Fact]
+    public void A_blocked_repair_stays_visible_while_the_other_partitions_are_balanced()
+    {
+        var model = OnFirstThree("-----");
+        model.AddTopic(1, 1, 5);
+        model.Stop(5);
+
+        Assert.Equal(BalancerModel.ReassignmentsMax, model.Step().Started);
+        Assert.Equal(BalancerStatus.Blocked, model.Step().Status.State);
+        model.Report();
+
+        Assert.Equal(BalancerStatus.Blocked, model.Converge());
+        Assert.Equal([9, 9, 9, 9, 1], model.Counts);
+    }
+
+    [Fact]
+    public void A_repair_does_not_wait_for_other_reassignments()
+    {
+        var model = OnFirstThree("-----");
+        model.AddTopic(1, 1, 1, 2, 5);
+        model.Stop(5);
+        model.Run(
+            model.Machine.DecideReassign(
+                [.. Enumerable.Range(0, 12).Select(static index => new PartitionReassignment("t0", index, [1, 2, 4]))],
+                false
+            )
+        );
+
+        Assert.Equal(1, model.Step().Started);
+    }
+
+    [Fact]
+    public void A_full_disk_is_relieved_although_its_replicas_have_left_the_ISR()
+    {
+        var model = new BalancerModel("----") { Capacities = { [3] = 100 }, Lagging = { 3 } };
+        model.AddTopic(10, 10, 1, 2, 3);
+
+        model.Converge();
+
+        Assert.Equal([100, 100, 80, 20], model.Bytes);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_full_disk_is_relieved_without_touching_the_partitions_of_an_absent_broker(bool isInMaintenance)
+    {
+        var model = new BalancerModel("-----") { Capacities = { [3] = 100 } };
+        model.AddTopic(5, 10, 1, 2, 3);
+        model.AddTopic(1, 50, 1, 5, 3);
+        if (isInMaintenance)
+            model.SwitchOn(5, OperationsConfigs.MaintenanceMode);
+        else
+            model.Stop(5, isOverdue: false);
+
+        Assert.Equal(BalancerStatus.Waiting, model.Converge());
+        Assert.Equal([100, 50, 80, 20, 50], model.Bytes);
+    }
+
+    [Fact]
+    public void Reassignments_to_a_disk_that_then_fills_up_are_taken_back()
+    {
+        var model = OnFirstThree("----");
+        model.Step();
+        model.Capacities[4] = 0;
+
+        Assert.Equal(BalancerModel.ReassignmentsMax, model.Step().Started);
+        model.Report();
+        Assert.Equal([12, 12, 12, 0], model.Counts);
     }
 
     [Fact]
