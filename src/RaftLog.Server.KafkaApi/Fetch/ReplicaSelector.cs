@@ -23,7 +23,8 @@ internal sealed class ReplicaSelector(IClusterMetadata cluster, TimeProvider tim
         // Without a controller the ISR in the metadata is frozen, so a lagging follower would keep its consumers.
         if (cluster.IsStale || string.IsNullOrEmpty(cluster.Configs.BrokerConfig(image, _selectorClass).Value))
             return;
-        var isLocalRack = ServesRack(image, cluster.SelfId, client, rack);
+        var inMaintenance = image.BrokerInMaintenance();
+        var isLocalRack = cluster.SelfId != inMaintenance && ServesRack(image, cluster.SelfId, client, rack);
         foreach (var target in targets)
         {
             if (target.Partition is not { } replica || !image.TryGetPartition(replica.Id, out var partition))
@@ -41,7 +42,8 @@ internal sealed class ReplicaSelector(IClusterMetadata cluster, TimeProvider tim
             foreach (var follower in partition.Replicas)
             {
                 if (
-                    !ServesRack(image, follower, client, rack)
+                    follower == inMaintenance
+                    || !ServesRack(image, follower, client, rack)
                     || !report.InSync.Contains(follower)
                     || !PartitionView.IsInSync(image, partition, follower)
                 )

@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.TestKit.Brokers;
@@ -95,6 +96,43 @@ public sealed class FollowerFetchTests
         await using var cluster = await StartAsync(brokers: 3, isUpgrading: true);
 
         Assert.Equal(["a"], (await FetchAsync(cluster, 1, "r3", 0)).Values());
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_follower_in_maintenance_mode_sheds_the_consumers_of_an_idle_session()
+    {
+        await using var cluster = await StartAsync(brokers: 3);
+        using var client = await RawClient.ConnectAsync(cluster[2].KafkaEndpoints[0]);
+        var request = Batches.Fetch("t", 0, 1, 0);
+        (request.RackId, request.SessionEpoch) = ("r2", 0);
+        request.SessionId = (await NextAsync()).SessionId;
+        request.Topics.Clear();
+        Assert.Empty((await NextAsync()).Responses);
+
+        await cluster.DecideAsync(static machine =>
+            machine.DecideIncrementalAlterConfigs(
+                [
+                    new(
+                        new(ConfigResourceType.Broker, "2"),
+                        [new(ConfigOperation.Set, OperationsConfigs.MaintenanceMode, "true")]
+                    ),
+                ],
+                validateOnly: false
+            )
+        );
+
+        await TestCluster.EventuallyAsync(async () =>
+            (await NextAsync()).Responses is [{ Partitions: [{ ErrorCode: ErrorCode.NotLeaderOrFollower }] }]
+        );
+        await ServesAsync(cluster, 1, "r2");
+
+        async Task<FetchResponse> NextAsync()
+        {
+            var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 12);
+            request.SessionEpoch++;
+            return response;
+        }
     }
 
     private static async Task<TestCluster> StartAsync(int brokers, bool isUpgrading = false)
