@@ -119,8 +119,8 @@ internal sealed class FetchTarget(FetchQuery query)
             && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset)
         );
 
-    /// <summary>True if the leader has nothing to return for this query until the partition changes.</summary>
-    internal bool IsCaughtUp => Status.CanServe && !HasChanges && Query.FetchOffset == Status.HighWatermark.Value;
+    /// <summary>True if the replica has nothing to return for this query until the partition changes.</summary>
+    internal bool IsCaughtUp => HasOffsets && !HasChanges && Query.FetchOffset == Status.HighWatermark.Value;
 
     /// <summary>Set when a response includes records for this partition; cleared when the session rotates.</summary>
     internal bool WasServed { get; set; }
