@@ -17,6 +17,8 @@ internal sealed class FollowerRules(ReplicaState state)
     private Term _liftedTerm;
     private long _liftedSequence;
 
+    public bool WantsCommits { get; set; }
+
     public void OnAppend(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         if (state.Installing is not null || !IsWellFormed(message, entries))
@@ -110,6 +112,7 @@ internal sealed class FollowerRules(ReplicaState state)
         state.Send(
             Acknowledged(state.To(state.Leader, RaftMessageKind.AppendEntriesResponse)) with
             {
+                Urgent = WantsCommits,
                 Sequence = state.LastSequence,
             }
         );

@@ -160,6 +160,8 @@ internal sealed class LeaderRules
             return;
         if (message.Rejected)
             OnRejection(message, peer);
+        else
+            peer.WantsCommits = message.Urgent;
     }
 
     /// <summary>Appends a no-op for a follower that is waiting for a commit and already has the whole log.</summary>
@@ -439,7 +441,7 @@ internal sealed class LeaderRules
 
         // No entries are left to carry the new commit index, so send it now instead of with the next proposal.
         if (
-            _state.Options.AnnounceCommits
+            (_state.Options.AnnounceCommits || peer.WantsCommits)
             && !sent
             && peer.Next > _state.Log.LastIndex
             && peer.SentCommit < _state.CommitIndex

@@ -52,6 +52,9 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// <summary>The highest commit index sent to the member.</summary>
     public LogIndex SentCommit { get; set; }
 
+    /// <summary>The follower's <see cref="RaftNode.WantsCommits"/>, as of its last acknowledgement.</summary>
+    public bool WantsCommits { get; set; }
+
     /// <summary>The highest <see cref="RaftMessage.Sequence"/> that the member has responded to in this term.</summary>
     public long AckedSequence { get; private set; }
 

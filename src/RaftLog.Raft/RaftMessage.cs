@@ -124,7 +124,8 @@ public readonly record struct RaftMessage
     /// transfer or, if no transfer is in progress, requests a new entry. In a rejected vote or pre-vote, the sender is
     /// refilling and in fact grants the vote. That vote counts as <see cref="VoterState.Refilling"/>, or as
     /// <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/> is not set. In a vote or pre-vote granted
-    /// by a suspect replica, the flag means that the sender is not <see cref="VoterState.Outdated"/>.
+    /// by a suspect replica, the flag means that the sender is not <see cref="VoterState.Outdated"/>. In an
+    /// accepted AppendEntriesResponse, it is the sender's <see cref="RaftNode.WantsCommits"/>.
     /// </summary>
     public bool Urgent { get; init; }
 

@@ -142,6 +142,13 @@ public sealed class RaftNode
         set => _leader.LearnerBytesPerTick = value;
     }
 
+    /// <summary>True if this follower asks for <see cref="RaftOptions.AnnounceCommits"/> for itself.</summary>
+    public bool WantsCommits
+    {
+        get => _follower.WantsCommits;
+        set => _follower.WantsCommits = value;
+    }
+
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
     public bool IsTransferring => _leader.IsTransferring && IsLeader;
 

@@ -197,6 +197,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     {
         end = onlyStable ? status.LastStableOffset : status.HighWatermark;
         var check = Check(status, from);
+        if (AllowsFollower)
+            partition.Replica.Consumers.RecordRead();
         read = new PartitionRead(check, status, null);
         return check == ReadStatus.Ok && from < end;
     }

@@ -70,6 +70,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Divergence = new DivergedLogGuard(this, services.Logger);
         CompactionTracker = new ReplicaCompactionTracker(this);
         Backlog = new WriteBacklog(this, services);
+        Consumers = new FollowerConsumers(this);
         Store.Attach(this);
     }
 
@@ -88,6 +89,8 @@ internal sealed partial class RaftReplica : ILogObserver
     internal RaftMembers Members { get; }
 
     internal LeadershipHandover Handover { get; }
+
+    internal FollowerConsumers Consumers { get; }
 
     /// <summary>Starts elections before the election timeout.</summary>
     internal EarlyCampaigns Campaigns { get; }
@@ -336,6 +339,8 @@ internal sealed partial class RaftReplica : ILogObserver
     /// </summary>
     internal void RunRound(ReplicaOperation? operation)
     {
+        Consumers.RoundBegan();
+
         // If an operation throws, loop again to abandon the remaining operations.
         do RunOrStop(ref operation);
         while (operation is not null);
@@ -408,6 +413,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _hasTicked = false;
         _listener.Ticked();
         Handover.Ticked();
+        Consumers.Ticked();
         _shipping.Ticked();
         Corruption.Ticked();
         ProcessReady();
@@ -492,7 +498,7 @@ internal sealed partial class RaftReplica : ILogObserver
     private void RoleChanged()
     {
         _elections.RoleChanged();
-        Store.KeepWritesCached(Node.IsLeader || Store.Options.IsCompacted);
+        Consumers.Apply();
         if (Node.IsLeader)
         {
             Members.LeadershipBegan();
