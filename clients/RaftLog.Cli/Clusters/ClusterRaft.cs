@@ -1,12 +1,17 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster raft</c></summary>
 internal sealed class ClusterRaft()
     : Verb("raft", "Show the metadata quorum: leader, voters, observers and their lag.", "raftlog cluster raft")
 {
-    internal override async Task RunAsync(Invocation run) =>
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
         run.Output.Item(
             "ClusterRaft",
-            ClusterRows.Raft(await (await run.ConnectAsync()).Admin.DescribeQuorumAsync(run.Token))
+            ClusterRows.Raft(await ClusterQueries.RunAsync(run, admin, admin.DescribeQuorumAsync))
         );
+    }
 }

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster reassignments list</c></summary>
@@ -7,10 +9,13 @@ internal sealed class ReassignmentsList : Verb
         : base("list", "List ongoing partition reassignments.", "raftlog cluster reassignments list") =>
         Aliases.Add("ls");
 
-    internal override async Task RunAsync(Invocation run) =>
+    internal override async Task RunAsync(Invocation run)
+    {
+        var admin = (await run.ConnectAsync()).Admin;
         run.Output.List(
             "MoveList",
-            ClusterRows.Reassignments(await (await run.ConnectAsync()).Admin.ListReassignmentsAsync(run.Token)),
+            ClusterRows.Reassignments(await ClusterQueries.RunAsync(run, admin, admin.ListReassignmentsAsync)),
             "No reassignments are in progress."
         );
+    }
 }

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Groups;
 
 /// <summary><c>raftlog group lag</c></summary>
@@ -20,10 +22,7 @@ internal sealed class GroupLag : Verb
         List<string> groups =
             named.Length > 0
                 ? [.. named.Distinct()]
-                : await client
-                    .Admin.ListGroupsAsync(run.Token)
-                    .Select(static group => group.GroupId)
-                    .ToListAsync(run.Token);
+                : (await ClusterQueries.ListGroupsAsync(run, client.Admin)).ConvertAll(static group => group.GroupId);
         var lagReader = new GroupLagReader(run, client);
         var found = await lagReader.ForEachAsync(groups, async group =>
         {

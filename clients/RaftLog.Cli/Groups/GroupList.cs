@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Groups;
 
 /// <summary><c>raftlog group list</c></summary>
@@ -13,7 +15,7 @@ internal sealed class GroupList : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var client = await run.ConnectAsync();
-        var listed = await client.Admin.ListGroupsAsync(run.Token).ToListAsync(run.Token);
+        var listed = await ClusterQueries.ListGroupsAsync(run, client.Admin);
         var groups =
             run.Terminal.IsQuiet && run.Output.IsHumanReadable
                 ? listed.Select(static group => new GroupProgress(group, null, []))

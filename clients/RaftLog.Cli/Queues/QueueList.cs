@@ -1,4 +1,5 @@
 using RaftLog.Cli.Framework;
+using RaftLog.Cli.Status;
 
 namespace RaftLog.Cli.Queues;
 
@@ -13,7 +14,8 @@ internal sealed class QueueList : Verb
     {
         var admin = (await run.ConnectAsync()).Admin;
         List<Row> rows = [];
-        await foreach (var group in admin.ListGroupsAsync(run.Token).Where(static group => group.Type == "share"))
+        var groups = await ClusterQueries.ListGroupsAsync(run, admin);
+        foreach (var group in groups.Where(static group => group.Type == "share"))
         {
             var offsets = await BestEffortQuery.RunAsync(run, $"the offsets of group {group.GroupId}", ct =>
                 admin.ListShareOffsetsAsync(group.GroupId, ct)

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Transactions;
 
 /// <summary><c>raftlog txn list</c></summary>
@@ -45,7 +47,7 @@ internal sealed class TxnList : Verb
             return;
         }
 
-        var listings = await admin.ListTransactionsAsync(run.Token).ToListAsync(run.Token);
+        var listings = await ClusterQueries.ListTransactionsAsync(run, admin);
         run.Output.List(
             "TransactionList",
             listings.Select(RowOf),

@@ -149,6 +149,48 @@ public class OutageStatusTests
     }
 
     [Fact]
+    public async Task Queries_that_need_a_majority_name_the_outage()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await TwoDown.Begin(live.Cluster);
+        await Waiting.UntilAsync(() => live.Cluster[1].Server!.Member.Metadata.IsStale);
+        string[] lines =
+        [
+            "cluster raft",
+            "cluster reassignments list",
+            "group list",
+            "group lag",
+            "queue list",
+            "txn list",
+        ];
+
+        var outcomes = await Task.WhenAll(
+            lines.Select(line =>
+                live.Administrator().UntilAsync(line, static outcome => outcome.ExitCode == ExitCode.Failed)
+            )
+        );
+
+        Assert.All(outcomes, static outcome =>
+            Assert.Contains("a majority of the metadata voters is down", outcome.Error, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task The_group_list_warns_while_a_coordinator_is_offline()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live);
+        await OperatorScenario.ChangeAsync(scene, "partition reassign __consumer_offsets-0 --to 3 --yes");
+
+        await live.Cluster[3].StopAsync();
+
+        await scene.Shell.UntilAsync("group list", static list =>
+            list.Error.Contains("__consumer_offsets has 1 offline partition", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task Following_the_advice_for_a_lost_broker_makes_the_cluster_healthy()
     {
         await using var live = await LiveCluster.StartAsync(4);

@@ -1,0 +1,76 @@
+using RaftLog.Cli.Framework;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Server.AdminApi.Status;
+
+namespace RaftLog.Cli.Status;
+
+/// <summary>
+/// Runs queries that need the controller or every coordinator, and reports the outages that affect them.
+/// </summary>
+internal static class ClusterQueries
+{
+    /// <summary>Long enough for a leader election.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>No topic has an empty name, so the report lists no partitions.</summary>
+    private static readonly StatusQuery WithoutTopics = new(Topic: "");
+
+    internal static Task<List<GroupListing>> ListGroupsAsync(Invocation run, AdminClient admin) =>
+        ListAsync(run, admin, TopicNames.ConsumerOffsets, admin.ListGroupsAsync);
+
+    internal static Task<List<TransactionListing>> ListTransactionsAsync(Invocation run, AdminClient admin) =>
+        ListAsync(run, admin, TopicNames.TransactionState, admin.ListTransactionsAsync);
+
+    /// <summary>Runs a query, but stops waiting for it if the cluster cannot elect a controller.</summary>
+    /// <exception cref="CliException">A majority of the metadata voters is down.</exception>
+    internal static async Task<T> RunAsync<T>(Invocation run, AdminClient admin, Func<CancellationToken, Task<T>> query)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
+        var (result, outage) = (query(end.Token), WaitForLostMajorityAsync(admin, end.Token));
+        var isLost = await Task.WhenAny(result, outage) == outage && outage.IsCompletedSuccessfully;
+        try
+        {
+            return isLost
+                ? throw new CliException(
+                    ExitCode.Failed,
+                    "The cluster cannot respond to this query.",
+                    "There is no controller, because a majority of the metadata voters is down.",
+                    "Find the brokers to start: raftlog cluster health"
+                )
+                : await result;
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await Task.WhenAll(result, outage).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static async Task WaitForLostMajorityAsync(AdminClient admin, CancellationToken ct)
+    {
+        do await Task.Delay(CheckInterval, ct);
+        while (await LiveStatus.ReadAsync(admin, WithoutTopics, ct) is not { HasMetadataQuorum: false });
+    }
+
+    /// <summary>
+    /// Each broker lists only what it coordinates, so an offline partition of the topic causes no error.
+    /// </summary>
+    private static async Task<List<T>> ListAsync<T>(
+        Invocation run,
+        AdminClient admin,
+        string topic,
+        Func<CancellationToken, IAsyncEnumerable<T>> list
+    )
+    {
+        var rows = await RunAsync(run, admin, ct => list(ct).ToListAsync(ct).AsTask());
+        var cluster = await BestEffortQuery.RunAsync(run, "the brokers", admin.DescribeClusterAsync);
+        if (cluster?.Brokers.Any(static broker => broker.IsFenced) != true)
+            return rows;
+        var status = await LiveStatus.ReadAsync(admin, new StatusQuery(topic), run.Token);
+        if (status?.Topics.GetValueOrDefault(topic)?.Count(static each => each.Leader is null) is > 0 and var offline)
+            run.Terminal.WriteInfo(
+                $"warning: The list may be incomplete, because {topic} has {DisplayFormat.Count(offline, "offline partition")}."
+            );
+        return rows;
+    }
+}
