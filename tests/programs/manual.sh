@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the raftlog commands of the operations manual that the runbook suites do not: users, ACLs, quotas, features, and
-# the recovery from a lost majority.
+# Runs the raftlog commands of the operations manual that the runbook suites do not: users, ACLs, quotas, features, a
+# rolling restart, and the recovery from a lost majority.
 #   tests/programs/manual.sh BROKER CLI
 set -u
 . "$(dirname "$0")/common.sh"
@@ -20,17 +20,20 @@ END
 
 # --yes answers the prompts.
 raftlog() {
-  timeout 120 "$cli" "$@" --yes -b "127.0.0.1:${ports[0]}" --admin-url "http://127.0.0.1:${ports[6]}" --sasl-user admin --sasl-password-file admin.password
+  timeout 120 "$cli" "$@" --yes -b "127.0.0.1:${ports[0]},127.0.0.1:${ports[1]}" \
+    --admin-url "http://127.0.0.1:${ports[6]}" --sasl-user admin --sasl-password-file admin.password
 }
 gives() { raftlog "${@:2}" -o json | tee /dev/stderr | jq -en "input | $1"; }
 
+launch() {
+  : >"$1.log"
+  "$broker" --set node.id="$1" --set listeners.0.port="${ports[$1 - 1]}" --set admin.port="${ports[$1 + 5]}" >>"$1.log" 2>&1 &
+  pids[$1]=$!
+}
+
 start() {
   local id
-  for id; do
-    : >"$id.log"
-    "$broker" --set node.id="$id" --set listeners.0.port="${ports[id - 1]}" --set admin.port="${ports[id + 5]}" >>"$id.log" 2>&1 &
-    pids[id]=$!
-  done
+  for id; do launch "$id"; done
   for id; do await_broker "${pids[id]}" "$id.log"; done
 }
 
@@ -40,6 +43,15 @@ follow() {
   mapfile -t lines < <(grep "^ *raftlog $2" "$manual/$1")
   for line in "${lines[@]}"; do echo "$line" && eval "$line" || return; done
   [ ${#lines[@]} -gt 0 ]
+}
+
+# Stands in for "ssh nodeN sudo systemctl restart raftlog-broker". It does not wait until the broker is ready.
+ssh() { local id=${1#node}; kill "${pids[id]}" && wait "${pids[id]}" && launch "$id" && restarted+=$id; }
+
+restart_all() {
+  local restarted=
+  eval "$(sed -n '/^for id in/,/^done/p' "$manual/maintenance.md")"
+  [ "$restarted" = 123 ] && soon gives 'all(.items[]; .safeToStop and (.maintenance | not))' cluster maintenance status
 }
 
 needs_no_java_tool() { ! grep -rnE '^ *(\w+=")?kafka-[a-z-]+|kafka-[a-z-]+\.sh' "$manual" --include='*.md'; }
@@ -54,6 +66,7 @@ check "acls.md" follow security/acls.md acl
 check "only the consumer's ACLs remain" soon gives '[.items[].principal] | unique == ["User:billing"]' acl list
 check "quotas.md" follow security/quotas.md quota
 check "upgrading.md" follow upgrading.md "cluster features"
+check "maintenance.md: the rolling restart" restart_all
 
 # Broker 2 loses its disk, and broker 3 is never replaced.
 { kill -9 "${pids[@]}" && wait; } 2>/dev/null
