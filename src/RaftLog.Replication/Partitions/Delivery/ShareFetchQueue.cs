@@ -16,9 +16,16 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     private const int RetainedBytesMax = 8 << 20;
     private const int ReadBytesMin = 16 << 10;
 
+    /// <summary>A waiting fetch delays its other partitions, and the acknowledgements on its connection.</summary>
+    private static readonly TimeSpan StoreWaitMax = TimeSpan.FromMilliseconds(250);
+
     private readonly Queue<(ShareFetch Fetch, ShareReply Reply)> _fetches = new();
     private readonly List<(IShareWaiter Waiter, Acquisition Probe)> _waiters = [];
     private long _recordBytes = 1024;
+    private bool _skipsEvicted;
+
+    /// <summary>Local records are delivered even while the object store is slow or down.</summary>
+    private Offset ReadableStart => _skipsEvicted ? leader.Partition.Replica.Store.FirstOffset : Offset.Zero;
 
     internal void Add(ShareFetch fetch, ShareReply reply)
     {
@@ -35,6 +42,7 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
         var end = ReadableEnd();
         for (var i = 0; i < _waiters.Count && group.State.FirstUndelivered < end; i++)
         {
+            _waiters[i].Probe.Position = ReadableStart;
             if (FindNext(_waiters[i].Probe, end) is null)
                 continue;
             Wake(_waiters[i].Waiter);
@@ -69,6 +77,7 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     private bool TryStartRead(ShareFetch fetch)
     {
         var records = fetch.Records;
+        records.Position = Offset.Max(records.Position, ReadableStart);
         var isFull = records.Remaining == 0 || (fetch.RemainingBytes <= 0 && !records.IsResponseEmpty);
         if (
             isFull
@@ -86,7 +95,7 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
             next.First,
             (int)Math.Max(1, Math.Min(bytes, fetch.RemainingBytes)),
             settings.OnlyStable,
-            settings.SchedulesByHeader
+            settings.SchedulesByHeader, StoreWaitMax
         );
         records.Position = next.First;
         fetch.Reads++;
@@ -98,6 +107,8 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     {
         var records = fetch.Records;
         var before = records.Count;
+        if (read.StorePause is { } pause)
+            _ = SkipEvictedAsync(pause);
         if (
             read is { Batches: { } lease, Runs: { } runs }
             && (records.IsResponseEmpty || lease.TotalBytes <= fetch.RemainingBytes)
@@ -108,7 +119,7 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
             if (records.Count > before)
                 fetch.Retain(lease);
         }
-        else if (read.Error != ErrorCode.OffsetOutOfRange)
+        else if (read.Error != ErrorCode.OffsetOutOfRange && !CanSkip(read, records))
         {
             // An offset is out of range only after a concurrent trim. The next read then starts at the new log start.
             Complete(before > 0 ? ErrorCode.None : read.Error);
@@ -117,6 +128,20 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
         if (records.Count == before)
             read.Batches?.Dispose();
         Serve();
+    }
+
+    /// <summary>True if the object store has not served a read, and the fetch can acquire local records instead.</summary>
+    private bool CanSkip(in ShareRead read, Acquisition records)
+    {
+        records.Position = Offset.Max(records.Position, ReadableStart);
+        return read.StorePause is not null && FindNext(records, ReadableEnd()) is not null;
+    }
+
+    private async Task SkipEvictedAsync(Task pause)
+    {
+        _skipsEvicted = true;
+        await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        group.Post(() => _skipsEvicted = false);
     }
 
     private void Complete(ErrorCode error)

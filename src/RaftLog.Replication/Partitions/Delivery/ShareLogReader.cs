@@ -13,17 +13,28 @@ internal readonly record struct ShareReadQuery(
     Offset From,
     int BytesMax,
     bool OnlyStable = false,
-    bool ReadsDueTimes = false
+    bool ReadsDueTimes = false,
+    TimeSpan? StoreWaitMax = null
 );
 
 /// <summary>Either an error, or batches that the receiver disposes, with their runs.</summary>
-internal readonly record struct ShareRead(ErrorCode Error, BatchLease? Batches = null, List<LogRun>? Runs = null);
+internal readonly record struct ShareRead(ErrorCode Error, BatchLease? Batches = null, List<LogRun>? Runs = null)
+{
+    /// <summary>
+    /// Set if the object store was slow or has failed. Completes when evicted records are worth reading again.
+    /// </summary>
+    internal Task? StorePause { get; init; }
+}
 
 /// <summary>
 /// Performs all log reads of share groups. Never blocks, and never decodes records on the calling thread.
 /// </summary>
 internal sealed class ShareLogReader(Partition partition, ReplicationServices services)
 {
+    private static readonly ShareRead Failed = new(ErrorCode.KafkaStorageError);
+    private static readonly TimeSpan StoreRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StoreSearchTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Calls <paramref name="completed"/> once: either before returning, or later on any thread.</summary>
     internal void Read(ShareReadQuery query, Action<ShareRead> completed)
     {
@@ -39,7 +50,7 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
             read.Batches?.Dispose();
         }
 
-        RunBlocking(() => Scan(query, ReadBlocking(query)), new ShareRead(ErrorCode.KafkaStorageError), completed);
+        RunOnIoThread(() => ReadAsync(query), Failed, completed);
     }
 
     /// <summary>
@@ -48,7 +59,16 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
     internal void FindOffset(long timestampMs, Action<Offset?> completed)
     {
         var end = partition.Status.HighWatermark;
-        RunBlocking(() => partition.FindByTimestamp(timestampMs)?.Offset ?? end, null, completed);
+        RunOnIoThread(FindAsync, null, completed);
+
+        async Task<Offset?> FindAsync()
+        {
+            var local = partition.FindByTimestamp(timestampMs);
+            var evicted = partition.Tiering.HasEvictedRecords
+                ? await partition.Tiering.FindByTimestampAsync(timestampMs).WaitAsync(StoreSearchTimeout, services.Calendar)
+                : null;
+            return (evicted ?? local)?.Offset ?? end;
+        }
     }
 
     private static ShareRead Scan(in ShareReadQuery query, in PartitionRead read)
@@ -70,34 +90,58 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
             _ => ErrorCode.KafkaStorageError,
         };
 
-    private PartitionRead ReadBlocking(in ShareReadQuery query)
+    /// <summary>Blocks while it reads the disk, but not while it waits for the object store.</summary>
+    private async Task<ShareRead> ReadAsync(ShareReadQuery query)
     {
         var read = partition.Read(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
-        return read.Status == ReadStatus.NotInMemory
-            ? partition.ReadFromDisk(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable)
-            : read;
+        if (read.Status == ReadStatus.NotInMemory)
+            read = partition.ReadFromDisk(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
+        if (read.Status != ReadStatus.Remote)
+            return Scan(query, read);
+
+        var remote = partition.Tiering.ReadAsync(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
+        if (query.StoreWaitMax is not { } waitMax)
+            return Scan(query, await remote);
+        try
+        {
+            read = await remote.WaitAsync(waitMax, services.Calendar);
+            return read.Status == ReadStatus.StorageError ? Failed with { StorePause = PauseAsync(remote) } : Scan(query, read);
+        }
+        catch (TimeoutException)
+        {
+            return new ShareRead(ErrorCode.None) { StorePause = PauseAsync(remote) };
+        }
     }
 
-    private void RunBlocking<T>(Func<T> read, T failure, Action<T> completed)
+    /// <summary>A late read still fills the store's cache, which then serves the next fetch.</summary>
+    private async Task PauseAsync(Task<PartitionRead> remote)
     {
-        if (!services.Io.TryRun(new DelegateIoJob(Run)))
+        if ((await remote).Batches is { } batches)
+            batches.Dispose();
+        else
+            await Task.Delay(StoreRetryDelay, services.Calendar);
+    }
+
+    private void RunOnIoThread<T>(Func<Task<T>> read, T failure, Action<T> completed)
+    {
+        if (!services.Io.TryRun(new DelegateIoJob(() => _ = RunAsync())))
             completed(failure);
 
-        void Run()
+        async Task RunAsync()
         {
             var result = failure;
             try
             {
-                result = read();
+                result = await read();
             }
-            catch (Exception e) when (e is StorageFailedException or LogCorruptException)
+#pragma warning disable CA1031 // The read's exception boundary: no caller observes this task.
+            catch (Exception e)
+#pragma warning restore CA1031
             {
                 ShareLog.ReadFailed(services.Logger, partition.Name, e);
             }
-            finally
-            {
-                completed(result);
-            }
+
+            completed(result);
         }
     }
 }
