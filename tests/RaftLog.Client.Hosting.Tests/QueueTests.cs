@@ -114,7 +114,7 @@ public sealed class QueueTests
         var jobs = await Consumer(client).ReadAsync(Ct).Take(2).ToListAsync(Ct);
         var (released, accepted) = (jobs[0].ReleaseAsync(TimeSpan.FromDays(8)), jobs[1].AcceptAsync());
 
-        Assert.Equal(ErrorCode.InvalidRequest, (await Assert.ThrowsAsync<RaftLogException>(() => released)).ErrorCode);
+        Assert.Equal(ErrorCode.PolicyViolation, (await Assert.ThrowsAsync<RaftLogException>(() => released)).ErrorCode);
         Assert.True(await accepted);
     }
 

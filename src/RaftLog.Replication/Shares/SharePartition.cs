@@ -263,7 +263,7 @@ internal sealed class SharePartition
         var (first, end, type, delayMs) = acknowledgement;
         if (type == AcknowledgeType.Release && delayMs > Settings.DelayMsMax)
             return new(
-                ErrorCode.InvalidRequest,
+                ErrorCode.PolicyViolation,
                 $"The release delay of {delayMs} ms exceeds the topic's retention of {Settings.DelayMsMax} ms. Use a shorter delay, or raise retention.ms."
             );
         if (type == AcknowledgeType.Renew && !Settings.AllowsRenewal)
