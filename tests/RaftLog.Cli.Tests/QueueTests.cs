@@ -44,14 +44,16 @@ public class QueueTests(LiveCluster live)
         (await scene.RunAsync("queue describe mailers")).Fails(ExitCode.NotFound);
     }
 
-    [Fact]
-    public async Task Explain_names_missing_workers_and_blocked_dead_letters()
+    [Theory]
+    [InlineData("topic delete dlq.mailers --yes")]
+    [InlineData("topic config set dlq.mailers cleanup.policy=compact --yes")]
+    public async Task Explain_names_missing_workers_and_blocked_dead_letters(string cause)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await PrepareAsync(scene);
         await ExplainOutput.ByAsync(scene.Shell, scene.Own("group mailers"), "noMembers");
 
-        await scene.DoAsync("topic delete dlq.mailers --yes");
+        await scene.DoAsync(cause);
         await WorkAsync(scene, until: static rows =>
             rows.Contains("LAG 1") && rows.Any(static row => row.EndsWith("LETTERS 1", StringComparison.Ordinal))
         );

@@ -133,7 +133,10 @@ internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer produ
         var image = cluster.Image;
         if (!image.TryGetTopic(name, out var topic))
             return missing;
-        return cluster.Configs.TopicSettings(image, topic).AcceptsDeadLetters
+        var settings = cluster.Configs.TopicSettings(image, topic);
+        if (settings.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
+            return "is compacted, which would delete letters that share a key; set its config cleanup.policy=delete";
+        return settings.AcceptsDeadLetters
             ? null
             : $"does not accept dead letters; set its config {ShareConfigs.TopicAcceptsDeadLetters}=true";
     }
