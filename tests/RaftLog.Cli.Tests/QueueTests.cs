@@ -61,6 +61,18 @@ public class QueueTests(LiveCluster live)
         await ExplainOutput.ByAsync(scene.Shell, scene.Own("group mailers"), "deadLettersBlocked");
     }
 
+    [Fact]
+    public async Task A_queue_that_has_lost_its_position_starts_at_the_first_record()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+
+        await live.Client.Admin.DeleteShareOffsetsAsync(scene.Own("mailers"), scene.Orders, Ct);
+        await WorkAsync(scene, until: static rows => rows.Contains("LAG 0"));
+
+        Assert.Contains("order 4", (await scene.DoAsync("consume dlq.mailers --until end")).Rows);
+    }
+
     internal static async Task<IAsyncDisposable?> PrepareAsync(CliScenario scene)
     {
         await scene.DoAsync("queue create mailers orders");

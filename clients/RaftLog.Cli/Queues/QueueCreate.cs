@@ -68,6 +68,12 @@ internal sealed class QueueCreate : Verb
                 $"The dead-letter topic must differ from {topic}. Choose another with --dead-letters."
             );
         var isRunning = await ShareGroups.FindAsync(run, admin, group) is { Members.Count: > 0 };
+        var configs = ConfigsOf(run, deadLetters);
+        var current = await admin.DescribeGroupConfigAsync(group, run.Token);
+
+        // Without this, the group would skip the backlog of a topic that is created again or added while it runs.
+        if ((run.Get(_from) ?? PositionSpec.Start) == PositionSpec.Start && current.GetValueOrDefault(GroupConfigs.ShareAutoOffsetReset).Source != Client.ConfigSource.Group)
+            configs[GroupConfigs.ShareAutoOffsetReset] = "earliest";
         var row = new Row
         {
             { "group", group },
@@ -78,7 +84,7 @@ internal sealed class QueueCreate : Verb
         await run.ApplyAsync("QueueCreate", new Change($"set up {summary}", $"Set up {summary}.", row, async () =>
             {
                 // The group's configs go first, because the broker validates them.
-                await admin.AlterGroupConfigAsync(group, ConfigsOf(run, deadLetters), run.Token);
+                await admin.AlterGroupConfigAsync(group, configs, run.Token);
                 await EnsureTopicAsync(run, admin, deadLetters, ShareConfigs.TopicAcceptsDeadLetters);
                 await EnsureTopicAsync(
                     run,
