@@ -73,6 +73,16 @@ public class QueueTests(LiveCluster live)
         Assert.Contains("order 4", (await scene.DoAsync("consume dlq.mailers --until end")).Rows);
     }
 
+    [Fact]
+    public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+
+        await scene.DoAsync("queue create mailers orders --attempts 4 --backoff 1s,3d");
+
+        (await scene.RunAsync("queue create mailers orders --attempts 5")).Fails(ExitCode.Conflict, "777601000 ms", "retention.ms");
+    }
+
     internal static async Task<IAsyncDisposable?> PrepareAsync(CliScenario scene)
     {
         await scene.DoAsync("queue create mailers orders");

@@ -1,6 +1,7 @@
 using System.Globalization;
 using RaftLog.Cli.Topics;
 using RaftLog.Coordination.Configs;
+using RaftLog.Replication.Shares;
 
 namespace RaftLog.Cli.Queues;
 
@@ -83,15 +84,14 @@ internal sealed class QueueCreate : Verb
         var summary = $"queue {group} on topic {topic}, with dead letters in {deadLetters}";
         await run.ApplyAsync("QueueCreate", new Change($"set up {summary}", $"Set up {summary}.", row, async () =>
             {
-                // The group's configs go first, because the broker validates them.
+                await admin.CreateTopicAsync(new NewTopic(topic), ifNotExists: true, run.Token);
+                await CheckBackoffAsync(run, admin, topic, name => configs.GetValueOrDefault(name) ?? current.GetValueOrDefault(name).Value);
+
+                // The broker validates the group's configs, so they precede the other changes.
                 await admin.AlterGroupConfigAsync(group, configs, run.Token);
                 await EnsureTopicAsync(run, admin, deadLetters, ShareConfigs.TopicAcceptsDeadLetters);
-                await EnsureTopicAsync(
-                    run,
-                    admin,
-                    topic,
-                    run.Get(_scheduling) ? ShareConfigs.TopicSchedulingEnable : null
-                );
+                if (run.Get(_scheduling))
+                    await EnsureTopicAsync(run, admin, topic, ShareConfigs.TopicSchedulingEnable);
                 if (
                     (await admin.ListShareOffsetsAsync(group, run.Token)).Keys.Any(partition =>
                         partition.Topic == topic
@@ -107,11 +107,33 @@ internal sealed class QueueCreate : Verb
             }));
     }
 
-    private static async Task EnsureTopicAsync(Invocation run, AdminClient admin, string topic, string? enabledConfig)
+    /// <summary>The controller cannot check this, because a group's configs do not name its topics.</summary>
+    private static async Task CheckBackoffAsync(Invocation run, AdminClient admin, string topic, Func<string, string?> groupConfig)
+    {
+        if (groupConfig(GroupConfigs.ShareRetryBackoffMs) is not { Length: > 0 } backoff)
+            return;
+        var configs = await admin.DescribeTopicConfigAsync(topic, run.Token);
+        var retentionMs = Number(configs[Coordination.Configs.TopicConfigs.RetentionMs].Value);
+        var totalMs = new ShareSettings
+        {
+            RetryBackoffMs = [.. backoff.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(Number)],
+            DeliveryCountLimit = (int)Number(groupConfig(GroupConfigs.ShareDeliveryCountLimit)),
+        }.TotalBackoffMs;
+        if (retentionMs >= 0 && totalMs > retentionMs && configs[Coordination.Configs.TopicConfigs.CleanupPolicy].Value != "compact")
+            throw new CliException(
+                ExitCode.Conflict,
+                "The queue was not set up.",
+                $"The backoff of all attempts adds up to {totalMs} ms, but retention.ms of {topic} is {retentionMs}. A failing record would be deleted before it becomes a dead letter.",
+                "Lower --backoff or --attempts, or raise the topic's retention.ms."
+            );
+
+        static long Number(string? text) => long.Parse(text.AsSpan(), CultureInfo.InvariantCulture);
+    }
+
+    private static async Task EnsureTopicAsync(Invocation run, AdminClient admin, string topic, string enabledConfig)
     {
         await admin.CreateTopicAsync(new NewTopic(topic), ifNotExists: true, run.Token);
-        if (enabledConfig is not null)
-            await admin.AlterTopicConfigAsync(
+        await admin.AlterTopicConfigAsync(
                 topic,
                 new Dictionary<string, string?> { [enabledConfig] = "true" },
                 run.Token

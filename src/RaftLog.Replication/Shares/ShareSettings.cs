@@ -38,6 +38,19 @@ public sealed record ShareSettings
     /// <summary>True if the topic has opted in to <see cref="Records.DeliverAtHeader"/>.</summary>
     public bool SchedulesByHeader { get; init; }
 
+    /// <summary>The sum of the delays of a record that fails every delivery.</summary>
+    public long TotalBackoffMs
+    {
+        get
+        {
+            var listed = Math.Min(RetryBackoffMs.Length, DeliveryCountLimit - 1);
+            var totalMs = (DeliveryCountLimit - 1 - listed) * BackoffMsAfter(DeliveryCountLimit);
+            for (var i = 0; i < listed; i++)
+                totalMs += RetryBackoffMs[i];
+            return totalMs;
+        }
+    }
+
     internal long BackoffMsAfter(int deliveryCount) =>
         RetryBackoffMs.IsEmpty ? 0 : RetryBackoffMs[Math.Min(deliveryCount, RetryBackoffMs.Length) - 1];
 

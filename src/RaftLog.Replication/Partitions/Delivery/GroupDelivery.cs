@@ -12,6 +12,7 @@ internal sealed class GroupDelivery
     private volatile ShareProgress _progress;
     private bool _isTouched = true;
     private bool _isClosed;
+    private bool _isBackoffTooLong;
 
     internal GroupDelivery(ShareLeader leader, string groupId, ShareState stored)
     {
@@ -48,6 +49,12 @@ internal sealed class GroupDelivery
         if (State.Totals.Trimmed - before is > 0 and var trimmed)
             ShareLog.RecordsTrimmed(_leader.Logger, trimmed, _leader.Partition.Name, State.GroupId);
         _isTouched = true;
+
+        // Either config can change at any time, and only the leader sees both.
+        var (backoffMs, retentionMs) = (State.Settings.TotalBackoffMs, State.Settings.DelayMsMax);
+        if (backoffMs > retentionMs && !_isBackoffTooLong)
+            ShareLog.BackoffExceedsRetention(_leader.Logger, State.GroupId, backoffMs, _leader.Partition.Name, retentionMs);
+        _isBackoffTooLong = backoffMs > retentionMs;
     }
 
     /// <summary>
