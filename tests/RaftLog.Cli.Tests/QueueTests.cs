@@ -83,6 +83,22 @@ public class QueueTests(LiveCluster live)
         (await scene.RunAsync("queue create mailers orders --attempts 5")).Fails(ExitCode.Conflict, "777601000 ms", "retention.ms");
     }
 
+    [Fact]
+    public async Task A_letter_that_its_topic_refuses_is_reported_once_and_does_not_block_the_others()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+        await using var producer = live.Client.CreateProducer<string, string>();
+        await producer.SendAsync(scene.Orders, "k4", "bad", new() { Partition = 1, Headers = [RecordHeaders.Text("raftlog-deliver-at", "soon")] }, Ct);
+        await WorkAsync(scene, until: static rows => rows.Contains("LAG 0"));
+        await scene.DoAsync("queue create mailers orders --scheduling");
+
+        (await scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "1 of 2", "malformed");
+
+        await scene.DoAsync("queue redrive mailers --yes");
+        Assert.Contains("LAG 1", (await scene.DoAsync("queue describe mailers")).Rows);
+    }
+
     internal static async Task<IAsyncDisposable?> PrepareAsync(CliScenario scene)
     {
         await scene.DoAsync("queue create mailers orders");

@@ -60,12 +60,12 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     internal async Task SendAsync(int count)
     {
         await using var producer = client.CreateProducer(
-            new ProducerOptions<byte[]?, byte[]?> { Compression = CompressionCodec.Lz4 }
+            new ProducerOptions<byte[]?, byte[]?> { Compression = CompressionCodec.Gzip }
         );
-        var missing = 0;
+        var (skipped, firstReason) = (0, default(string));
         await foreach (var chunk in ReadAsync().Take(count).Chunk(LettersPerCommit))
         {
-            List<Task> sends = [];
+            List<(RawRecord Letter, RawRecord Record, TopicPartition Source, Task<string?> Refusal)> sends = [];
             Dictionary<TopicPartition, long> progress = [];
             foreach (var (letter, source, offset) in chunk)
             {
@@ -74,36 +74,58 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                     (letter is { Key: null, Value: null } ? await FindOriginalAsync(source, offset) : letter) is
                     { } record
                 )
-                    sends.Add(SendAsync(producer, record, source));
+                    sends.Add((letter, record, source, TrySendAsync(producer, record, source)));
                 else
-                    missing++;
+                    Skip(letter, "has no copy of its record (errors.deadletterqueue.copy.record.enable), and the original is no longer in its topic.");
             }
 
-            await Task.WhenAll(sends);
+            // A broker refuses whole batches, so each refused record gets a second attempt alone.
+            await Task.WhenAll(sends.Select(static send => send.Refusal));
+            foreach (var (letter, record, source, refusal) in sends)
+            {
+                if (await refusal is not null && await TrySendAsync(producer, record, source) is { } reason)
+                    Skip(letter, $"was refused: {reason}");
+            }
+
             await client.Admin.AlterGroupOffsetsAsync(ProgressGroup, progress, run.Token);
         }
 
-        if (missing > 0)
+        if (firstReason is not null)
             throw new CliException(
                 ExitCode.Failed,
-                $"{missing} of {count} dead letters were skipped; the others were sent back.",
-                "They have no copy of their record, and the original is no longer in its topic.",
-                "Set the group's errors.deadletterqueue.copy.record.enable to true."
+                $"{skipped} of {count} dead letters were skipped; the others were sent back.",
+                firstReason,
+                $"The letters remain in {topic}. To try them again, move the group {ProgressGroup} back with raftlog group seek."
             );
+
+        void Skip(RawRecord letter, string reason)
+        {
+            skipped++;
+            firstReason ??= $"The letter at offset {letter.Offset} of {topic}-{letter.Partition} {reason}";
+        }
     }
 
-    private async Task SendAsync(Producer<byte[]?, byte[]?> producer, RawRecord record, TopicPartition source)
+    /// <returns>The reason if the topic does not accept this record, otherwise null.</returns>
+    private async Task<string?> TrySendAsync(Producer<byte[]?, byte[]?> producer, RawRecord record, TopicPartition source)
     {
         var headers = record.Headers.Where(static header =>
             !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal)
         );
-        await producer.SendAsync(
+        try
+        {
+            await producer.SendAsync(
             source.Topic,
             record.Key,
             record.Value,
             new RecordOptions { Partition = source.Partition, Headers = [.. headers] },
             run.Token
         );
+            return null;
+        }
+        catch (RaftLogException e) when (e.ErrorCode is ErrorCode.InvalidRecord or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
+        {
+            return e.Message;
+        }
     }
 
     private async Task<RawRecord?> FindOriginalAsync(TopicPartition source, long offset)
