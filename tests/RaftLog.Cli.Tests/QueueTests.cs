@@ -81,7 +81,11 @@ public class QueueTests(LiveCluster live)
 
         await scene.DoAsync("queue create mailers orders --attempts 4 --backoff 1s,3d");
 
-        (await scene.RunAsync("queue create mailers orders --attempts 5")).Fails(ExitCode.Conflict, "777601000 ms", "retention.ms");
+        (await scene.RunAsync("queue create mailers orders --attempts 5")).Fails(
+            ExitCode.Conflict,
+            "777601000 ms",
+            "retention.ms"
+        );
     }
 
     [Fact]
@@ -90,7 +94,13 @@ public class QueueTests(LiveCluster live)
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await PrepareAsync(scene);
         await using var producer = live.Client.CreateProducer<string, string>();
-        await producer.SendAsync(scene.Orders, "k4", "bad", new() { Partition = 1, Headers = [RecordHeaders.Text("raftlog-deliver-at", "soon")] }, Ct);
+        await producer.SendAsync(
+            scene.Orders,
+            "k4",
+            "bad",
+            new() { Partition = 1, Headers = [RecordHeaders.Text("raftlog-deliver-at", "soon")] },
+            Ct
+        );
         await WorkAsync(scene, until: static rows => rows.Contains("LAG 0"));
         await scene.DoAsync("queue create mailers orders --scheduling");
 

@@ -76,7 +76,10 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                 )
                     sends.Add((letter, record, source, TrySendAsync(producer, record, source)));
                 else
-                    Skip(letter, "has no copy of its record (errors.deadletterqueue.copy.record.enable), and the original is no longer in its topic.");
+                    Skip(
+                        letter,
+                        "has no copy of its record (errors.deadletterqueue.copy.record.enable), and the original is no longer in its topic."
+                    );
             }
 
             // A broker refuses whole batches, so each refused record gets a second attempt alone.
@@ -106,7 +109,11 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     }
 
     /// <returns>The reason if the topic does not accept this record, otherwise null.</returns>
-    private async Task<string?> TrySendAsync(Producer<byte[]?, byte[]?> producer, RawRecord record, TopicPartition source)
+    private async Task<string?> TrySendAsync(
+        Producer<byte[]?, byte[]?> producer,
+        RawRecord record,
+        TopicPartition source
+    )
     {
         var headers = record.Headers.Where(static header =>
             !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal)
@@ -114,15 +121,16 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
         try
         {
             await producer.SendAsync(
-            source.Topic,
-            record.Key,
-            record.Value,
-            new RecordOptions { Partition = source.Partition, Headers = [.. headers] },
-            run.Token
-        );
+                source.Topic,
+                record.Key,
+                record.Value,
+                new RecordOptions { Partition = source.Partition, Headers = [.. headers] },
+                run.Token
+            );
             return null;
         }
-        catch (RaftLogException e) when (e.ErrorCode is ErrorCode.InvalidRecord or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
+        catch (RaftLogException e)
+            when (e.ErrorCode is ErrorCode.InvalidRecord or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)
         {
             return e.Message;
         }

@@ -73,7 +73,10 @@ internal sealed class QueueCreate : Verb
         var current = await admin.DescribeGroupConfigAsync(group, run.Token);
 
         // Without this, the group would skip the backlog of a topic that is created again or added while it runs.
-        if ((run.Get(_from) ?? PositionSpec.Start) == PositionSpec.Start && current.GetValueOrDefault(GroupConfigs.ShareAutoOffsetReset).Source != Client.ConfigSource.Group)
+        if (
+            (run.Get(_from) ?? PositionSpec.Start) == PositionSpec.Start
+            && current.GetValueOrDefault(GroupConfigs.ShareAutoOffsetReset).Source != Client.ConfigSource.Group
+        )
             configs[GroupConfigs.ShareAutoOffsetReset] = "earliest";
         var row = new Row
         {
@@ -85,7 +88,9 @@ internal sealed class QueueCreate : Verb
         await run.ApplyAsync("QueueCreate", new Change($"set up {summary}", $"Set up {summary}.", row, async () =>
             {
                 await admin.CreateTopicAsync(new NewTopic(topic), ifNotExists: true, run.Token);
-                await CheckBackoffAsync(run, admin, topic, name => configs.GetValueOrDefault(name) ?? current.GetValueOrDefault(name).Value);
+                await CheckBackoffAsync(run, admin, topic, name =>
+                    configs.GetValueOrDefault(name) ?? current.GetValueOrDefault(name).Value
+                );
 
                 // The broker validates the group's configs, so they precede the other changes.
                 await admin.AlterGroupConfigAsync(group, configs, run.Token);
@@ -108,7 +113,12 @@ internal sealed class QueueCreate : Verb
     }
 
     /// <summary>The controller cannot check this, because a group's configs do not name its topics.</summary>
-    private static async Task CheckBackoffAsync(Invocation run, AdminClient admin, string topic, Func<string, string?> groupConfig)
+    private static async Task CheckBackoffAsync(
+        Invocation run,
+        AdminClient admin,
+        string topic,
+        Func<string, string?> groupConfig
+    )
     {
         if (groupConfig(GroupConfigs.ShareRetryBackoffMs) is not { Length: > 0 } backoff)
             return;
@@ -116,10 +126,19 @@ internal sealed class QueueCreate : Verb
         var retentionMs = Number(configs[Coordination.Configs.TopicConfigs.RetentionMs].Value);
         var totalMs = new ShareSettings
         {
-            RetryBackoffMs = [.. backoff.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(Number)],
+            RetryBackoffMs =
+            [
+                .. backoff
+                    .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                    .Select(Number),
+            ],
             DeliveryCountLimit = (int)Number(groupConfig(GroupConfigs.ShareDeliveryCountLimit)),
         }.TotalBackoffMs;
-        if (retentionMs >= 0 && totalMs > retentionMs && configs[Coordination.Configs.TopicConfigs.CleanupPolicy].Value != "compact")
+        if (
+            retentionMs >= 0
+            && totalMs > retentionMs
+            && configs[Coordination.Configs.TopicConfigs.CleanupPolicy].Value != "compact"
+        )
             throw new CliException(
                 ExitCode.Conflict,
                 "The queue was not set up.",
@@ -134,10 +153,10 @@ internal sealed class QueueCreate : Verb
     {
         await admin.CreateTopicAsync(new NewTopic(topic), ifNotExists: true, run.Token);
         await admin.AlterTopicConfigAsync(
-                topic,
-                new Dictionary<string, string?> { [enabledConfig] = "true" },
-                run.Token
-            );
+            topic,
+            new Dictionary<string, string?> { [enabledConfig] = "true" },
+            run.Token
+        );
     }
 
     private static string Ms(TimeSpan time) => ((long)time.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);

@@ -106,8 +106,13 @@ internal sealed class ConfigAdmin(AdminCalls calls)
     }
 
     internal static Problem? ProblemOf(IncrementalAlterConfigsResponse response) =>
-        AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage,
-            response.Responses[0] is { ResourceType: GroupResource, ErrorCode: ErrorCode.InvalidConfig } ? "List the group's configs and their values: raftlog group config get GROUP" : null);
+        AdminCalls.ProblemOf(
+            response.Responses[0].ErrorCode,
+            response.Responses[0].ErrorMessage,
+            response.Responses[0] is { ResourceType: GroupResource, ErrorCode: ErrorCode.InvalidConfig }
+                ? "List the group's configs and their values: raftlog group config get GROUP"
+                : null
+        );
 
     private static DescribeConfigsRequest RequestFor(sbyte resource, string name) =>
         new()

@@ -103,7 +103,8 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
     internal void Acknowledged(Problem result)
     {
         // A broker applies all of a partition's acknowledgements or none, so one invalid record fails the others too.
-        var concernsOneRecord = result.Code is ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest or ErrorCode.PolicyViolation;
+        var concernsOneRecord =
+            result.Code is ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest or ErrorCode.PolicyViolation;
         foreach (var (record, type) in _sent)
         {
             record.IsIsolated = concernsOneRecord && _sent.Count > 1;
@@ -119,7 +120,7 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
         {
             // The group may forbid renewal. The lock is then valid until it expires.
             only.MayRenew = false;
-            
+
             // Only a refused delay is the application's error. A new leader may call a lost lock INVALID_REQUEST.
             if (onlyType != Renew)
                 Lose(

@@ -67,7 +67,12 @@ public sealed class TieredShareTests : IShareHost, IShareWaiter
     void IShareWaiter.Wake() => _wakeUps++;
 
     ShareSettings IShareHost.SettingsOf(Partition partition, string groupId) =>
-        new() { HasDeadLetters = true, SchedulesByHeader = _schedulesByHeader, LockDurationMs = int.MaxValue };
+        new()
+        {
+            HasDeadLetters = true,
+            SchedulesByHeader = _schedulesByHeader,
+            LockDurationMs = int.MaxValue,
+        };
 
     void IShareHost.WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed)
     {
@@ -83,11 +88,18 @@ public sealed class TieredShareTests : IShareHost, IShareWaiter
     }
 
     private static void Acknowledge(TieredBroker broker, long offset, AcknowledgeType type) =>
-        Run(broker, done => broker.Partition.Shares.Acknowledge("g", "a", [new(new(offset), new(offset + 1), type)], done));
+        Run(broker, done =>
+            broker.Partition.Shares.Acknowledge("g", "a", [new(new(offset), new(offset + 1), type)], done)
+        );
 
     private List<int> Acquire(TieredBroker broker)
     {
-        using var fetch = new ShareFetch("g", new("a", 100, completesBatches: false, isFirstInResponse: true), 1 << 20, this);
+        using var fetch = new ShareFetch(
+            "g",
+            new("a", 100, completesBatches: false, isFirstInResponse: true),
+            1 << 20,
+            this
+        );
         Run(broker, done => broker.Partition.Shares.Acquire(fetch, done));
         return [.. fetch.Records.Ranges.SelectMany(static r => Enumerable.Range((int)r.First.Value, (int)r.Count))];
     }

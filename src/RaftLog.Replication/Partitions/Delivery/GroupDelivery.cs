@@ -53,7 +53,13 @@ internal sealed class GroupDelivery
         // Either config can change at any time, and only the leader sees both.
         var (backoffMs, retentionMs) = (State.Settings.TotalBackoffMs, State.Settings.DelayMsMax);
         if (backoffMs > retentionMs && !_isBackoffTooLong)
-            ShareLog.BackoffExceedsRetention(_leader.Logger, State.GroupId, backoffMs, _leader.Partition.Name, retentionMs);
+            ShareLog.BackoffExceedsRetention(
+                _leader.Logger,
+                State.GroupId,
+                backoffMs,
+                _leader.Partition.Name,
+                retentionMs
+            );
         _isBackoffTooLong = backoffMs > retentionMs;
     }
 

@@ -95,7 +95,8 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
             next.First,
             (int)Math.Max(1, Math.Min(bytes, fetch.RemainingBytes)),
             settings.OnlyStable,
-            settings.SchedulesByHeader, StoreWaitMax
+            settings.SchedulesByHeader,
+            StoreWaitMax
         );
         records.Position = next.First;
         fetch.Reads++;
@@ -130,7 +131,7 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
         Serve();
     }
 
-    /// <summary>True if the object store has not served a read, and the fetch can acquire local records instead.</summary>
+    /// <summary>True if the object store has not served a read, and the fetch can acquire local records.</summary>
     private bool CanSkip(in ShareRead read, Acquisition records)
     {
         records.Position = Offset.Max(records.Position, ReadableStart);
@@ -140,7 +141,9 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     private async Task SkipEvictedAsync(Task pause)
     {
         _skipsEvicted = true;
-        await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await pause.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
         group.Post(() => _skipsEvicted = false);
     }
 

@@ -31,6 +31,16 @@ internal static partial class ShareLog
     [LoggerMessage(6403, LogLevel.Warning, "Read for a share group failed in {Partition}. The client will retry")]
     internal static partial void ReadFailed(ILogger logger, TopicPartition partition, Exception exception);
 
-    [LoggerMessage(6404, LogLevel.Warning, "Retry backoff exceeds retention: share group {Group} delays a failing record by {BackoffMs} ms in total, but {Partition} keeps records for {RetentionMs} ms. Such records may be deleted without a dead letter. Lower raftlog.share.retry.backoff.ms, or raise retention.ms")]
-    internal static partial void BackoffExceedsRetention(ILogger logger, string group, long backoffMs, TopicPartition partition, long retentionMs);
+    [LoggerMessage(
+        6404,
+        LogLevel.Warning,
+        "Retry backoff exceeds retention: share group {Group} delays a failing record by {BackoffMs} ms in total, but {Partition} keeps records for {RetentionMs} ms. Such records may be deleted without a dead letter. Lower raftlog.share.retry.backoff.ms, or raise retention.ms"
+    )]
+    internal static partial void BackoffExceedsRetention(
+        ILogger logger,
+        string group,
+        long backoffMs,
+        TopicPartition partition,
+        long retentionMs
+    );
 }

@@ -65,7 +65,9 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
         {
             var local = partition.FindByTimestamp(timestampMs);
             var evicted = partition.Tiering.HasEvictedRecords
-                ? await partition.Tiering.FindByTimestampAsync(timestampMs).WaitAsync(StoreSearchTimeout, services.Calendar)
+                ? await partition
+                    .Tiering.FindByTimestampAsync(timestampMs)
+                    .WaitAsync(StoreSearchTimeout, services.Calendar)
                 : null;
             return (evicted ?? local)?.Offset ?? end;
         }
@@ -105,7 +107,12 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
         try
         {
             read = await remote.WaitAsync(waitMax, services.Calendar);
-            return read.Status == ReadStatus.StorageError ? Failed with { StorePause = PauseAsync(remote) } : Scan(query, read);
+            return read.Status == ReadStatus.StorageError
+                ? Failed with
+                {
+                    StorePause = PauseAsync(remote),
+                }
+                : Scan(query, read);
         }
         catch (TimeoutException)
         {
