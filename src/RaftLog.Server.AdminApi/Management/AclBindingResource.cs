@@ -109,7 +109,7 @@ internal static class AclBindingResource
 
     private static void AuthorizeAndValidate(ApiRequest request, ApiKey api, AclBatch batch)
     {
-        request.Services.Security.AuthorizeChange(request.Caller, api);
+        request.Caller.RequireOnCluster(api, AclOperation.Alter);
         if (batch.Acls.Count is 0 or > AclsPerRequestMax)
             throw ApiException.Invalid($"The request has {batch.Acls.Count} ACLs. Send from 1 to {AclsPerRequestMax}.");
         Changes.RejectNulls(batch.Acls, "acls");

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
@@ -5,28 +6,61 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.Management;
 
-/// <summary>The broker's security settings, as the user and ACL routes need them.</summary>
+/// <summary>The broker's security settings, as the routes that change the cluster need them.</summary>
 internal sealed class SecurityPolicy(BrokerOptions options)
 {
+    /// <summary>The changes that <c>admin.anonymous</c> grants regardless of the Kafka listeners.</summary>
+    private static readonly string[] AnonymousOperations =
+    [
+        "createTopic",
+        "produceRecord",
+        "discardCorruptRanges",
+        "moveOffsets",
+    ];
+
     internal AuthorizerKind Authorizer => options.Security.Authorizer;
 
     internal bool AllowsEveryoneIfNoAcl => options.Security.AllowEveryoneIfNoAcl;
 
     /// <summary>
-    /// Authorizes a change of users or ACLs. If the broker authenticates its clients, an anonymous caller is denied.
-    /// Otherwise <c>admin.anonymous</c> would let that caller issue credentials for the Kafka listeners.
+    /// Denies an anonymous caller the changes that the Kafka listeners would deny. Otherwise <c>admin.anonymous</c>
+    /// would let that caller delete data and issue credentials.
     /// </summary>
-    /// <exception cref="ApiException">The caller is not authorized.</exception>
-    internal void AuthorizeChange(Caller caller, ApiKey api)
+    /// <exception cref="ApiException">The caller must authenticate.</exception>
+    internal void RestrictAnonymous(Caller caller, ApiRoute route, HttpContext http)
     {
-        caller.RequireOnCluster(api, AclOperation.Alter);
-        if (caller.Client.Principal != ClientIdentity.Anonymous || !AdminChecks.RequiresAuthentication(options))
+        if (
+            caller.Client.Principal != ClientIdentity.Anonymous
+            || HttpMethods.IsGet(route.Method)
+            || AnonymousOperations.Contains(route.Operation)
+            || FindAnonymousDenial(http.Connection.LocalIpAddress ?? IPAddress.None) is not { } reason
+        )
             return;
-        caller.Audit(api, "cluster", "not authenticated", ErrorCode.ClusterAuthorizationFailed);
+        caller.Audit(
+            ApiKey.DescribeCluster,
+            $"{route.Method} {http.Request.Path.ToUriComponent()}",
+            "not authenticated",
+            ErrorCode.ClusterAuthorizationFailed
+        );
         throw new ApiException(
             StatusCodes.Status403Forbidden,
             ErrorCode.ClusterAuthorizationFailed,
-            "Anonymous callers cannot change users or ACLs while this broker authenticates its clients. Authenticate as a user."
+            $"Anonymous callers cannot make this change, because {reason}"
         );
+    }
+
+    /// <summary>Returns the reason to deny a caller that connected to this local address; null to allow it.</summary>
+    internal string? FindAnonymousDenial(IPAddress local)
+    {
+        if (AdminChecks.RequiresAuthentication(options))
+            return "this broker authenticates its clients. Authenticate as a user, or use raftlog with --sasl-user.";
+        local = local.IsIPv4MappedToIPv6 ? local.MapToIPv4() : local;
+        var reachesListener = options
+            .Listeners.Select(static listener => HostAddress.ParseIp(listener.Address))
+            .Intersect([local, IPAddress.Any, IPAddress.IPv6Any])
+            .Any();
+        return reachesListener || IPAddress.IsLoopback(local)
+            ? null
+            : $"no Kafka listener accepts connections at {local}. Connect to localhost on the broker's host, or authenticate as a user.";
     }
 }

@@ -31,7 +31,7 @@ internal static class UserResource
 
     internal static Task<ChangeReceipt> CreateAsync(ApiRequest request, NewUser user)
     {
-        request.Services.Security.AuthorizeChange(request.Caller, ApiKey.AlterUserScramCredentials);
+        request.Caller.RequireOnCluster(ApiKey.AlterUserScramCredentials, AclOperation.Alter);
         if (user.Name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal))
             throw ApiException.Invalid(
                 $"The name starts with '{ClientIdentity.UserPrefix}', which belongs only in an ACL's principal. Omit the prefix."
@@ -78,7 +78,7 @@ internal static class UserResource
 
     private static UserImage FindForChange(ApiRequest request)
     {
-        request.Services.Security.AuthorizeChange(request.Caller, ApiKey.AlterUserScramCredentials);
+        request.Caller.RequireOnCluster(ApiKey.AlterUserScramCredentials, AclOperation.Alter);
         return request.Image.Users.TryGetValue(request.Name, out var user)
             ? user
             : throw ApiException.NotFound(ErrorCode.ResourceNotFound, $"There is no user '{request.Name}'.");

@@ -115,19 +115,35 @@ public sealed class ManagementAccessTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Anonymous_access_cannot_change_the_users_or_ACLs_of_a_broker_that_authenticates()
+    public async Task Anonymous_access_cannot_manage_a_broker_that_authenticates()
     {
         await _broker.StartAsync(static options => options.Admin.Anonymous = true);
         var anonymous = _broker.WithToken(null);
+        await anonymous.CreateAsync("t");
 
-        (await anonymous.SendAsync("users", """{"name":"root","password":"p"}""")).AssertProblem(
-            403,
-            "Anonymous callers"
-        );
-        (await anonymous.SendAsync("acls", Batch("anna", "Read topic t"))).AssertProblem(403, "Anonymous callers");
+        foreach (var (_, path, body, _, _) in Cases)
+        {
+            var reply = await (body is null ? anonymous.DeleteAsync(path) : anonymous.SendAsync(path, body));
+            reply.AssertProblem(403, "Anonymous callers");
+            _broker.AssertAudited("ANONYMOUS", $"{path} (not authenticated): ClusterAuthorizationFailed");
+        }
 
-        _broker.AssertAudited("ANONYMOUS", "CreateAcls cluster (not authenticated): ClusterAuthorizationFailed");
+        (await anonymous.SendAsync("backups/b/restore", "{}")).AssertProblem(403, "Anonymous callers");
+        await anonymous.PostAsync<RecordReceipt>("topics/t/records", "{}");
         Assert.Empty((await anonymous.GetAsync<Page<ScramUser>>("users")).Items);
+    }
+
+    [Theory]
+    [InlineData("localhost", "192.0.2.1", false)]
+    [InlineData("192.0.2.2", "192.0.2.1", false)]
+    [InlineData("192.0.2.1", "::ffff:192.0.2.1", true)]
+    [InlineData("0.0.0.0", "192.0.2.1", true)]
+    [InlineData("192.0.2.1", "::1", true)]
+    public void Anonymous_management_needs_a_reachable_listener(string listener, string local, bool isAllowed)
+    {
+        var policy = new SecurityPolicy(new() { Listeners = [new() { Address = listener }] });
+
+        Assert.Equal(isAllowed, policy.FindAnonymousDenial(IPAddress.Parse(local)) is null);
     }
 
     [Fact]
