@@ -66,6 +66,8 @@ internal sealed class ApiRequest(
                 throw ApiException.Invalid($"The parameter {key} is given {values.Count} times. Specify it only once.");
             if (values[0] is { Length: > 0 } value)
                 parameter.Validate(value);
+            else if (HttpMethods.IsDelete(route.Method))
+                throw ApiException.Invalid($"Nothing was deleted, because {key} is empty. Give a value, or omit it.");
         }
     }
 

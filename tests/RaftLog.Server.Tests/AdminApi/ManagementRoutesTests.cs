@@ -86,6 +86,7 @@ public sealed class ManagementRoutesTests(SharedCluster cluster)
         await cluster.CreateAsync("m-again");
         var path = $"topics/m-again?topicId={(await Api.GetAsync<TopicDetail>("topics/m-again")).Id}";
 
+        (await Api.DeleteAsync("topics/m-again?topicId=")).AssertProblem(400, "topicId is empty");
         (await Api.DeleteAsync(path)).As<ChangeReceipt>();
         (await Api.DeleteAsync(path)).AssertProblem(404, "There is no topic");
         await cluster.CreateAsync("m-again");
