@@ -15,13 +15,10 @@ internal static class ClusterRows
             { "clusterId", snapshot.Cluster.ClusterId },
             { "health", new Diagnosis(snapshot).Health },
             { "controller", snapshot.Controller },
-            { "topics", snapshot.Topics.Count(static topic => !topic.IsInternal) },
-            { "partitions", snapshot.Topics.Sum(static topic => topic.IsInternal ? 0 : topic.Partitions.Count) },
-            {
-                "internalPartitions",
-                snapshot.Topics.Sum(static topic => topic.IsInternal ? topic.Partitions.Count : 0),
-                ColumnVisibility.Wide
-            },
+            { "topics", snapshot.Topics.Count, ColumnVisibility.Wide },
+            { "partitions", snapshot.Partitions.Count(), ColumnVisibility.Wide },
+            { "userTopics", snapshot.Topics.Count(static topic => !topic.IsInternal) },
+            { "userPartitions", snapshot.Topics.Sum(static topic => topic.IsInternal ? 0 : topic.Partitions.Count) },
             { "stale", snapshot.Controller is null, ColumnVisibility.Wide },
             { "moving", snapshot.Reassignments?.Count },
             { "brokers", Cell.Table(Nodes(snapshot)) },

@@ -27,6 +27,17 @@ public class ClusterTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task The_totals_in_the_status_include_internal_topics()
+    {
+        var scene = await CliScenario.SetAsync(live);
+
+        var status = (await scene.DoAsync("cluster status -o json")).Item;
+
+        Assert.True(status.GetProperty("topics").GetInt32() > status.GetProperty("userTopics").GetInt32());
+        Assert.True(status.GetProperty("partitions").GetInt32() > status.GetProperty("userPartitions").GetInt32());
+    }
+
+    [Fact]
     public async Task Unsafe_operations_are_rejected_with_the_next_step()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);

@@ -71,7 +71,7 @@ internal sealed class StatusSurfaces : IDisposable
             ("cluster health", "problems", Codes(health.Item)),
             ("cluster health", "passes", health.ExitCode == ExitCode.Success),
             ("cluster status", "health", Text(status, "health")),
-            ("cluster status", "partitions", Number(status, "partitions")),
+            ("cluster status", "partitions", Number(status, "userPartitions")),
             ("cluster status", "up", Count(Rows(status, "brokers"), "state", "up")),
             ("cluster status", "down", Count(Rows(status, "brokers"), "state", "down")),
             ("cluster status", "stale", Text(status, "stale")),
