@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.Models;
@@ -5,7 +6,7 @@ using RaftLog.Server.AdminApi.Resources;
 
 namespace RaftLog.Server.AdminApi.Management;
 
-/// <summary>Deletes consumer groups, and their offsets in one topic.</summary>
+/// <summary>Deletes consumer and share groups, and their offsets in one topic.</summary>
 internal static class GroupChanges
 {
     internal static async Task<ChangeReceipt> DeleteAsync(ApiRequest request)
@@ -24,6 +25,14 @@ internal static class GroupChanges
     {
         request.Caller.Require(ApiKey.OffsetDelete, AclOperation.Delete, AclResource.Group, request.Name);
         var topic = request.Topic(request.SecondName, ApiKey.OffsetDelete, AclOperation.Read);
+        var error = await ShareGroupQueries.DescribeAsync(request, DescribedGroup.CoordinatorOf(request)) is null
+            ? await DeleteCommittedOffsetsAsync(request, topic)
+            : await DeleteShareOffsetsAsync(request, topic);
+        return Changes.ReceiptOf(error, $"The offsets of group '{request.Name}' cannot be deleted", MessageOf(error));
+    }
+
+    private static async Task<ErrorCode> DeleteCommittedOffsetsAsync(ApiRequest request, TopicImage topic)
+    {
         var rows = topic.Partitions.Select(static partition => new OffsetDeleteRequest.Partition
         {
             PartitionIndex = partition.Index,
@@ -34,11 +43,21 @@ internal static class GroupChanges
             Topics = [new() { Name = topic.Name, Partitions = [.. rows] }],
         };
         var response = await SendAsync<OffsetDeleteResponse>(request, change, version: 0);
-        var error = response
+        return response
             .Topics.SelectMany(static each => each.Partitions, static (_, row) => row.ErrorCode)
             .Prepend(response.ErrorCode)
             .FirstOrDefault(static code => code != ErrorCode.None);
-        return Changes.ReceiptOf(error, $"The offsets of group '{request.Name}' cannot be deleted", MessageOf(error));
+    }
+
+    private static async Task<ErrorCode> DeleteShareOffsetsAsync(ApiRequest request, TopicImage topic)
+    {
+        var change = new DeleteShareGroupOffsetsRequest
+        {
+            GroupId = request.Name,
+            Topics = [new() { TopicName = topic.Name }],
+        };
+        var response = await SendAsync<DeleteShareGroupOffsetsResponse>(request, change, version: 0);
+        return response is { ErrorCode: ErrorCode.None, Responses: [var row] } ? row.ErrorCode : response.ErrorCode;
     }
 
     private static Task<TResponse> SendAsync<TResponse>(ApiRequest request, IWireMessage change, short version)
