@@ -134,7 +134,8 @@ internal sealed class GroupSeek : Verb
         IReadOnlyDictionary<TopicPartition, long> committed
     )
     {
-        var resets = (await admin.ListGroupOffsetsAsync(source, run.Token))
+        var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(source, run.Token), run.Token);
+        var resets = (await positions.ListAsync())
             .Where(offset => !run.Has(_topics) || run.Get(_topics).Contains(offset.Key.Topic))
             .Where(offset => !run.Has(_partitions) || run.Get(_partitions).Contains(offset.Key.Partition))
             .OrderBy(static offset => offset.Key.Topic, StringComparer.Ordinal)

@@ -69,6 +69,18 @@ public class GroupBacklogTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_share_groups_start_offsets_can_be_copied()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        await scene.DoAsync("group seek mailers --by 1 --yes");
+
+        await scene.DoAsync("group seek billing --to-group mailers --yes");
+
+        Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values);
+    }
+
+    [Fact]
     public async Task A_copy_of_a_groups_offsets_is_listed_with_its_lag()
     {
         var scene = await CliScenario.SetAsync(live);
@@ -78,7 +90,8 @@ public class GroupBacklogTests(LiveCluster live)
         await scene.Shell.UntilAsync("group list", list =>
             list.Rows.Any(row => row.Split(' ') is [var group, _, _, "0", "2"] && group == scene.Payments)
         );
-        (await scene.RunAsync("group seek payments --to-group alice --yes")).Fails(
+        (await scene.RunAsync("group seek payments --to-group alice --yes")).Fails(ExitCode.NotFound);
+        (await scene.RunAsync("group seek payments --to-group billing -p 9 --yes")).Fails(
             ExitCode.NotFound,
             "no committed offsets"
         );
