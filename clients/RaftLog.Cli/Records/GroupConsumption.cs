@@ -16,9 +16,9 @@ internal sealed class GroupConsumption(
 {
     /// <summary>Positions are polled, because they pass transaction markers without delivering a record.</summary>
     private static readonly TimeSpan PositionInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan CommittedOffsetsInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ClusterCheckInterval = TimeSpan.FromSeconds(1);
 
-    private long _committedOffsetsReadAt = Stopwatch.GetTimestamp();
+    private long _clusterCheckedAt = Stopwatch.GetTimestamp();
 
     internal async Task RunAsync()
     {
@@ -59,18 +59,19 @@ internal sealed class GroupConsumption(
         var owned = consumer.Partitions;
         foreach (var partition in owned)
             offsets.Reach(partition, consumer.GetPosition(partition) ?? -1);
-        if (
-            Stopwatch.GetElapsedTime(_committedOffsetsReadAt) >= CommittedOffsetsInterval
-            && offsets.Unfinished.Except(owned).Count() is > 0 and var others
-        )
+        if (Stopwatch.GetElapsedTime(_clusterCheckedAt) < ClusterCheckInterval)
+            return offsets.Unfinished.Count == 0;
+
+        await offsets.RequireTopicsAsync(run.Token);
+        if (offsets.Unfinished.Except(owned).Count() is > 0 and var others)
         {
             run.Terminal.Progress(() =>
                 $"Waiting for a rebalance, or for other members to commit {DisplayFormat.Count(others, "partition")}"
             );
             await offsets.ReadCommittedOffsetsAsync(run.Token);
-            _committedOffsetsReadAt = Stopwatch.GetTimestamp();
         }
 
+        _clusterCheckedAt = Stopwatch.GetTimestamp();
         return offsets.Unfinished.Count == 0;
     }
 

@@ -9,6 +9,7 @@ namespace RaftLog.Cli.Records;
 internal sealed class GroupEndOffsets(AdminClient admin, string group)
 {
     private readonly Dictionary<TopicPartition, long> _ends = [];
+    private readonly Dictionary<string, Guid> _topicIds = [];
     private readonly HashSet<TopicPartition> _unfinished = [];
 
     /// <summary>The partitions that the group has yet to read to their end offset.</summary>
@@ -24,6 +25,7 @@ internal sealed class GroupEndOffsets(AdminClient admin, string group)
         var offsets = new GroupEndOffsets(client.Admin, options.GroupId);
         foreach (var topic in options.Topics)
         {
+            offsets._topicIds[topic] = (await client.Admin.DescribeTopicAsync(topic, ct)).Id;
             var starts = await PositionSpec.Start.ResolveOffsetsAsync(client.Admin, topic, ct);
             var position = await until.ToPositionAsync(client.Admin, topic, [], ct);
             foreach (
@@ -56,6 +58,21 @@ internal sealed class GroupEndOffsets(AdminClient admin, string group)
             return false;
         _unfinished.Remove(partition);
         return true;
+    }
+
+    /// <summary>Fails if an unfinished topic was deleted, because its end offsets would never be reached.</summary>
+    internal async Task RequireTopicsAsync(CancellationToken ct)
+    {
+        foreach (var topic in _unfinished.Select(static partition => partition.Topic).Distinct())
+        {
+            if ((await admin.DescribeTopicAsync(topic, ct)).Id != _topicIds[topic])
+                throw new CliException(
+                    ExitCode.NotFound,
+                    $"Topic {topic} was not read to the end.",
+                    "The topic was deleted and recreated.",
+                    "Run the command again to read the new topic."
+                );
+        }
     }
 
     /// <summary>Records the progress of the group's other members.</summary>

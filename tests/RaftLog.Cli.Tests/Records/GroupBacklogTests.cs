@@ -81,6 +81,20 @@ public class GroupBacklogTests(LiveCluster live)
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Reading_to_a_position_fails_if_the_topic_is_deleted()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        var reading = scene.Shell.Start(scene.Own("consume orders -g billing --until @99"));
+        await reading.WaitForTextAsync("order 3");
+
+        await scene.DoAsync("topic delete orders --yes");
+
+        (await reading.Ended).Expect(ExitCode.NotFound);
+    }
+
+    [Fact]
     public async Task A_copy_of_a_groups_offsets_is_listed_with_its_lag()
     {
         var scene = await CliScenario.SetAsync(live);
