@@ -108,6 +108,13 @@ internal static class InputLines
             var bomEncoding = Array.Find(BomEncodings, encoding => head.AsSpan().StartsWith(encoding.Preamble));
             if (bomEncoding is null && !mayBeBinary && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0])
                 throw EncodingError("Every second byte is zero, as in UTF-16 without a byte order mark.");
+            if (mayBeBinary && bomEncoding is not (null or UTF8Encoding))
+                throw new CliException(
+                    ExitCode.Failed,
+                    "The input cannot be split with --delimiter.",
+                    $"It starts with the byte order mark of {bomEncoding.WebName}, so it could be text or binary data.",
+                    "Save text as UTF-8. Encode binary records, and read them with -f '%v{base64}'."
+                );
             reader.AdvanceTo(read.Buffer.GetPosition(bomEncoding?.Preamble.Length ?? 0));
             return bomEncoding is null or UTF8Encoding
                 ? reader

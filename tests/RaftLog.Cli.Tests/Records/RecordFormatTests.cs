@@ -34,6 +34,13 @@ public class RecordFormatTests(LiveCluster live)
         ).Fails(ExitCode.Failed, "Line 1", reason);
 
     [Fact]
+    public async Task Delimited_binary_input_is_not_converted_from_UTF_16() =>
+        (
+            await live.Administrator()
+                .RunAsync(["produce", "unused", "-D", ";", "--dry-run"], [0xFF, 0xFE, .. "a;b;"u8])
+        ).Fails(ExitCode.Failed, "text or binary data");
+
+    [Fact]
     public async Task A_delimiter_may_span_two_reads()
     {
         var first = new string('a', (64 << 10) - 1);
