@@ -97,6 +97,10 @@ public class TopicTests(LiveCluster live)
             "may delete records",
             "--yes"
         );
+        (await scene.RunAsync("topic config set orders remote.log.delete.on.disable=true")).Fails(
+            ExitCode.UsageError,
+            "may delete records"
+        );
         (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon --yes")).Fails(
             ExitCode.Failed,
             "INVALID_CONFIG"

@@ -12,6 +12,7 @@ internal abstract class ClusterConfigChange(string name, string description, par
         "log.retention.ms",
         "log.retention.bytes",
         "log.cleanup.policy",
+        "log.remote.storage.enable",
     ];
 
     internal sealed override async Task RunAsync(Invocation run)
