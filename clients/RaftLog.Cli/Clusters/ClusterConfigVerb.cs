@@ -1,3 +1,6 @@
+using RaftLog.Cli.Status;
+using RaftLog.Server.AdminApi.Status;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary>Base class of the <c>cluster config</c> verbs, which work on the configs of running brokers.</summary>
@@ -18,12 +21,7 @@ internal abstract class ClusterConfigVerb : Verb
     protected async Task<ILookup<string, (int Broker, ConfigValue Config)>> DescribeAsync(Invocation run)
     {
         var admin = (await run.ConnectAsync()).Admin;
-        IEnumerable<int> brokers = BrokerOf(run) is { } one
-            ? [one]
-            : (await admin.DescribeClusterAsync(run.Token))
-                .Brokers.Where(static b => !b.IsFenced)
-                .Select(static b => b.Id)
-                .Order();
+        var brokers = BrokerOf(run) is { } one ? [one] : await FindRunningBrokersAsync(run, admin);
         var described = await Task.WhenAll(
             brokers.Select(async id =>
                 (await admin.DescribeBrokerConfigAsync(id, run.Token)).Select(config => (id, config))
@@ -43,4 +41,15 @@ internal abstract class ClusterConfigVerb : Verb
                 : "Broker configs have Kafka's names, not the keys of broker.yaml.",
             "raftlog cluster config get --all"
         );
+
+    /// <summary>Uses the live status, because a dead broker is not fenced while there is no controller.</summary>
+    private static async Task<IEnumerable<int>> FindRunningBrokersAsync(Invocation run, AdminClient admin)
+    {
+        var status = await LiveStatus.ReadAsync(admin, new StatusQuery(Brokers: true), run.Token);
+        status.WarnIfStale(run);
+        return (await admin.DescribeClusterAsync(run.Token))
+            .Brokers.Where(broker => !(status.FindBroker(broker.Id)?.IsDown ?? broker.IsFenced))
+            .Select(static broker => broker.Id)
+            .Order();
+    }
 }

@@ -1,13 +1,15 @@
 using System.Collections.Concurrent;
 using RaftLog.Cli.Framework;
+using RaftLog.Cli.Status;
 using RaftLog.Cli.Topics;
+using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Groups;
 
 /// <summary>
 /// Computes consumer lag. Each topic's end offsets are fetched once and shared by all groups. Thread-safe.
 /// </summary>
-internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
+internal sealed class GroupLagReader(Invocation run, RaftLogClient client, StatusReport? status = null)
 {
     private const int ConcurrentQueriesMax = 16;
 
@@ -95,6 +97,6 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
             client.Admin.DescribeTopicAsync(name, ct)
         )
             is { } topic
-            ? await TopicOffsets.FindAsync(run, client, topic, Position.End)
+            ? await TopicOffsets.FindAsync(run, client, status.Correct(topic), Position.End)
             : null;
 }

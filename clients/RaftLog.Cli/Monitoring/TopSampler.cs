@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using RaftLog.Cli.Framework;
 using RaftLog.Cli.Groups;
+using RaftLog.Cli.Status;
 using RaftLog.Cli.Topics;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Monitoring;
 
@@ -41,7 +43,12 @@ internal sealed class TopSampler(Invocation run, TopicSelection selection)
         var described = await selection.DescribeAsync(run);
         var (client, notes) = (await run.ConnectAsync(), new List<string>());
         var overview = await ReadOverviewAsync(notes);
-        var reader = new GroupLagReader(run, client);
+
+        // Metadata keeps naming dead leaders, and each lookup at a dead leader would wait for its timeout.
+        var status = await LiveStatus.ReadAsync(client.Admin, new StatusQuery(), run.Token);
+        if (status?.StaleNotice is { } notice)
+            notes.Add(notice);
+        var reader = new GroupLagReader(run, client, status);
         var topics = await reader.ForEachAsync(described, async topic =>
         {
             var ends = await reader.EndsOfAsync(topic.Name);

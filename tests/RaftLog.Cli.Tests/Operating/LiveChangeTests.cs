@@ -79,6 +79,28 @@ public class LiveChangeTests(LiveCluster live)
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Top_and_config_get_do_not_wait_for_dead_brokers()
+    {
+        await using var own = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(own, hasGroup: false);
+        await Task.WhenAll(own.Cluster[2].CrashAsync(), own.Cluster[3].CrashAsync());
+        await scene.Shell.UntilAsync("topic list", static list =>
+            list.Error.Contains("brokers 2 and 3", StringComparison.Ordinal)
+        );
+
+        var top = await scene.Shell.DoAsync("top --interval 1ms -v");
+
+        Assert.Contains("may be stale", top.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("Cannot get the offsets", top.Error, StringComparison.Ordinal);
+        Assert.EndsWith(
+            " 1",
+            (await scene.Shell.DoAsync("cluster config get log.retention.ms")).Rows[1],
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Top_redraws_a_terminal_with_the_current_rate_and_lag()
     {
         var scene = await CliScenario.SetAsync(live);
