@@ -1,3 +1,4 @@
+using System.Text;
 using RaftLog.Cli.Tests.Operating;
 
 namespace RaftLog.Cli.Tests.Records;
@@ -66,6 +67,24 @@ public class GroupBacklogTests(LiveCluster live)
         await scene.DoAsync("produce orders", "new");
 
         Assert.Equal(["new"], (await scene.DoAsync("consume orders -g billing --from end --until end")).Lines);
+    }
+
+    [Fact]
+    public async Task The_admin_API_deletes_a_share_groups_offsets()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        using var http = new HttpClient();
+        var credentials = Encoding.UTF8.GetBytes($"{LiveCluster.User}:{LiveCluster.Password}");
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(credentials));
+
+        using var reply = await http.DeleteAsync(
+            scene.Own($"{live.AdminUrl}/api/v1/groups/mailers/offsets/orders"),
+            Ct
+        );
+
+        Assert.True(reply.IsSuccessStatusCode, await reply.Content.ReadAsStringAsync(Ct));
+        Assert.Empty(await live.Client.Admin.ListShareOffsetsAsync(scene.Own("mailers"), Ct));
     }
 
     [Fact]
