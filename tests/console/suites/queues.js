@@ -5,7 +5,7 @@ import { check, click, sees } from '../checks.js';
 import { eventually } from '../cluster.js';
 import { isPresentable } from './looks.js';
 
-/** AlterShareGroupOffsets, which kafkajs lacks: creates the share group `mailers` at offset 20 of orders/0. */
+/** AlterShareGroupOffsets, which kafkajs lacks: creates the share group `mailers` at offset 20 of orders-0. */
 const creation = '\0\0\0\x2b\0\x5b\0\0\0\0\0\x01\0\0\0\x08mailers\x02\x07orders\x02\0\0\0\0\0\0\0\0\0\0\0\x14\0\0\0';
 
 export async function queues({ tab, cluster }) {
@@ -23,7 +23,7 @@ export async function queues({ tab, cluster }) {
         });
         await tab.go('groups/mailers');
         await sees(tab, 'Pending dead letters');
-        await sees(tab, 'orders/0');
+        await sees(tab, 'orders-0');
         await isPresentable(tab);
         await click(tab, 'Explain the lag');
         await sees(tab.getByRole('dialog'), 'No member is assigned to partitions that have a backlog.');

@@ -6,7 +6,7 @@ import { numbers, pagedTable, type Table } from '../../parts/table';
 import { visible } from '../../text/decode';
 import { count, unknown } from '../../text/format';
 
-const nameOf = ({ topic, partition }: Position) => `${topic}/${partition}`;
+const nameOf = ({ topic, partition }: Position) => `${topic}-${partition}`;
 
 const partitions: Table<Position> = {
     label: 'Partitions',
