@@ -7,7 +7,7 @@ import { ConfirmDialog } from '../parts/confirm';
 import { field, FormDialog } from '../parts/dialog';
 import { meaningOf, unitHint, withoutUnit } from '../text/config';
 
-const retentionConfigs = ['retention.ms', 'retention.bytes', 'cleanup.policy'];
+const retentionConfigs = ['retention.ms', 'retention.bytes', 'cleanup.policy', 'remote.storage.enable', 'remote.log.delete.on.disable'];
 const retentionWarning = 'Existing records that the new value does not retain are deleted permanently.';
 
 @customElement('rl-edit-config')
