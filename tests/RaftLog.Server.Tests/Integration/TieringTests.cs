@@ -2,6 +2,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.AdminApi;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
@@ -55,6 +56,41 @@ public sealed class TieringTests : IDisposable
             await FetchAsync(client)
                 is [{ ErrorCode: ErrorCode.KafkaStorageError }, { Records.Length: > 0 }, { Records.Length: > 0 }]
         );
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_follower_serves_evicted_records_or_sends_the_consumer_to_the_leader()
+    {
+        await using var cluster = new TestCluster(3) { IsSteady = true };
+        int[] ids = [1, 2, 3];
+        await Task.WhenAll(ids.Select(id => cluster.StartAsync(id, options =>
+                {
+                    options.Node.Rack = $"r{id}";
+                    options.TopicDefaults["local.retention.ms"] = "0";
+                    options.Tiering.Url = new Uri(
+                        Path.Combine(_store.FullName, id == 3 ? "wrong" : "right")
+                    ).AbsoluteUri;
+                    options.Tiering.UploadInterval = TimeSpan.FromSeconds(1);
+                })));
+        await cluster.CreateAsync("t", ids);
+        await cluster.EverywhereAsync("t", static each => each is { Leader.Value: 1, State.InSync.Length: 3 });
+        using var producer = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+        await producer.ProduceAsync("t", Batches.Of("a"));
+        await Waiting.UntilAsync(() =>
+            ids.All(id => cluster[id].Node.Host.Partitions.Single().Tiering.HasEvictedRecords)
+        );
+
+        await Waiting.UntilAsync(async () => (await FetchInRackAsync(2)).Values() is ["a"]);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await FetchInRackAsync(3)).ErrorCode);
+
+        async Task<FetchResponse.PartitionData> FetchInRackAsync(int id)
+        {
+            using var client = await RawClient.ConnectAsync(cluster[id].KafkaEndpoints[0]);
+            var request = Batches.Fetch("t", 0, 0, int.MaxValue);
+            request.RackId = $"r{id}";
+            return (await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 12)).Only();
+        }
     }
 
     [Theory]

@@ -66,7 +66,8 @@ public sealed class PartitionTiering
 
     /// <summary>
     /// Repeats a read that returned <see cref="ReadStatus.Remote"/>, from the object store. Never blocks, and completes
-    /// synchronously if the batches are cached. A failure of the store gives <see cref="ReadStatus.StorageError"/>.
+    /// synchronously if the batches are cached. A failure of the store gives <see cref="ReadStatus.StorageError"/>,
+    /// or <see cref="ReadStatus.NotLeader"/> on a follower.
     /// </summary>
     /// <inheritdoc cref="Partition.Read" path="/param"/>
     public async Task<PartitionRead> ReadAsync(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
@@ -82,9 +83,11 @@ public sealed class PartitionTiering
         catch (ObjectStoreException e)
         {
             // The store's client has already logged an outage.
-            if (_storage?.Client.Failure is null && from >= _partition.Status.LogStartOffset)
+            if (status.IsLeader && _storage?.Client.Failure is null && from >= _partition.Status.LogStartOffset)
                 TieringLog.ReadFailed(_storage?.Logger ?? _services.Logger, _partition.Name, from, e.Message);
-            outcome = ReadStatus.StorageError;
+
+            // A follower may lack the newest catalog, or a route to the store. Its consumer returns to the leader.
+            outcome = status.IsLeader ? ReadStatus.StorageError : ReadStatus.NotLeader;
         }
 
         if (from >= _partition.Status.LogStartOffset)
