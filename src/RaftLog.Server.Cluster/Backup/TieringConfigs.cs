@@ -47,6 +47,9 @@ internal static class TieringConfigs
         return new TieringSettings
         {
             Uploads = isEnabled && !settings.RemoteLogCopyDisable,
+
+            // Other partitions may be uploaded first, and their records are unreadable without their schemas.
+            UploadsAtOnce = topic.Name == TopicNames.Schemas,
             DeletesObjects = !isEnabled && settings.RemoteLogDeleteOnDisable,
             LocalRetentionMs = settings.LocalRetentionMs < 0 ? null : settings.LocalRetentionMs,
             LocalRetentionBytes = settings.LocalRetentionBytes < 0 ? null : settings.LocalRetentionBytes,

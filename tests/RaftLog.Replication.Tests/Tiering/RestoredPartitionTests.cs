@@ -43,6 +43,25 @@ public class RestoredPartitionTests
         Assert.True(restored.Partition.Status.LeaderEpoch > source.Partition.Status.LeaderEpoch);
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void Only_a_topic_that_uploads_at_once_is_backed_up_before_the_interval(bool atOnce, int expected)
+    {
+        var settings = Compacted with
+        {
+            Tiering = new() { Uploads = true, UploadsAtOnce = atOnce },
+        };
+        using var source = new TieredBroker().Open(settings);
+        source.Pass(1);
+
+        source.Produce(1);
+        source.Pass(2);
+
+        using var restored = new TieredBroker(source.Store, "b").Restore(settings);
+        Assert.Equal(expected, restored.ReadAll().Count);
+    }
+
     [Fact]
     public void A_backup_that_is_interrupted_at_any_upload_neither_loses_a_key_nor_brings_one_back()
     {

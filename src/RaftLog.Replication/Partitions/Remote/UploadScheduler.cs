@@ -63,6 +63,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         || _isBackupUnfinished
         || _backedUp?.Settings != leader.Settings
         || _cycle.Sweeper.IsDue
+        || (_changedAt is not null && leader.Settings.UploadsAtOnce)
         || (_changedAt is { } since && _time.GetElapsedTime(since) >= leader.Options.UploadInterval * DueShare);
 
     private bool MayRetry =>
