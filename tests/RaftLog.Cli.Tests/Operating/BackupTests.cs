@@ -94,6 +94,7 @@ public class BackupTests(LiveCluster shared)
             await lost.DoAsync("acl add --user alice --producer --topic orders");
             await lost.DoAsync("topic config set orders max.message.bytes=54321");
             await lost.DoAsync($"topic create payments -r {Math.Min(brokers, 2)} -c cleanup.policy=compact");
+            await lost.DoAsync("group config set mailers share.record.lock.duration.ms=43210");
             await lost.DoAsync("produce payments --key k", "paid\n");
             await source.Client.Admin.AlterGroupOffsetsAsync(
                 lost.Billing,
@@ -122,6 +123,7 @@ public class BackupTests(LiveCluster shared)
         );
         Assert.Equal("paid\n", await OutputOf("consume payments --until end"));
         Assert.Contains("54321", await OutputOf("topic describe orders"), StringComparison.Ordinal);
+        Assert.Contains("43210", await OutputOf("group config get mailers"), StringComparison.Ordinal);
         Assert.Contains(lost.Own("alice"), await OutputOf("user list"), StringComparison.Ordinal);
         Assert.Contains(lost.Own("alice"), await OutputOf("acl list"), StringComparison.Ordinal);
         Assert.Equal(

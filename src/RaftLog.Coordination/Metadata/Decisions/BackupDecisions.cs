@@ -10,6 +10,11 @@ public static class BackupDecisions
     /// <summary>Skips the producer ids that the source may have allocated after it uploaded its metadata.</summary>
     private const long SkippedProducerIds = 1_000_000_000;
 
+    private const string RegistryConflict =
+        "A client has written to this cluster's schema registry, whose ids may have other meanings in the backup."
+        + " Stop the clients, and start the brokers with empty data directories."
+        + $" To keep this cluster's schemas instead of the backup's, add --exclude {TopicNames.Schemas}.";
+
     /// <summary>Gives the cluster its backup id, unless it has one or some broker cannot read catalogs.</summary>
     public static Decision<MetadataResult> Begin(MetadataImage image, string id) =>
         new(
@@ -57,6 +62,8 @@ public static class BackupDecisions
         var limit = new ReplicaLimit(image, machine.ReplicasPerBrokerMax);
         foreach (var topic in source.TopicsByName.Values.Where(topic => backup.RestoredTopics.Contains(topic.Id)))
         {
+            if (topic.Name == TopicNames.Schemas && image.TopicsByName.ContainsKey(topic.Name))
+                return new([], new MetadataResult(ErrorCode.TopicAlreadyExists, RegistryConflict));
             var wanted = new NewTopic
             {
                 Name = image.TopicsByName.ContainsKey(topic.Name) ? topic.Name + ".restored" : topic.Name,
@@ -92,7 +99,9 @@ public static class BackupDecisions
         if (image.Backup?.RestoredFrom is { } earlier)
             return $"This cluster was already restored from backup {earlier}. {Advice}";
         return
-            image.TopicsByName.Keys.FirstOrDefault(name => name != auditTopic && name != TopicNames.TransactionState)
+            image.TopicsByName.Keys.FirstOrDefault(name =>
+                name != auditTopic && name is not (TopicNames.TransactionState or TopicNames.Schemas)
+            )
                 is { } existing
             ? $"This cluster already has topic '{existing}'. {Advice}"
             : null;

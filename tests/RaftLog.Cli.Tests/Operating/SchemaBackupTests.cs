@@ -1,0 +1,53 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Testing;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>Backs up and restores the schema registry.</summary>
+public class SchemaBackupTests
+{
+    private readonly TestObjectStore _store = new();
+
+    [Fact]
+    public async Task A_new_schema_does_not_wait_for_the_upload_interval()
+    {
+        await using var live = await StartAsync();
+        await RegisterAsync(live, "int");
+
+        var schemas = live.Cluster[1]
+            .Server!.Node.Host.Partitions.Single(static each => each.Name.Topic == TopicNames.Schemas);
+        Assert.True(schemas.Settings.Tiering.UploadsAtOnce);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_registry_of_the_new_cluster_conflicts_only_with_a_restored_registry(bool hasSchemas)
+    {
+        await using (var source = await StartAsync())
+        {
+            if (hasSchemas)
+                await RegisterAsync(source, "int");
+            await BackupTests.BackUpAsync(new CliScenario(source));
+        }
+
+        await using var target = await StartAsync();
+        await RegisterAsync(target, "long");
+        var (shell, option) = (target.Administrator(), $" --exclude {TopicNames.Schemas}");
+
+        if (hasSchemas)
+            (await shell.RunAsync("cluster restore")).Fails(ExitCode.Conflict, option);
+        await shell.DoAsync("cluster restore" + (hasSchemas ? option : ""));
+
+        await shell.DoAsync("schema get long");
+    }
+
+    private static async Task RegisterAsync(LiveCluster live, string type)
+    {
+        var shell = live.Administrator();
+        shell.Write("schema.avsc", $"\"{type}\"");
+        await shell.DoAsync($"schema register {type} schema.avsc");
+    }
+
+    private Task<LiveCluster> StartAsync() => LiveCluster.StartAsync(1, isSteady: true, _store);
+}
