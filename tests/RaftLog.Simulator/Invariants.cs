@@ -226,9 +226,11 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         Transactions?.Check(node, at);
         Compaction?.Check(node, at, committed);
         var start = partition.Status.LogStartOffset;
+        if (group.CanServe)
+            committed.EvictionOrdered(partition.Tiering.Catalog.LocalStart);
 
         // A follower that starts from a snapshot learns of the evicted records only from the catalogs that follow.
-        if (start == seen.Start || (swarm.Tiering is not null && !group.CanServe))
+        if (start == seen.Start || (!group.CanServe && start <= committed.EvictedEnd))
             return;
         world.Statistics.Sometimes("log trimmed");
         seen.Start = start;

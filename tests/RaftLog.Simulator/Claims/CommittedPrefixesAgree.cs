@@ -32,6 +32,9 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     /// <summary>The highest committed end offset observed.</summary>
     internal Offset EndOffset => Offset.Max(_endOffset, _unseenEnd);
 
+    /// <summary>The highest local start that a leader has ordered.</summary>
+    internal Offset EvictedEnd { get; private set; }
+
     /// <summary>The highest index acknowledged to a client.</summary>
     internal LogIndex AcknowledgedIndex { get; private set; }
 
@@ -239,6 +242,8 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     }
 
     internal void CheckCompacted(Node node, Partition partition) => Compaction?.Check(node, partition, _trimTarget);
+
+    internal void EvictionOrdered(Offset localStart) => EvictedEnd = Offset.Max(EvictedEnd, localStart);
 
     internal void TrimAskedFor(Offset target) => _trimTarget = Offset.Max(_trimTarget, target);
 

@@ -35,11 +35,14 @@ internal sealed class StableOffsetIsBehindOpenTransactions
             throw Ahead($"the high watermark is {status.HighWatermark}");
         if (status.HighWatermark > _end)
             return;
-
-        // After a restart, a tiered replica reports the start of its objects until its trims have committed again.
-        var start = status.CanServe ? status.LogStartOffset : partition.Tiering.Status.LocalStartOffset;
         foreach (var (producer, first) in _open)
         {
+            // A tiered follower reports the start of its objects until it learns that a trim is committed. That is
+            // harmless only if those objects lack the transaction, because the follower serves them to consumers.
+            var start =
+                status.CanServe || (status.CanServeAsFollower && partition.Tiering.Catalog.Covers(first))
+                    ? status.LogStartOffset
+                    : partition.Tiering.Status.LocalStartOffset;
             if (status.LastStableOffset > Offset.Max(first, start))
                 throw Ahead($"producer {producer} has a transaction open since {first}");
         }
