@@ -162,7 +162,7 @@ internal static class HealthRules
             if (name == "tiering")
                 yield return new(
                     Severity.Warning,
-                    "tieringFails",
+                    ProblemCodes.TieringFails,
                     $"Tiered storage fails on broker {id}: {detail}",
                     "Records stay on disk until they are uploaded, so watch the free disk space.",
                     id

@@ -11,6 +11,7 @@ internal static class ProblemCodes
     internal const string Clock = "clock";
     internal const string DiskFull = "diskFull";
     internal const string DiskLow = "diskLow";
+    internal const string TieringFails = "tieringFails";
     internal const string DiskNearlyFull = "diskNearlyFull";
     internal const string DiskOffline = "diskOffline";
     internal const string Leaderless = "leaderless";

@@ -19,6 +19,7 @@ internal static class ProblemKinds
         (ProblemCodes.UnderMinInSync, "ISR below min.insync.replicas, acks=all is rejected"),
         (ProblemCodes.UnderReplicated, null),
         (ProblemCodes.VoterBehind, "Lagging behind the metadata log"),
+        (ProblemCodes.TieringFails, "Tiered storage fails"),
         (ProblemCodes.DiskNearlyFull, "Disk nearly full"),
         (ProblemCodes.DiskLow, "Low on disk space"),
         (ProblemCodes.Clock, "Unreliable clock"),

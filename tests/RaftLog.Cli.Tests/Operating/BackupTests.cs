@@ -51,6 +51,9 @@ public class BackupTests(LiveCluster shared)
         store.IsDown = true;
         await scene.DoAsync("produce orders", "accepted\n");
         (await scene.RunAsync("cluster backup")).Fails(ExitCode.CannotConnect, "object store is down");
+        await scene.Shell.UntilAsync("cluster health -o json", static outcome =>
+            outcome.Out.Contains("tieringFails", StringComparison.Ordinal)
+        );
         Assert.Contains(
             "tieringFails",
             (await scene.RunAsync("explain partition orders/0 -o json")).Out,
