@@ -189,6 +189,7 @@ internal sealed class RegistryService(
                 Coordinator = Coordinator,
                 Workers = _workers,
                 ClusterId = services.Cluster.ClusterId,
+                RestoredFrom = services.Cluster.Image.Backup?.RestoredFrom,
                 Token = token,
             }
         );

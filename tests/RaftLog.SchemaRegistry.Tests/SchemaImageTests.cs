@@ -35,7 +35,19 @@ public class SchemaImageTests
         Assert.Equal(0, Image.Bytes);
     }
 
+    [Fact]
+    public void Each_restore_skips_the_ids_that_its_backup_may_lack()
+    {
+        string?[] backups = [null, "first", "first", "second"];
+
+        foreach (var (content, backup) in backups.Index())
+            Apply(SchemaDecisions.Register(Image, Checked($"s{content}", content) with { RestoredFrom = backup }));
+
+        Assert.Equal([1, 100_002, 100_003, 200_004], Image.Schemas.Keys.Order());
+    }
+
     [Theory]
+    [InlineData("highest-id", "{'id':7,'restoredFrom':'b'}")]
     [InlineData("highest-id", "{'id':7}")]
     [InlineData("version/3/a/b", "{'id':7,'deleted':true}")]
     [InlineData(

@@ -9,12 +9,14 @@ public sealed record SchemaDecision<T>(IReadOnlyList<SchemaRecord> Records, T Re
 /// <param name="CheckedAgainst">The image from which the references and the earlier versions were read.</param>
 /// <param name="Id">The id to import; null to assign one.</param>
 /// <param name="Version">The version to import or to expect; null to assign one.</param>
+/// <param name="RestoredFrom">The backup that the cluster was restored from; null for none.</param>
 public sealed record Registration(
     string Subject,
     StoredSchema Schema,
     SchemaImage CheckedAgainst,
     int? Id = null,
-    int? Version = null
+    int? Version = null,
+    string? RestoredFrom = null
 );
 
 /// <summary>
@@ -23,6 +25,12 @@ public sealed record Registration(
 /// </summary>
 public static class SchemaDecisions
 {
+    /// <summary>
+    /// The number of ids to skip after a restore. A backup can lack the last registrations, while restored records and
+    /// the caches of clients still have their ids.
+    /// </summary>
+    private const int RestoreIdGap = 100_000;
+
     /// <summary>Returns the new version and the image with it, or null if the check must be repeated.</summary>
     public static SchemaDecision<(SubjectVersion Key, SchemaImage Image)?> Register(
         SchemaImage image,
@@ -40,7 +48,9 @@ public static class SchemaDecisions
                     : $"Subject '{subject}' is not in IMPORT mode, so the request cannot choose an id."
             );
         var equal = image.IdsOf(schema).ToList();
-        var id = registration.Id ?? (equal.Count > 0 ? equal[0] : Next(image.HighestId, "id"));
+        var restoredFrom = isImport ? image.RestoredFrom : registration.RestoredFrom;
+        long gap = restoredFrom == image.RestoredFrom ? 0 : RestoreIdGap;
+        var id = registration.Id ?? (equal.Count > 0 ? equal[0] : Next(image.HighestId + gap, "id"));
         if (image.Schemas.ContainsKey(id) && !equal.Contains(id))
             throw NotPermitted($"The id {id} belongs to a different schema, and cannot be overwritten.");
         var last = image.VersionsOf(subject, withDeleted: true).LastOrDefault().Version;
@@ -53,7 +63,7 @@ public static class SchemaDecisions
         if (image.Find(key) is { } existing && existing.Id != id)
             throw NotPermitted($"The id of {key} is {existing.Id}, and cannot be overwritten.");
 
-        List<SchemaRecord> records = id > image.HighestId ? [new HighestIdRecord(id)] : [];
+        List<SchemaRecord> records = id > image.HighestId ? [new HighestIdRecord(id, restoredFrom)] : [];
         if (!image.Schemas.ContainsKey(id))
             records.Add(new SchemaContentRecord(id, schema));
         records.Add(new SchemaVersionRecord(key, new(id)));
@@ -192,8 +202,8 @@ public static class SchemaDecisions
             image.EffectiveSettings(subject)
         );
 
-    private static int Next(int last, string kind) =>
-        last < int.MaxValue ? last + 1 : throw NotPermitted($"No {kind} is left after {last}, which was imported.");
+    private static int Next(long last, string kind) =>
+        last < int.MaxValue ? (int)last + 1 : throw NotPermitted($"No {kind} is left after {last}, which was imported.");
 
     private static RegistryException NotPermitted(string message) => new(RegistryError.OperationNotPermitted, message);
 }

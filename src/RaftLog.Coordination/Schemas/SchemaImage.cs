@@ -22,6 +22,9 @@ public sealed record SchemaImage
     /// <summary>The highest id ever assigned.</summary>
     public int HighestId { get; private init; }
 
+    /// <summary>The last restored backup whose missing ids were skipped; null for none.</summary>
+    public string? RestoredFrom { get; private init; }
+
     /// <summary>The estimated memory that this image uses.</summary>
     public long Bytes { get; private init; }
 
@@ -49,7 +52,7 @@ public sealed record SchemaImage
     public SchemaImage Replay(SchemaRecord record) =>
         record switch
         {
-            HighestIdRecord(var id) => this with { HighestId = Math.Max(HighestId, id) },
+            HighestIdRecord(var id, var backup) => this with { HighestId = Math.Max(HighestId, id), RestoredFrom = backup },
             SchemaContentRecord(var id, var schema) => Change(id, Schemas.GetValueOrDefault(id), adds: false)
                 .Change(id, schema, adds: true),
             SchemaVersionRecord(var key, var version) => Change(key, Find(key), adds: false)

@@ -4,7 +4,9 @@ namespace RaftLog.Coordination.Schemas;
 public abstract record SchemaRecord;
 
 /// <summary>The highest id ever assigned. It has its own key, so that it outlives deletion and compaction.</summary>
-public sealed record HighestIdRecord(int Id) : SchemaRecord;
+/// <param name="Id">The id.</param>
+/// <param name="RestoredFrom">The last restored backup whose missing ids were skipped; null for none.</param>
+public sealed record HighestIdRecord(int Id, string? RestoredFrom = null) : SchemaRecord;
 
 /// <summary>Stores the schema with an id, or removes it.</summary>
 public sealed record SchemaContentRecord(int Id, StoredSchema? Schema) : SchemaRecord;

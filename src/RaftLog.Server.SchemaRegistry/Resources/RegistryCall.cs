@@ -27,6 +27,9 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
 
     internal required string ClusterId { get; init; }
 
+    /// <summary>The backup that the cluster was restored from; null for none.</summary>
+    internal required string? RestoredFrom { get; init; }
+
     internal required CancellationToken Token { get; init; }
 
     /// <summary>The committed state, at least as new as the request.</summary>

@@ -35,7 +35,7 @@ internal static class SubjectChanges
                     RegistryError.IncompatibleSchema,
                     $"Schema being registered is incompatible with an earlier schema for subject \"{call.Subject}\". {string.Join(' ', reasons)}"
                 );
-            var registration = new Registration(call.Subject, schema.Stored, call.Image, id, version);
+            var registration = new Registration(call.Subject, schema.Stored, call.Image, id, version, call.RestoredFrom);
             if (
                 await call.Coordinator.DecideAsync(image => SchemaDecisions.Register(image, registration))
                 is not { } added
