@@ -85,6 +85,9 @@ internal sealed class RegistryTransport : IDisposable
             );
             using var request = new HttpRequestMessage(method, new Uri(_urls[index], path));
             request.Headers.Accept.Add(new(MediaType));
+
+            // Without this header, Confluent Cloud omits the GUIDs that an import must keep.
+            request.Headers.Add("Confluent-Accept-Unknown-Properties", "true");
             request.Headers.Authorization = await CredentialsAsync(ct).ConfigureAwait(false);
             request.Content = body is null
                 ? null

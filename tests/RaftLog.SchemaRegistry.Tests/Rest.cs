@@ -9,6 +9,8 @@ internal sealed class Rest(string url, string? credentials = null)
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
+    internal bool AcceptsUnknownProperties { get; init; } = true;
+
     internal Dictionary<string, string> Headers { get; } =
         credentials is null
             ? []
@@ -23,6 +25,8 @@ internal sealed class Rest(string url, string? credentials = null)
         {
             Content = body is null ? null : JsonContent.Create(body),
         };
+        if (AcceptsUnknownProperties)
+            request.Headers.Add("Confluent-Accept-Unknown-Properties", "true");
         foreach (var (name, value) in Headers)
             request.Headers.Add(name, value);
         using var response = await Http.SendAsync(request, Cancel);

@@ -31,6 +31,17 @@ public class RestApiTests : BrokerTest
     }
 
     [Fact]
+    public async Task A_registration_returns_only_the_id_unless_the_client_accepts_more()
+    {
+        var strict = new Rest(Broker.SchemaRegistryUrl) { AcceptsUnknownProperties = false };
+
+        var response = await strict.SendAsync("POST /subjects/a/versions", new { schema = RecordOf() });
+
+        Assert.Equal(Quoted("{'id':1}"), response.GetRawText());
+        await Api.RegisterAsync("a", RecordOf(), "id 1 v1");
+    }
+
+    [Fact]
     public async Task Errors_have_the_codes_that_clients_expect()
     {
         await Api.ExpectAsync("GET /subjects/a/versions", "error 40401");

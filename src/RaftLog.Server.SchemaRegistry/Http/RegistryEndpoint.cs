@@ -59,7 +59,8 @@ internal sealed class RegistryEndpoint(RegistryAuthenticator authenticator)
                     HttpMethods.IsHead(http.Method) ? HttpMethods.Get : http.Method,
                     target,
                     RegistrySender.Of(client),
-                    body.ToArray()
+                    body.ToArray(),
+                    http.Headers.ContainsKey("Confluent-Accept-Unknown-Properties")
                 ),
                 context.RequestAborted
             );

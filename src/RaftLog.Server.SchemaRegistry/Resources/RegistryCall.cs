@@ -61,6 +61,8 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
             }
         );
 
+    internal bool AcceptsUnknownProperties => request.AcceptsUnknownProperties;
+
     internal bool WithDeleted => Flag("deleted") || Flag("deletedOnly");
 
     /// <summary>Validates a subject name, and removes the prefix of the default context.</summary>

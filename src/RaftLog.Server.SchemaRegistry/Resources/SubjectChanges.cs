@@ -67,9 +67,9 @@ internal static class SubjectChanges
             )[0]
         );
 
-    /// <summary>Returns the whole version. Clients that put the GUID in a record header read it from here.</summary>
+    /// <summary>Older clients expect only the id. Newer clients ask for the whole version, which has the GUID.</summary>
     private static async Task<RegistryResponse> RegisteredAsync(RegistryCall call, SubjectVersion key) =>
-        RegistryResponse.Of(SchemaViews.Of(call.Image, key, await SchemaViews.TextAsync(call, key)));
+        RegistryResponse.Of(call.AcceptsUnknownProperties ? SchemaViews.Of(call.Image, key, await SchemaViews.TextAsync(call, key)) : new JsonObject { ["id"] = call.Image.IdOf(key) });
 
     private static async Task<int[]> DeleteAsync(
         RegistryCall call,
