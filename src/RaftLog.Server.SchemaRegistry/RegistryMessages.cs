@@ -14,7 +14,13 @@ namespace RaftLog.Server.SchemaRegistry;
 /// <param name="Sender">The client; null for the broker itself, which needs no ACL.</param>
 /// <param name="Body">The request body.</param>
 /// <param name="AcceptsUnknownProperties">Whether the client has asked for the extended response to a registration.</param>
-internal sealed record RegistryRequest(string Method, string Target, RegistrySender? Sender, byte[]? Body = null, bool AcceptsUnknownProperties = false);
+internal sealed record RegistryRequest(
+    string Method,
+    string Target,
+    RegistrySender? Sender,
+    byte[]? Body = null,
+    bool AcceptsUnknownProperties = false
+);
 
 /// <summary>The identity of a request's client.</summary>
 internal sealed record RegistrySender(string Principal, string Listener, string Address)

@@ -203,7 +203,9 @@ public static class SchemaDecisions
         );
 
     private static int Next(long last, string kind) =>
-        last < int.MaxValue ? (int)last + 1 : throw NotPermitted($"No {kind} is left after {last}, which was imported.");
+        last < int.MaxValue
+            ? (int)last + 1
+            : throw NotPermitted($"No {kind} is left after {last}, which was imported.");
 
     private static RegistryException NotPermitted(string message) => new(RegistryError.OperationNotPermitted, message);
 }

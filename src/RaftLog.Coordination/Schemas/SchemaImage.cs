@@ -52,7 +52,11 @@ public sealed record SchemaImage
     public SchemaImage Replay(SchemaRecord record) =>
         record switch
         {
-            HighestIdRecord(var id, var backup) => this with { HighestId = Math.Max(HighestId, id), RestoredFrom = backup },
+            HighestIdRecord(var id, var backup) => this with
+            {
+                HighestId = Math.Max(HighestId, id),
+                RestoredFrom = backup,
+            },
             SchemaContentRecord(var id, var schema) => Change(id, Schemas.GetValueOrDefault(id), adds: false)
                 .Change(id, schema, adds: true),
             SchemaVersionRecord(var key, var version) => Change(key, Find(key), adds: false)

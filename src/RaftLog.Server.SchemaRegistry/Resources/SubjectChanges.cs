@@ -35,7 +35,14 @@ internal static class SubjectChanges
                     RegistryError.IncompatibleSchema,
                     $"Schema being registered is incompatible with an earlier schema for subject \"{call.Subject}\". {string.Join(' ', reasons)}"
                 );
-            var registration = new Registration(call.Subject, schema.Stored, call.Image, id, version, call.RestoredFrom);
+            var registration = new Registration(
+                call.Subject,
+                schema.Stored,
+                call.Image,
+                id,
+                version,
+                call.RestoredFrom
+            );
             if (
                 await call.Coordinator.DecideAsync(image => SchemaDecisions.Register(image, registration))
                 is not { } added
@@ -69,7 +76,11 @@ internal static class SubjectChanges
 
     /// <summary>Older clients expect only the id. Newer clients ask for the whole version, which has the GUID.</summary>
     private static async Task<RegistryResponse> RegisteredAsync(RegistryCall call, SubjectVersion key) =>
-        RegistryResponse.Of(call.AcceptsUnknownProperties ? SchemaViews.Of(call.Image, key, await SchemaViews.TextAsync(call, key)) : new JsonObject { ["id"] = call.Image.IdOf(key) });
+        RegistryResponse.Of(
+            call.AcceptsUnknownProperties
+                ? SchemaViews.Of(call.Image, key, await SchemaViews.TextAsync(call, key))
+                : new JsonObject { ["id"] = call.Image.IdOf(key) }
+        );
 
     private static async Task<int[]> DeleteAsync(
         RegistryCall call,
