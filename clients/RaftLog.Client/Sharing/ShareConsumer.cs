@@ -129,7 +129,26 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
         {
             ct.ThrowIfCancellationRequested();
             _telemetry.Consumed(new TopicPartition(raw.Topic, raw.Partition), 1);
-            return new(await RawRecords.DeserializeAsync(raw, _keys, _values, ct).ConfigureAwait(false), held);
+            Backoff? backoff = null;
+            while (true)
+            {
+                try
+                {
+                    return new(await RawRecords.DeserializeAsync(raw, _keys, _values, ct).ConfigureAwait(false), held);
+                }
+                catch (Exception e)
+                    when (TransientFailure.IsCauseOf(e)
+                        && !held.LockLost.IsCancellationRequested
+                        && !_disposal.IsValueCreated
+                    )
+                {
+                    // Keep the lock during a schema registry outage. Releasing would use up the delivery attempts.
+                    backoff ??= new Backoff(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5));
+                    ct.ThrowIfCancellationRequested();
+                    ShareLog.DeserializationRetried(_flow.Log, e, held.Offset, held.Partition.Name);
+                    await Task.Delay(backoff.Next(), _flow.Client.Options.TimeProvider, ct).ConfigureAwait(false);
+                }
+            }
         }
         catch (Exception e)
         {

@@ -28,4 +28,16 @@ internal static partial class ShareLog
         TopicPartition partition,
         string group
     );
+
+    [LoggerMessage(
+        6453,
+        LogLevel.Warning,
+        "Deserialization of offset {Offset} of {Partition} failed with a transient error; retrying while the lock is held"
+    )]
+    internal static partial void DeserializationRetried(
+        ILogger logger,
+        Exception exception,
+        long offset,
+        TopicPartition partition
+    );
 }

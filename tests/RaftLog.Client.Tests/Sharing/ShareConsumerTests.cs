@@ -150,6 +150,30 @@ public abstract class ShareConsumerTests(BrokerUnderTest broker) : IAsyncDisposa
         Assert.Equal(ErrorCode.GroupIdNotFound, failure.ErrorCode);
     }
 
+    [Fact]
+    public async Task A_transient_deserializer_failure_costs_no_delivery_attempt()
+    {
+        await PrepareAsync(records: 1);
+        var consumer = Client.CreateShareConsumer<string, string>(
+            new()
+            {
+                GroupId = _name,
+                Topics = [_name],
+                ValueDeserializer = new UnavailableOnce(),
+            }
+        );
+
+        Assert.Equal(1, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).DeliveryCount);
+    }
+
+    private sealed class UnavailableOnce : IDeserializer<string>
+    {
+        private int _calls;
+
+        public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+            _calls++ == 0 ? throw new HttpRequestException("The registry is down.") : "value";
+    }
+
     public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
