@@ -151,7 +151,7 @@ internal sealed class QueueAnalysis(
     {
         var positions = after.Positions.Where(each => affected(each) > 0).ToList();
         var evidence =
-            $"{state}: {RecordCount(positions.Sum(affected))} in {List(positions.Select(static each => $"{each.Topic}/{each.Partition}"))}.";
+            $"{state}: {RecordCount(positions.Sum(affected))} in {List(positions.Select(static each => $"{each.Topic}-{each.Partition}"))}.";
         return positions.Count == 0
             ? null
             : new Cause(
