@@ -78,7 +78,9 @@ public class BackupTests(LiveCluster shared)
             (await scene.RunAsync("topic config set orders remote.storage.enable=false")).Error,
             StringComparison.Ordinal
         );
-        await scene.DoAsync("topic config set orders remote.storage.enable=false remote.log.delete.on.disable=true");
+        await scene.DoAsync(
+            "topic config set orders remote.storage.enable=false remote.log.delete.on.disable=true --yes"
+        );
         Assert.Contains(scene.Orders, (await scene.DoAsync("cluster backup")).Error, StringComparison.Ordinal);
     }
 
