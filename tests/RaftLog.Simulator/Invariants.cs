@@ -351,6 +351,15 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         world.Statistics.Sometimes("leader elected by suspects");
         if (!MayLoseEntries(at) && IsBehindWitness(group, at))
             _behindWitness.Add(at);
+
+        // A new voter that missed a compaction refills without any disk fault. If it is the only incoming voter, the
+        // election reports a possible loss. None is allowed, so the caller still checks the leader's whole log.
+        if (
+            !MayLoseEntries(at)
+            && swarm.Compaction is not null
+            && group.Node is { IsSuspect: false, Configuration: { IsJoint: true, Voters.Count: 1 } }
+        )
+            return;
         if (!MayLoseEntries(at))
             throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");
         var committed = Committed[group.Id];
