@@ -13,7 +13,9 @@ namespace RaftLog.Server.SchemaRegistry;
 /// <param name="Target">The path and query, still escaped.</param>
 /// <param name="Sender">The client; null for the broker itself, which needs no ACL.</param>
 /// <param name="Body">The request body.</param>
-/// <param name="AcceptsUnknownProperties">Whether the client has asked for the extended response to a registration.</param>
+/// <param name="AcceptsUnknownProperties">
+/// Whether the client has asked for the extended response to a registration.
+/// </param>
 internal sealed record RegistryRequest(
     string Method,
     string Target,

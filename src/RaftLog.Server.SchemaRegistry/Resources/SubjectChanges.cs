@@ -74,7 +74,9 @@ internal static class SubjectChanges
             )[0]
         );
 
-    /// <summary>Older clients expect only the id. Newer clients ask for the whole version, which has the GUID.</summary>
+    /// <summary>
+    /// Older clients expect only the id. Newer clients ask for the whole version, which has the GUID.
+    /// </summary>
     private static async Task<RegistryResponse> RegisteredAsync(RegistryCall call, SubjectVersion key) =>
         RegistryResponse.Of(
             call.AcceptsUnknownProperties
