@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Groups;
 
 /// <summary><c>raftlog group describe</c></summary>
@@ -12,7 +14,9 @@ internal sealed class GroupDescribe : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var client = await run.ConnectAsync();
-        var group = await client.Admin.DescribeGroupAsync(run.Get(_group), run.Token);
+        var group = await ClusterQueries.RunAsync(run, client.Admin, ct =>
+            client.Admin.DescribeGroupAsync(run.Get(_group), ct)
+        );
         var partitions = await new GroupLagReader(run, client).ReadAsync(group);
         var members = group.Members.Select(member => new Row
         {

@@ -25,19 +25,32 @@ internal static class ClusterQueries
     /// <exception cref="CliException">A majority of the metadata voters is down.</exception>
     internal static async Task<T> RunAsync<T>(Invocation run, AdminClient admin, Func<CancellationToken, Task<T>> query)
     {
+        T result = default!; // WaitAsync returns only after the query has set the result.
+        await WaitAsync(run, admin, "The cluster cannot respond to this query.", async ct => result = await query(ct));
+        return result;
+    }
+
+    /// <summary>Like <see cref="RunAsync"/>, with <paramref name="failure"/> as the error's first line.</summary>
+    internal static async Task WaitAsync(
+        Invocation run,
+        AdminClient admin,
+        string failure,
+        Func<CancellationToken, Task> query
+    )
+    {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         var (result, outage) = (query(end.Token), WaitForLostMajorityAsync(admin, end.Token));
         var isLost = await Task.WhenAny(result, outage) == outage && outage.IsCompletedSuccessfully;
         try
         {
-            return isLost
-                ? throw new CliException(
+            if (isLost)
+                throw new CliException(
                     ExitCode.Failed,
-                    "The cluster cannot respond to this query.",
+                    failure,
                     "There is no controller, because a majority of the metadata voters is down.",
                     "Find the brokers to start: raftlog cluster health"
-                )
-                : await result;
+                );
+            await result;
         }
         finally
         {

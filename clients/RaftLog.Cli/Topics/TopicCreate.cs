@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Topics;
 
 /// <summary><c>raftlog topic create</c></summary>
@@ -89,7 +91,13 @@ internal sealed class TopicCreate : Verb
                 $"create {what}",
                 $"Created {what}.",
                 new Row { { "name", name }, { "existed", false } },
-                () => admin.CreateTopicAsync(topic, mayExist, run.Token)
+                () =>
+                    ClusterQueries.WaitAsync(
+                        run,
+                        admin,
+                        $"The creation of topic {name} was not confirmed, and may still complete.",
+                        ct => admin.CreateTopicAsync(topic, mayExist, ct)
+                    )
             );
         }
     }

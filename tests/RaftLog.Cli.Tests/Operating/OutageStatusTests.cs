@@ -161,6 +161,8 @@ public class OutageStatusTests
             "cluster reassignments list",
             "group list",
             "group lag",
+            "group describe billing",
+            "topic create payments",
             "queue list",
             "txn list",
         ];
