@@ -49,17 +49,17 @@ internal sealed record ClusterStateSnapshot(
         CancellationToken ct
     )
     {
-        var cluster = await admin.DescribeClusterAsync(ct);
+        var cluster = await HedgedRead.RunAsync(admin.DescribeClusterAsync, ct);
         var query = new StatusQuery(Brokers: true, RestartCheck: withRestartCheck);
         var status = await LiveStatus.ReadAsync(admin, query, ct);
 
         // Do not wait for responses that cannot come.
         var mayHaveController = status?.HasMetadataQuorum != false;
         var quorum = mayHaveController
-            ? TryQueryAsync(admin.DescribeQuorumAsync, ct)
+            ? TryQueryAsync(end => HedgedRead.RunAsync(admin.DescribeQuorumAsync, end), ct)
             : Task.FromResult<QuorumDescription?>(null);
         var moves = mayHaveController
-            ? TryQueryAsync(admin.ListReassignmentsAsync, ct)
+            ? TryQueryAsync(end => HedgedRead.RunAsync(admin.ListReassignmentsAsync, end), ct)
             : Task.FromResult<IReadOnlyDictionary<TopicPartition, Reassignment>?>(null);
         var logDirs = cluster
             .Brokers.Where(broker => !IsDown(status, broker))
@@ -69,8 +69,9 @@ internal sealed record ClusterStateSnapshot(
             );
         await Task.WhenAll([quorum, moves, .. logDirs.Values]);
 
-        // The controller may have been elected or lost during the wait.
-        if (status is not null && status.Controller.HasValue != (await quorum is not null))
+        // A broker may have failed, or the controller may have been elected or lost, during the wait.
+        var isAnySilent = (await Task.WhenAll(logDirs.Values)).Any(static each => each is null);
+        if (status is not null && (isAnySilent || status.Controller.HasValue != (await quorum is not null)))
             status = await LiveStatus.ReadAsync(admin, query, ct);
         var answered = new Dictionary<int, IReadOnlyList<LogDirDescription>>();
         foreach (var (broker, asked) in logDirs)
@@ -81,7 +82,9 @@ internal sealed record ClusterStateSnapshot(
 
         return new ClusterStateSnapshot(
             cluster,
-            await admin.DescribeTopicsAsync(ct).Select(status.Correct).ToListAsync(ct),
+            (await HedgedRead.RunAsync(end => admin.DescribeTopicsAsync(end).ToListAsync(end).AsTask(), ct)).ConvertAll(
+                status.Correct
+            ),
             await quorum,
             await moves,
             answered

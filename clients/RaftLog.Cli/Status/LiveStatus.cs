@@ -15,28 +15,30 @@ namespace RaftLog.Cli.Status;
 internal static class LiveStatus
 {
     /// <summary>Long enough for a broker that waits for a hung peer.</summary>
-    private static readonly TimeSpan OtherBrokerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BackupTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Short, because every read waits this long while a majority of the brokers is frozen.</summary>
+    private static readonly TimeSpan OtherBrokerTimeout = TimeSpan.FromSeconds(2);
 
     /// <returns>Null for Apache Kafka and for RaftLog releases that report no live status.</returns>
     internal static async Task<StatusReport?> ReadAsync(AdminClient admin, StatusQuery query, CancellationToken ct)
     {
-        var calls = new AdminCalls(admin.Client);
         var request = new DescribeClusterRequest
         {
             RaftLogStatusQuery = JsonSerializer.Serialize(query, StatusJson.Default.StatusQuery),
         };
-        StatusReport? status = null;
+        var backups = admin
+            .Client.Calls.Candidates(admin.Client.Metadata.View)
+            .Select<BrokerAddress, Func<CancellationToken, Task<StatusResponse?>>>(broker =>
+                end => TryReadAsync(admin.Client, broker, request, BackupTimeout, end)
+            );
+        StatusReport? status;
         DescribeClusterResponse response;
         try
         {
-            response = await calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
-                calls.NewDeadline("Reading the cluster status"),
-                request,
-                body =>
-                {
-                    status = Parse(body);
-                    return AdminCalls.ProblemOf(body.ErrorCode, body.ErrorMessage);
-                },
+            (response, status) = await HedgedRead.RunAsync(
+                end => ReadAnyAsync(admin.Client, request, end),
+                backups,
                 ct
             );
         }
@@ -50,9 +52,11 @@ internal static class LiveStatus
 
         // The responding broker may be the one that is cut off, so prefer the view of a broker with a controller.
         var others = await Task.WhenAll(
-            response.Brokers.Select(broker => TryReadAsync(admin.Client, new(broker.Host, broker.Port), request, ct))
+            response.Brokers.Select(broker =>
+                TryReadAsync(admin.Client, new(broker.Host, broker.Port), request, OtherBrokerTimeout, ct)
+            )
         );
-        return Array.Find(others, static other => other?.Controller is not null) ?? status;
+        return Array.Find(others, static other => other?.Status?.Controller is not null)?.Status ?? status;
     }
 
     /// <summary>Reads the status of one or all topics, and warns if it rests on stale metadata.</summary>
@@ -120,24 +124,46 @@ internal static class LiveStatus
             : "ok";
     }
 
-    private static async Task<StatusReport?> TryReadAsync(
+    private static async Task<StatusResponse> ReadAnyAsync(
         RaftLogClient client,
-        BrokerAddress broker,
         DescribeClusterRequest request,
         CancellationToken ct
     )
     {
+        var calls = new AdminCalls(client);
+        StatusReport? status = null;
+        var response = await calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
+            calls.NewDeadline("Reading the cluster status"),
+            request,
+            body =>
+            {
+                status = Parse(body);
+                return AdminCalls.ProblemOf(body.ErrorCode, body.ErrorMessage);
+            },
+            ct
+        );
+        return new(response, status);
+    }
+
+    private static async Task<StatusResponse?> TryReadAsync(
+        RaftLogClient client,
+        BrokerAddress broker,
+        DescribeClusterRequest request,
+        TimeSpan limit,
+        CancellationToken ct
+    )
+    {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        timeout.CancelAfter(OtherBrokerTimeout);
+        timeout.CancelAfter(limit);
         try
         {
             using var response = await client.Calls.RequestAsync<DescribeClusterRequest, DescribeClusterResponse>(
                 broker,
                 request,
-                OtherBrokerTimeout,
+                limit,
                 timeout.Token
             );
-            return Parse(response.Body);
+            return Parse(response.Body) is { } status ? new(response.Body, status) : null;
         }
         catch (Exception e) when (e is CallFailedException or OperationCanceledException && !ct.IsCancellationRequested)
         {
@@ -159,4 +185,6 @@ internal static class LiveStatus
             return null;
         }
     }
+
+    private sealed record StatusResponse(DescribeClusterResponse Body, StatusReport? Status);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RaftLog.Cli.Status;
 using RaftLog.Client.Consuming;
 using RaftLog.Server.AdminApi.Status;
@@ -7,6 +8,8 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic list</c></summary>
 internal sealed class TopicList : Verb
 {
+    private static readonly TimeSpan MaxStatusAge = TimeSpan.FromSeconds(1);
+
     private readonly Option<TopicPattern?> _regex = Values.Of<TopicPattern?>(
         "--regex",
         "REGEX",
@@ -35,16 +38,21 @@ internal sealed class TopicList : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var admin = (await run.ConnectAsync()).Admin;
-        var topics = await admin
-            .DescribeTopicsAsync(run.Token)
-            .Where(topic => !topic.IsInternal || run.Get(_internal))
+        var all = await HedgedRead.RunAsync(ct => admin.DescribeTopicsAsync(ct).ToListAsync(ct).AsTask(), run.Token);
+        var topics = all.Where(topic => !topic.IsInternal || run.Get(_internal))
             .Where(topic => run.Get(_regex)?.IsMatch(topic.Name) != false)
-            .ToListAsync(run.Token);
+            .ToList();
         var namesOnly = run.Terminal.IsQuiet && run.Output.IsHumanReadable;
-        var status = namesOnly ? null : await LiveStatus.ReadTopicsAsync(run, admin);
+        var status = namesOnly ? null : await LiveStatus.ReadAsync(admin, new StatusQuery(), run.Token);
+        var statusAge = Stopwatch.StartNew();
         var sizes = namesOnly
             ? ReplicaSizes.Unknown
             : await ReplicaSizes.ReadAsync(run, admin, topics.Select(status.Correct));
+
+        // A long wait for the sizes suggests that a leader has just failed.
+        if (status is not null && statusAge.Elapsed > MaxStatusAge)
+            status = await LiveStatus.ReadAsync(admin, new StatusQuery(), run.Token);
+        status.WarnIfStale(run);
         run.Output.List(
             "TopicList",
             topics.Select(topic => RowOf(topic, sizes, status)),
