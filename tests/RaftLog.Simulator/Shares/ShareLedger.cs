@@ -7,6 +7,8 @@ namespace RaftLog.Simulator.Shares;
 /// <summary>Checks the deliveries of one share group from one partition against what its members have done.</summary>
 internal sealed class ShareLedger(World world, int partition, string groupId, ShareSettings settings)
 {
+    private const string NoOutcome = "EveryRecordIsAcceptedOrDeadLettered";
+
     private readonly Dictionary<(Term, Offset), ShareRange> _locks = [];
     private readonly Dictionary<Offset, long> _confirmedAt = [];
     private readonly HashSet<Offset> _delivered = [];
@@ -23,7 +25,7 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
 
     internal void Acquired(Term term, long requestedAt, Acquisition records)
     {
-        var sent = records.Batches.SelectMany(RecordsOf).ToHashSet();
+        var sent = records.Batches.SelectMany(RecordsOf).Select(static each => each.Offset).ToHashSet();
         foreach (var (range, offset) in records.Ranges.SelectMany(OffsetsOf, ValueTuple.Create))
         {
             Require(sent.Contains(offset), "AcquiredRecordsAreSent", offset);
@@ -67,8 +69,13 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
     }
 
     /// <summary>Checks every record that retention and compaction have left below the group's start offset.</summary>
-    internal void RequireEnded(Partition leader, Offset start)
+    /// <remarks>
+    /// An earlier leader may have compacted further than this one, up to <paramref name="cleanedEnd"/>. A record below
+    /// that offset needs no outcome if it is aborted, or if a later record has its key.
+    /// </remarks>
+    internal void RequireEnded(Partition leader, Offset start, Offset cleanedEnd)
     {
+        Dictionary<string, Offset> withoutOutcome = [];
         for (var from = leader.Status.LogStartOffset; from < start; )
         {
             var read = leader.Read(from, 4096, atLeastOne: true, settings.OnlyStable);
@@ -78,14 +85,20 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
             foreach (var batch in lease.Batches)
             {
                 var header = new RecordBatchHeader(batch.Span);
-                var isHidden =
-                    settings.OnlyStable
-                    && header.IsTransactional
+                var isAborted =
+                    header.IsTransactional
                     && read.Partition.AbortedBetween(from, lease.EndOffset)
                         .Contains(header.ProducerId, header.BaseOffset);
-                foreach (var offset in RecordsOf(batch).Where(offset => offset >= from && offset < start))
+                var isHidden = isAborted && settings.OnlyStable;
+                var needsOutcome = !isHidden && !(isAborted && header.BaseOffset < cleanedEnd);
+                foreach (
+                    var (offset, key) in RecordsOf(batch).Where(each => each.Offset >= from && each.Offset < start)
+                )
                 {
-                    Require(isHidden || _ended.Contains(offset), "EveryRecordIsAcceptedOrDeadLettered", offset);
+                    if (needsOutcome && _ended.Contains(offset))
+                        withoutOutcome.Remove(key);
+                    else if (needsOutcome)
+                        withoutOutcome[key] = offset < cleanedEnd ? offset : throw Violation(NoOutcome, offset);
                     Require(!isHidden || !_delivered.Contains(offset), "AbortedRecordsAreNotDelivered", offset);
                     world.Statistics.Sometimes(isHidden ? "share: aborted record checked" : "share: outcome checked");
                 }
@@ -93,14 +106,19 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
 
             from = lease.EndOffset;
         }
+
+        if (withoutOutcome.Count > 0)
+            throw Violation(NoOutcome, withoutOutcome.Values.Min());
     }
 
-    private static List<Offset> RecordsOf(ReadOnlyMemory<byte> batch)
+    private static List<(Offset Offset, string Key)> RecordsOf(ReadOnlyMemory<byte> batch)
     {
         using var reader = new RecordBatchReader(batch.Span, batch.Length);
-        List<Offset> offsets = [];
+        List<(Offset, string)> offsets = [];
         for (var records = reader.Records; !reader.Header.IsControl && records.MoveNext(); )
-            offsets.Add(reader.Header.BaseOffset + records.Current.OffsetDelta);
+            offsets.Add(
+                (reader.Header.BaseOffset + records.Current.OffsetDelta, Convert.ToHexString(records.Current.Key.Span))
+            );
         return offsets;
     }
 

@@ -74,9 +74,10 @@ internal sealed class ShareWorkload
 
     internal void RequireEnded(Node leader, int partition)
     {
+        var cleanedEnd = _nodes.Where(static node => node.IsUp).Max(node => node.Replicas[partition].CleanedEnd);
         foreach (var ledger in _ledgers.Where(ledger => ledger.Partition == partition))
             // Drain has seen the progress.
-            ledger.RequireEnded(leader.Partitions[partition], ProgressOf(leader, ledger)!.StartOffset);
+            ledger.RequireEnded(leader.Partitions[partition], ProgressOf(leader, ledger)!.StartOffset, cleanedEnd);
     }
 
     private static ShareProgress? ProgressOf(Node node, ShareLedger ledger) =>
