@@ -20,6 +20,9 @@ public sealed class ClusterOptions
     /// </summary>
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromMilliseconds(600);
 
+    /// <summary>Whether leaders batch small appends for the one of two followers that a commit does not need.</summary>
+    public bool ReplicationLinger { get; set; } = true;
+
     /// <summary>
     /// How long a broker must run without a restart or missed heartbeats before it gets its preferred leaderships back.
     /// </summary>

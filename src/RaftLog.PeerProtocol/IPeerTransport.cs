@@ -17,6 +17,15 @@ public interface IPeerTransport
     void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries);
 
     /// <summary>
+    /// Like <see cref="Send"/>, for an AppendEntries that may wait for the next entries to the same broker, or for
+    /// <see cref="FlushLingering"/>. The appends to one broker stay in order.
+    /// </summary>
+    void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) => Send(group, append, entries);
+
+    /// <summary>Sends the appends that <see cref="SendLingering"/> has queued.</summary>
+    void FlushLingering() { }
+
+    /// <summary>
     /// Sends a broker heartbeat with a digest of the quiesced groups that this broker leads and the recipient follows
     /// (<see cref="Dormancy.DigestTowards"/>). The heartbeat omits this broker's incarnation id, which the recipient
     /// knows from the connection's handshake.

@@ -144,11 +144,23 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
 
     /// <inheritdoc/>
-    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
+    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) => Send(group, message, entries, lingers: false);
+
+    /// <inheritdoc/>
+    public void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) => Send(group, append, entries, lingers: true);
+
+    /// <inheritdoc/>
+    public void FlushLingering()
+    {
+        foreach (var link in Links.Values)
+            link.Urgent.Current?.Sender.FlushLingering();
+    }
+
+    private void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries, bool lingers)
     {
         Invariant.Check(message.From == _context.Options.SelfId);
         if (Links.TryGetValue(message.To.Value, out var link))
-            link.Send(group, message, entries);
+            link.Send(group, message, entries, lingers);
         else
             Interlocked.Increment(ref _unknownPeerCounters.Dropped);
     }

@@ -149,6 +149,12 @@ public sealed class RaftNode
         set => _follower.WantsCommits = value;
     }
 
+    /// <summary>
+    /// True for a leader of three full replicas that can commit with either follower: both have acknowledged every
+    /// committed entry, and neither <see cref="WantsCommits"/>.
+    /// </summary>
+    public bool HasSpareFollower => IsLeader && _leader.Peers.HasSpareFollower();
+
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
     public bool IsTransferring => _leader.IsTransferring && IsLeader;
 

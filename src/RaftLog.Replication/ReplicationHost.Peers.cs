@@ -113,6 +113,7 @@ public sealed partial class ReplicationHost
             return;
         try
         {
+            _environment.Transport.FlushLingering();
             _liveness.Tick();
             _services.Awake.Tick();
             if (_drains.Length > 0)

@@ -121,6 +121,8 @@ public sealed class StateMachineReplica
 
         bool IReplicaListener.MayQuiesce => true;
 
+        bool IReplicaListener.NeedsOnlyMajority => false;
+
         bool IReplicaListener.NeedsTicks => false;
 
         void IReplicaListener.Ticked()

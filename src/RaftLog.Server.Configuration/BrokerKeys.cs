@@ -210,6 +210,13 @@ internal static class BrokerKeys
                 (o, v) => o.ElectionTimeout = v,
                 "How long a leader may be silent before a replica campaigns, in whole steps of 50 ms; each replica waits a random time between this and twice this. At least three times `cluster.heartbeat`."
             ),
+            new ValueKey<ClusterOptions, bool>(
+                "replicationLinger",
+                new TrueOrFalse(),
+                o => o.ReplicationLinger,
+                (o, v) => o.ReplicationLinger = v,
+                "With three replicas and frequent small appends, one follower gets each append at once, and the other in a batch, usually within 10 ms and at most 50 ms later. This saves CPU time and fsyncs. It pauses by itself while a replica is slow."
+            ),
             new ValueKey<ClusterOptions, TimeSpan>(
                 "preferredLeaderDelay",
                 new Duration(TimeSpan.Zero, TimeSpan.FromHours(1)),

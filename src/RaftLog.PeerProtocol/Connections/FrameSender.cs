@@ -48,6 +48,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     /// </summary>
     internal const int FrameBytesTarget = 256 * 1024;
 
+    private const int LingeringBytesMax = 32 << 10;
     private const int BeatBytes = 24;
     private static readonly long IdleTicks = Stopwatch.Frequency / 5000;
 
@@ -73,6 +74,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private bool _isClosed;
     private bool _wasHalfFull;
     private bool _roundHasBeats;
+
+    // True while all queued data may wait. Control messages are written without it.
+    private bool _isLingering;
 
     internal FrameSender(
         SenderLimits limits,
@@ -113,7 +117,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private long DataBytes => _queuedBytes + (_openData?.Length ?? 0);
 
     /// <summary>True when there is data that may be written now.</summary>
-    private bool HasData => !_isClosed && DataBytes > 0 && _window.IsOpen;
+    private bool HasData => !_isClosed && DataBytes > 0 && !_isLingering && _window.IsOpen;
 
     private long ControlBytes => (_control?.Length ?? 0) + ((long)_beats.Count * BeatBytes);
 
@@ -149,8 +153,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     /// <summary>
     /// Queues an AppendEntries and takes ownership of the entries' payload references. Returns false if it was dropped.
+    /// With <paramref name="lingers"/>, it waits for other data or <see cref="FlushLingering"/>.
     /// </summary>
-    internal bool TryAppend(RaftGroupId group, in RaftMessage message, List<LogEntry> entries)
+    internal bool TryAppend(RaftGroupId group, in RaftMessage message, List<LogEntry> entries, bool lingers = false)
     {
         bool isFirst;
         lock (_gate)
@@ -165,17 +170,32 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
                 return Reject();
             }
 
+            lingers &= _isLingering || DataBytes == 0;
             var data = Data(FrameType.Appends);
             RaftMessageCodec.Write(data, group, message);
             EntryCodec.Write(data, message, entries);
             data.Count++;
             Queued(data);
-            isFirst = _window.IsOpen && BeginWriting();
+            _isLingering = lingers && DataBytes < LingeringBytesMax;
+            isFirst = HasData && BeginWriting();
         }
 
         if (isFirst)
             Write(mayWriteInline: true);
         return true;
+    }
+
+    internal void FlushLingering()
+    {
+        bool isFirst;
+        lock (_gate)
+        {
+            _isLingering = false;
+            isFirst = HasData && BeginWriting();
+        }
+
+        if (isFirst)
+            Write(mayWriteInline: true);
     }
 
     /// <summary>
@@ -385,6 +405,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     private void Queued(FrameBuffer data)
     {
+        _isLingering = false;
         _wasHalfFull |= DataBytes > _limits.DataBytesMax / 2;
         if (data.Length < FrameBytesTarget)
             return;

@@ -53,12 +53,12 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         await Bulk.DisposeAsync();
     }
 
-    internal void Send(RaftGroupId group, in RaftMessage message, IEntrySource source)
+    internal void Send(RaftGroupId group, in RaftMessage message, IEntrySource source, bool lingers)
     {
         switch (message.Kind)
         {
             case RaftMessageKind.AppendEntries:
-                SendAppend(group, message, source);
+                SendAppend(group, message, source, lingers);
                 break;
             case RaftMessageKind.InstallSnapshot or RaftMessageKind.RepairResponse:
                 if (Bulk.RaftConnection is not { } bulk)
@@ -223,7 +223,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
     }
 
-    private void SendAppend(RaftGroupId group, in RaftMessage message, IEntrySource source)
+    private void SendAppend(RaftGroupId group, in RaftMessage message, IEntrySource source, bool lingers)
     {
         if (Urgent.RaftConnection is not { } connection)
         {
@@ -232,7 +232,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
 
         var rest = message;
-        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source))
+        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source, lingers))
             return;
         if (Bulk.RaftConnection is null)
             CountDropped(1);
@@ -247,7 +247,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         OutboundConnection connection,
         RaftGroupId group,
         ref RaftMessage rest,
-        IEntrySource source
+        IEntrySource source, bool lingers
     )
     {
         if (!_lists.TryTake(out var entries))
@@ -268,7 +268,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                 )
                     return false;
                 var (last, lastTerm) = (entries[^1].LastIndex, entries[^1].Term);
-                if (!connection.Sender.TryAppend(group, rest with { LastIndex = last }, entries))
+                if (!connection.Sender.TryAppend(group, rest with { LastIndex = last }, entries, lingers))
                 {
                     OnDropped();
                     return true;

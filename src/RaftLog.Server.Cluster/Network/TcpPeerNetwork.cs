@@ -118,6 +118,13 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         _transport?.Send(group, message, entries);
 
     /// <inheritdoc/>
+    public void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) =>
+        _transport?.SendLingering(group, append, entries);
+
+    /// <inheritdoc/>
+    public void FlushLingering() => _transport?.FlushLingering();
+
+    /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, SleepDigest digest) => _transport?.SendHeartbeat(to, digest);
 
     /// <inheritdoc/>

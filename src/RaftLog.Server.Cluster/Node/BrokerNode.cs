@@ -94,6 +94,7 @@ internal sealed class BrokerNode
                     {
                         ElectionTimeout = options.Cluster.ElectionTimeout,
                         Heartbeat = options.Cluster.Heartbeat,
+                        LingersAppends = options.Cluster.ReplicationLinger,
                         PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
                         FreeDiskBytesMin = options.Storage.MinFreeDisk,
                         UncommittedBytesTotalMax = Math.Min(
