@@ -13,6 +13,9 @@ internal sealed class PublishedStatus
 
     internal PublishedStatus(in PartitionStatus initial) => _status = initial;
 
+    /// <summary>Changes whenever a status is published.</summary>
+    internal int Version => Volatile.Read(ref _version);
+
     /// <summary>The last published status.</summary>
     internal PartitionStatus Read()
     {
@@ -23,7 +26,7 @@ internal sealed class PublishedStatus
             if ((before & 1) == 0)
             {
                 var copy = _status;
-                Interlocked.MemoryBarrier();
+                Volatile.ReadBarrier();
                 if (Volatile.Read(ref _version) == before)
                     return copy;
             }
@@ -37,7 +40,7 @@ internal sealed class PublishedStatus
     internal void Write(in PartitionStatus status)
     {
         Volatile.Write(ref _version, _version + 1);
-        Interlocked.MemoryBarrier();
+        Volatile.WriteBarrier();
         _status = status;
         Volatile.Write(ref _version, _version + 1);
     }

@@ -303,7 +303,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         // A partition may have changed between the read and the watch registration.
         foreach (var target in _plan.Targets)
         {
-            if (target.Partition is null || target.Partition.Status == target.Status)
+            if (target.Partition is null || target.IsStillAtEnd || target.Partition.Status == target.Status)
                 continue;
             Interlocked.Or(ref _signals, Changed);
             return;

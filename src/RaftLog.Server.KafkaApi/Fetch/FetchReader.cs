@@ -53,6 +53,9 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
             return;
         }
 
+        if (target.IsStillAtEnd)
+            return;
+        var version = partition.StatusVersion;
         var status = partition.Status;
         var error = Check(status, target);
         target.Begin(error, status);
@@ -64,6 +67,8 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
 
         if (FindDivergence(partition, target) || target.PreferredReadReplica is not null)
             HasErrorOrDivergence = true;
+        else if (status.CanServe && status.HighWatermark.Value == target.Query.FetchOffset)
+            target.SetAtEnd(version);
         else
             ReadBatches(partition, target);
     }

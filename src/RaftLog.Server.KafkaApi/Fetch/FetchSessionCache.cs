@@ -169,6 +169,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         List<FetchTarget> targets = [];
         foreach (var topic in request.Topics)
         {
+            targets.EnsureCapacity(targets.Count + topic.Partitions.Count);
             foreach (var partition in topic.Partitions)
                 targets.Add(new FetchTarget(QueryOf(topic, partition)));
         }

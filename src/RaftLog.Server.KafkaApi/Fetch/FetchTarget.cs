@@ -15,6 +15,7 @@ internal sealed class FetchTarget(FetchQuery query)
 
     private long _sentHighWatermark = NeverSent;
     private long _sentLogStartOffset = NeverSent;
+    private int? _versionAtEnd;
 
     /// <summary>The fetch parameters.</summary>
     internal FetchQuery Query { get; set; } = query;
@@ -72,7 +73,14 @@ internal sealed class FetchTarget(FetchQuery query)
         Error = error;
         Status = status;
         Diverging = null;
+        _versionAtEnd = null;
     }
+
+    /// <summary>Records that the fetch offset is the leader's high watermark, as of the given status version.</summary>
+    internal void SetAtEnd(int statusVersion) => _versionAtEnd = statusVersion;
+
+    /// <summary>True if another read pass would again find nothing.</summary>
+    internal bool IsStillAtEnd => _versionAtEnd is { } version && version == Partition?.StatusVersion;
 
     /// <summary>Stores the read result, which may have no batches.</summary>
     internal void SetResult(in PartitionStatus status, BatchLease? batches)

@@ -1,7 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Fetch;
@@ -61,8 +60,7 @@ internal sealed class FetchHandler(
             plan.Targets.AddRange(session.ActivateWoken());
         }
 
-        foreach (var target in plan.Targets)
-            Resolve(context, image, target, replicaId >= 0);
+        Resolve(context, image, plan.Targets, replicaId >= 0);
         if (request.RackId.Length > 0)
             _selector.Route(image, context.Client, request.RackId, plan.Targets);
         StaleMetadata.CheckLeaderships(cluster, plan.Targets);
@@ -87,40 +85,46 @@ internal sealed class FetchHandler(
         return request;
     }
 
-    private void Resolve(RequestContext context, MetadataImage image, FetchTarget target, bool hasReplicaId)
+    private void Resolve(RequestContext context, MetadataImage image, List<FetchTarget> targets, bool hasReplicaId)
     {
-        var error = Find(context, image, target.Query, hasReplicaId, out var topic, out var partition);
-        var exists = error is ErrorCode.None or ErrorCode.NotLeaderOrFollower;
-        // topic is not null when exists is true.
-        target.Resolve(topic?.Name, exists ? topic!.GroupOf(target.Query.Partition) : null, partition, error);
+        (string Name, Guid Id)? last = null;
+        (TopicImage? Topic, ErrorCode Error) found = (null, ErrorCode.TopicAuthorizationFailed);
+        foreach (var target in targets)
+        {
+            // A topic's partitions are usually adjacent, so it is looked up and authorized once.
+            var query = target.Query;
+            if (!hasReplicaId && last != (query.TopicName, query.TopicId))
+                (last, found) = ((query.TopicName, query.TopicId), FindTopic(context, image, query));
+            if (found is ({ } topic, ErrorCode.None))
+                ResolvePartition(target, topic);
+            else
+                target.Resolve(found.Topic?.Name, null, null, found.Error);
+        }
     }
 
-    private ErrorCode Find(
-        RequestContext context,
-        MetadataImage image,
-        in FetchQuery query,
-        bool hasReplicaId,
-        out TopicImage? topic,
-        out Partition? partition
-    )
+    private (TopicImage?, ErrorCode) FindTopic(RequestContext context, MetadataImage image, in FetchQuery query)
     {
-        partition = null;
-        topic = null;
-        if (hasReplicaId)
-            return ErrorCode.TopicAuthorizationFailed;
         var isById = context.Version >= 13;
         var isKnown = isById
-            ? image.TryGetTopic(query.TopicId, out topic)
+            ? image.TryGetTopic(query.TopicId, out var topic)
             : image.TryGetTopic(query.TopicName, out topic);
         if (isById && !isKnown)
-            return ErrorCode.UnknownTopicId;
+            return (null, ErrorCode.UnknownTopicId);
         if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? query.TopicName))
-            return ErrorCode.TopicAuthorizationFailed;
-        // topic is not null when isKnown is true.
-        if (!isKnown || (uint)query.Partition >= (uint)topic!.Partitions.Length)
-            return ErrorCode.UnknownTopicOrPartition;
-        return partitions.TryGet(topic.GroupOf(query.Partition), out partition)
-            ? ErrorCode.None
-            : ErrorCode.NotLeaderOrFollower;
+            return (topic, ErrorCode.TopicAuthorizationFailed);
+        return (topic, isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition);
+    }
+
+    private void ResolvePartition(FetchTarget target, TopicImage topic)
+    {
+        if ((uint)target.Query.Partition >= (uint)topic.Partitions.Length)
+        {
+            target.Resolve(topic.Name, null, null, ErrorCode.UnknownTopicOrPartition);
+            return;
+        }
+
+        var group = topic.GroupOf(target.Query.Partition);
+        var isLocal = partitions.TryGet(group, out var partition);
+        target.Resolve(topic.Name, group, partition, isLocal ? ErrorCode.None : ErrorCode.NotLeaderOrFollower);
     }
 }
