@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using RaftLog.Primitives;
+using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
@@ -10,6 +11,7 @@ namespace RaftLog.Replication.Partitions;
 internal sealed class PartitionReporter(Partition partition, RaftReplica replica, PendingReports pendingReports)
 {
     private PartitionReport? _report;
+    private RaftConfiguration? _counted;
     private bool _isDue;
     private bool _wasQuiesced;
     private long _number;
@@ -50,7 +52,12 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     internal void RoundEnded()
     {
         var node = replica.Node;
-        Volatile.Write(ref _replicaCount, node.CommittedConfiguration.SmallestVoterSet);
+        if (!ReferenceEquals(_counted, node.CommittedConfiguration))
+        {
+            _counted = node.CommittedConfiguration;
+            Volatile.Write(ref _replicaCount, _counted.SmallestVoterSet);
+        }
+
         if (!replica.CanServe)
         {
             // The ISR is an estimate until the term's first entry is committed, but an empty ISR would cause produces

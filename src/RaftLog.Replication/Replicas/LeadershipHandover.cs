@@ -51,13 +51,10 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     {
         get
         {
-            if (_node.IsLoneVoter())
-                return Willingness.Willing;
-            if (services.IsDraining)
-                return Willingness.Unwilling;
-            return IsDiskFull || IsInMaintenance || replica.Corruption.Detected is not null
-                ? Willingness.Reluctant
+            var willingness = services.IsDraining ? Willingness.Unwilling
+                : IsDiskFull || IsInMaintenance || replica.Corruption.Detected is not null ? Willingness.Reluctant
                 : Willingness.Willing;
+            return willingness == Willingness.Willing || _node.IsLoneVoter() ? Willingness.Willing : willingness;
         }
     }
 
