@@ -4,7 +4,7 @@ namespace RaftLog.Storage.Node;
 
 /// <summary>
 /// Flushes dirty logs and the state journal on dedicated threads. Group commit needs no timer, because new writes
-/// accumulate during the previous fsync. This type holds the entire flush policy.
+/// accumulate during the previous fsync. <c>LogWriteScheduler</c> decides which appends come here.
 /// </summary>
 /// <remarks>
 /// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads.

@@ -34,6 +34,7 @@ public sealed class FsyncScheduler(TimeProvider time)
     private long _sharedUntilTicks;
     private long _lowVolumeBegun;
     private long _lowVolumeEnded;
+    private int _waiters;
     private (TimeSpan Took, TimeSpan At)? _quickest;
     private volatile int _sliceBytes = SliceBytesMin;
 
@@ -59,7 +60,8 @@ public sealed class FsyncScheduler(TimeProvider time)
                 _quickest = (now - began, now);
             Volatile.Write(ref _sharedUntilTicks, (now + LowVolumeWindow).Ticks);
             _lowVolumeEnded++;
-            Monitor.PulseAll(_gate);
+            if (_waiters > 0)
+                Monitor.PulseAll(_gate);
         }
     }
 
@@ -72,8 +74,10 @@ public sealed class FsyncScheduler(TimeProvider time)
         var begun = Interlocked.Read(ref _lowVolumeBegun);
         lock (_gate)
         {
+            _waiters++;
             while (_lowVolumeEnded < begun && Monitor.Wait(_gate, (int)Math.Ceiling(SliceDuration.TotalMilliseconds)))
                 continue;
+            _waiters--;
         }
     }
 
