@@ -16,7 +16,8 @@ namespace RaftLog.Records;
 /// There are three implementations, which give the same value. The input length and the CPU's features select one. The
 /// first folds the input with 512-bit carry-less multiplication (x86 with VPCLMULQDQ, from <see cref="FoldBytesMin"/>
 /// bytes). The second runs three interleaved streams of the crc32 instruction, which has a latency of three cycles and
-/// a throughput of one (x86 with SSE4.2 and PCLMULQDQ). The third processes eight bytes at a time, with the CRC
+/// a throughput of one, and folds a fourth stream beside them (x86 with SSE4.2 and PCLMULQDQ). The native build uses this
+/// one, because it is compiled for CPUs without AVX. The third processes eight bytes at a time, with the CRC
 /// instruction where the CPU has one (including Arm) and with a table otherwise.
 /// </remarks>
 public static class Crc32C
@@ -26,11 +27,19 @@ public static class Crc32C
 
     private const int FoldStride = 256;
     private const uint Polynomial = 0x82F63B78;
-    private const int LongLane = 1024;
+
+    // A step of FourLanes keeps the crc32 unit and the multiplier about equally busy.
+    private const int Steps = 24;
+    private const int LaneStep = 40;
+    private const int VectorStep = 64;
+    private const int LongLane = Steps * LaneStep;
+    private const int VectorLane = (Steps + 1) * VectorStep;
+    private const int LongBlock = VectorLane + (3 * LongLane);
     private const int ShortLane = 128;
 
     private static readonly ulong LongLaneShift = ShiftFactor(LongLane);
     private static readonly ulong LongLaneShiftTwice = ShiftFactor(2 * LongLane);
+    private static readonly ulong LongLaneShiftThrice = ShiftFactor(3 * LongLane);
     private static readonly ulong ShortLaneShift = ShiftFactor(ShortLane);
     private static readonly ulong ShortLaneShiftTwice = ShiftFactor(2 * ShortLane);
 
@@ -109,17 +118,17 @@ public static class Crc32C
     }
 
     /// <summary>
-    /// Consumes input from the front of <paramref name="bytes"/> in groups of three equally long blocks (lanes), whose
+    /// Consumes input from the front of <paramref name="bytes"/> in groups of adjacent blocks (lanes), whose
     /// CRCs are computed in parallel. Needs SSE4.2 and PCLMULQDQ.
     /// </summary>
     internal static uint Interleave(uint state, ref ReadOnlySpan<byte> bytes)
     {
         ref var at = ref MemoryMarshal.GetReference(bytes);
         var consumed = 0;
-        for (; bytes.Length - consumed >= 3 * LongLane; consumed += 3 * LongLane)
-            state = ThreeLanes(state, ref Unsafe.Add(ref at, consumed), LongLane, LongLaneShift, LongLaneShiftTwice);
+        for (; bytes.Length - consumed >= LongBlock; consumed += LongBlock)
+            state = FourLanes(state, ref Unsafe.Add(ref at, consumed));
         for (; bytes.Length - consumed >= 3 * ShortLane; consumed += 3 * ShortLane)
-            state = ThreeLanes(state, ref Unsafe.Add(ref at, consumed), ShortLane, ShortLaneShift, ShortLaneShiftTwice);
+            state = ThreeLanes(state, ref Unsafe.Add(ref at, consumed));
         bytes = bytes[consumed..];
         return state;
     }
@@ -161,23 +170,80 @@ public static class Crc32C
         return rest;
     }
 
-    private static uint ThreeLanes(uint state, ref byte at, int lane, ulong shift, ulong shiftTwice)
+    /// <summary>Folds the first lane as <see cref="Fold"/> does, while the crc32 instruction runs three more.</summary>
+    private static uint FourLanes(uint state, ref byte at)
     {
-        ulong first = state;
-        ulong second = 0;
-        ulong third = 0;
-        for (var i = 0; i < lane; i += sizeof(ulong))
+        var a = Load128(ref at, 0) ^ Vector128.CreateScalar((ulong)state);
+        var (b, c, d) = (Load128(ref at, 16), Load128(ref at, 32), Load128(ref at, 48));
+        var by512 = FoldBy512Bits.GetLower().GetLower();
+        var (first, second, third) = (0UL, 0UL, 0UL);
+        ref var lanes = ref Unsafe.Add(ref at, VectorLane);
+        for (var step = 0; step < Steps; step++)
         {
-            first = Sse42.X64.Crc32(first, Word(ref at, i));
-            second = Sse42.X64.Crc32(second, Word(ref at, lane + i));
-            third = Sse42.X64.Crc32(third, Word(ref at, (2 * lane) + i));
+            at = ref Unsafe.Add(ref at, VectorStep);
+            a = FoldInto(a, by512, Load128(ref at, 0));
+            first = AppendStep(first, ref lanes, 0);
+            b = FoldInto(b, by512, Load128(ref at, 16));
+            second = AppendStep(second, ref lanes, LongLane);
+            c = FoldInto(c, by512, Load128(ref at, 32));
+            third = AppendStep(third, ref lanes, 2 * LongLane);
+            d = FoldInto(d, by512, Load128(ref at, 48));
+            lanes = ref Unsafe.Add(ref lanes, LaneStep);
         }
 
+        var folded = AppendVector(AppendVector(AppendVector(AppendVector(0, a), b), c), d);
         var moved =
-            Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(first), Vector128.CreateScalar(shiftTwice), 0x00)
-            ^ Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(second), Vector128.CreateScalar(shift), 0x00);
-        return (uint)(Sse42.X64.Crc32(0, moved.ToScalar()) ^ third);
+            Multiply(folded, LongLaneShiftThrice)
+            ^ Multiply(first, LongLaneShiftTwice)
+            ^ Multiply(second, LongLaneShift);
+        return (uint)(Sse42.X64.Crc32(0, moved) ^ third);
     }
+
+    private static uint ThreeLanes(uint state, ref byte at)
+    {
+        var (first, second, third) = ((ulong)state, 0UL, 0UL);
+        for (var i = 0; i < ShortLane; i += sizeof(ulong))
+        {
+            first = Sse42.X64.Crc32(first, Word(ref at, i));
+            second = Sse42.X64.Crc32(second, Word(ref at, ShortLane + i));
+            third = Sse42.X64.Crc32(third, Word(ref at, (2 * ShortLane) + i));
+        }
+
+        var moved = Multiply(first, ShortLaneShiftTwice) ^ Multiply(second, ShortLaneShift);
+        return (uint)(Sse42.X64.Crc32(0, moved) ^ third);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong AppendStep(ulong state, ref byte at, int offset)
+    {
+        state = Sse42.X64.Crc32(state, Word(ref at, offset));
+        state = Sse42.X64.Crc32(state, Word(ref at, offset + 8));
+        state = Sse42.X64.Crc32(state, Word(ref at, offset + 16));
+        state = Sse42.X64.Crc32(state, Word(ref at, offset + 24));
+        return Sse42.X64.Crc32(state, Word(ref at, offset + 32));
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong AppendVector(ulong state, Vector128<ulong> words) =>
+        Sse42.X64.Crc32(Sse42.X64.Crc32(state, words[0]), words[1]);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong Multiply(ulong state, ulong factor) =>
+        Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(state), Vector128.CreateScalar(factor), 0x00).ToScalar();
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<ulong> Load128(ref byte at, int offset) =>
+        Unsafe.ReadUnaligned<Vector128<ulong>>(ref Unsafe.Add(ref at, offset));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<ulong> FoldInto(
+        Vector128<ulong> accumulator,
+        Vector128<ulong> factors,
+        Vector128<ulong> next
+    ) =>
+        Pclmulqdq.CarrylessMultiply(accumulator, factors, 0x00)
+        ^ Pclmulqdq.CarrylessMultiply(accumulator, factors, 0x11)
+        ^ next;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector512<ulong> FoldInto(
