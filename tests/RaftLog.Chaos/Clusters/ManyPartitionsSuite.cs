@@ -14,8 +14,9 @@ namespace RaftLog.Chaos.Clusters;
 internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int partitions, double slack, Verdict verdict)
 {
     private const string Topic = "many";
+    private const int PartitionsPerRequestMax = 10_000;
     private const double TicksPerSecond = 100; // USER_HZ, the same on every Linux .NET runs on
-    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan IdleFor = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -28,11 +29,19 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         using var cluster = new ChaosCluster(broker, 3, "logging.level=info");
         await cluster.StartAllAsync();
         Console.WriteLine($"  fdatasync of 4 KiB before: {Quantiles.Of(DiskControl.Measure(cluster.Work))}");
-        using var view = new ClusterView(cluster.Bootstrap, requestMsMax: 60_000);
+        using var view = new ClusterView(cluster.Bootstrap, requestMsMax: (int)WaitMax.TotalMilliseconds);
         using var producer = Producer(cluster.Bootstrap);
 
         var clock = Stopwatch.StartNew();
-        await view.CreateTopicAsync(Topic, partitions, 3);
+        var count = Math.Min(partitions, PartitionsPerRequestMax);
+        await view.CreateTopicAsync(Topic, count, 3);
+        while (count < partitions && view.WaitUntilWhole(Topic, 3, WaitMax))
+        {
+            Console.WriteLine(Text($"  {count} partitions are in sync after {clock.Elapsed.TotalSeconds:F0} s"));
+            count = Math.Min(partitions, count + PartitionsPerRequestMax);
+            await view.AddPartitionsAsync(Topic, count);
+        }
+
         var created = clock.Elapsed;
         await ProduceToAllAsync(producer);
         Judge("created and led", clock.Elapsed, 4, Text($"created in {created.TotalSeconds:F2} s"));
@@ -132,7 +141,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
                 RetryBackoffMs = 20,
                 RetryBackoffMaxMs = 100,
                 TopicMetadataRefreshFastIntervalMs = 100,
-                MessageTimeoutMs = 120_000,
+                MessageTimeoutMs = (int)WaitMax.TotalMilliseconds,
             }
         ).SetLogHandler((_, _) => { }).Build();
 
