@@ -57,6 +57,20 @@ public sealed class Dormancy
     public int SleepingCount => _following.Count + _leading.Count;
 
     /// <summary>
+    /// Multiplies <see cref="DormancyOptions.LapseTicks"/> and <see cref="DormancyOptions.MismatchesMax"/>; at least 1.
+    /// An overloaded caller raises it, because its messages are late and waking groups would add to the load.
+    /// </summary>
+    public int TimeoutFactor
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(value, 1);
+            field = value;
+        }
+    } = 1;
+
+    /// <summary>
     /// True if the broker's heartbeats have not timed out. Quiesced groups exchange no messages, so they use this to
     /// check that a quorum is alive.
     /// </summary>
@@ -68,7 +82,7 @@ public sealed class Dormancy
         _now++;
         foreach (var peer in _peers.Values)
         {
-            if (!peer.IsAlive || _now - peer.LastHeartbeatAt < _options.LapseTicks)
+            if (!peer.IsAlive || _now - peer.LastHeartbeatAt < (long)_options.LapseTicks * TimeoutFactor)
                 continue;
             peer.IsAlive = false;
             WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
@@ -167,7 +181,7 @@ public sealed class Dormancy
         {
             peer.Mismatches = 0;
         }
-        else if (++peer.Mismatches >= _options.MismatchesMax)
+        else if (++peer.Mismatches >= (long)_options.MismatchesMax * TimeoutFactor)
         {
             // The digests differ, so a group has woken, or never quiesced, on one of the two brokers. Quiescing takes a
             // round trip, so the first few mismatches are ignored.

@@ -114,7 +114,7 @@ public sealed partial class ReplicationHost
         try
         {
             _environment.Transport.FlushLingering();
-            _liveness.Tick();
+            _liveness.Tick(_services.Awake.Count);
             _services.Awake.Tick();
             if (_drains.Length > 0)
                 CompleteDrains();

@@ -115,6 +115,9 @@ public sealed record ReplicationOptions
     /// <summary>With more awake groups than this, groups quiesce sooner and are ticked less often (ADR 0010).</summary>
     internal int AwakeGroupsPerTick { get; init; } = 1000;
 
+    /// <summary>Each multiple of this many replicas lengthens a broker's timeouts (ADR 0010).</summary>
+    internal int ReplicasPerTimeout { get; init; } = 4000;
+
     /// <summary>Adjusts the Raft core's options, for simulations with small windows.</summary>
     internal Func<RaftOptions, RaftOptions> TuneRaft { get; init; } = static options => options;
 

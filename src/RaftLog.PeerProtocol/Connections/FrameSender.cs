@@ -49,6 +49,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     internal const int FrameBytesTarget = 256 * 1024;
 
     private const int LingeringBytesMax = 32 << 10;
+    private const int ControlMessagesPerPing = 2048;
     private const int BeatBytes = 24;
     private static readonly long IdleTicks = Stopwatch.Frequency / 5000;
 
@@ -70,6 +71,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private SleepDigest? _digest;
     private long _queuedBytes;
     private long _lastWriteAt;
+    private long _controlMessages;
     private bool _isWriting;
     private bool _isClosed;
     private bool _wasHalfFull;
@@ -141,6 +143,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
                 FrameEncoder.OpenMessages(control, FrameType.Messages);
                 RaftMessageCodec.Write(control, group, message);
                 control.Count++;
+                CountControlMessage();
             }
 
             isFirst = BeginWriting();
@@ -260,6 +263,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
                 return Reject();
             FrameEncoder.WriteQuiesce(Control(), step, tie);
+            CountControlMessage();
             isFirst = BeginWriting();
         }
 
@@ -395,6 +399,16 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     }
 
     private FrameBuffer Control() => _control ??= _buffers.Rent();
+
+    /// <summary>
+    /// Mixes pings into a flood of control messages. Their pongs keep the connection from timing out while the peer
+    /// works through the flood.
+    /// </summary>
+    private void CountControlMessage()
+    {
+        if (++_controlMessages % ControlMessagesPerPing == 0)
+            FrameEncoder.WritePing(Control(), InFlightWindow.KeepAliveNumber);
+    }
 
     private FrameBuffer Data(FrameType type)
     {

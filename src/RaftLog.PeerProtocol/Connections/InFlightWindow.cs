@@ -12,6 +12,9 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <param name="bytesMax">The in-flight bytes at which writing pauses. A single write may overshoot this limit.</param>
 internal struct InFlightWindow(long bytesMax)
 {
+    /// <summary>The number of a flow-control ping that confirms no bytes.</summary>
+    internal const ulong KeepAliveNumber = FlowControlBit;
+
     /// <summary>Distinguishes flow-control pings from other pings, which are numbered from 1.</summary>
     private const ulong FlowControlBit = 1UL << 63;
 

@@ -11,7 +11,7 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     /// <summary>Bounds the time for which a tick holds back other messages to a peer.</summary>
     private const int TicksPerSendBatch = 256;
 
-    /// <summary>Bounds the factor by which election timeouts and the ISR lag limit grow.</summary>
+    /// <summary>Bounds the factor by which election timeouts and the ISR lag limit grow, short of overload.</summary>
     private const int TickStrideMax = 3;
 
     private readonly Lock _gate = new();
@@ -25,13 +25,14 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
 
     /// <summary>
     /// The number of broker ticks per tick of a group. Slowing the groups' timers bounds their CPU time. Heartbeats
-    /// stay frequent enough for followers on a broker whose timers run at full speed.
+    /// stay frequent enough for followers on a broker whose timers run at full speed, unless so many groups are awake that
+    /// their messages would arrive faster than the peers can handle them.
     /// </summary>
     internal int TickStride =>
-        Math.Min(
+        Math.Max(Count / options.ReplicasPerTimeout, Math.Min(
             1 + (Count / options.AwakeGroupsPerTick),
             Math.Clamp(options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2), 1, TickStrideMax)
-        );
+        ));
 
     internal int Count
     {

@@ -91,7 +91,7 @@ internal sealed class PeerLivenessMonitor
     }
 
     /// <summary>Sends due heartbeats and detects timeouts. Called on each broker tick.</summary>
-    internal void Tick()
+    internal void Tick(int awakeReplicas)
     {
         if (!IsWatching)
             return;
@@ -101,6 +101,7 @@ internal sealed class PeerLivenessMonitor
         lock (_gate)
         {
             Volatile.Write(ref _now, _now + 1);
+            _dormancy.TimeoutFactor = 1 + ((awakeReplicas + _dormancy.SleepingCount) / _options.ReplicasPerTimeout);
             _dormancy.Tick();
             ExpireDisconnected();
             changed = RefreshAlive(ref lost);
@@ -202,7 +203,7 @@ internal sealed class PeerLivenessMonitor
     {
         foreach (var (peer, since) in _disconnectedSince)
         {
-            if (_now - since < _options.DisconnectTimeoutTicks)
+            if (_now - since < _options.DisconnectTimeoutTicks * _dormancy.TimeoutFactor)
                 continue;
             _disconnectedSince.Remove(peer);
             _dormancy.Lose(peer);

@@ -56,6 +56,23 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_flood_of_votes_includes_pings()
+    {
+        var sender = New();
+        _output.Let(1);
+        using (SendBatch.Begin())
+        {
+            for (var i = 0; i < 5000; i++)
+                sender.TrySend(Frames.Group, Vote);
+        }
+
+        await UntilAsync(() => _output.Count == 1);
+
+        Assert.Equal([FrameType.Messages, FrameType.Ping, FrameType.Messages, FrameType.Ping, FrameType.Messages], GatedOutput.TypesOf(_output.Writes[0]));
+        Assert.True(sender.TryTakePong(LastPing()));
+    }
+
+    [Fact]
     public async Task Lingering_ends_with_a_flush_or_a_full_batch()
     {
         var sender = New();

@@ -331,6 +331,22 @@ public sealed class QuiescenceTests
         );
     }
 
+    [Fact]
+    public void A_broker_with_many_replicas_waits_longer_for_a_silent_peer()
+    {
+        using var cluster = new ReplicationTestCluster(options: new ReplicationOptions { ReplicasPerTimeout = 3 });
+        cluster.Run(300);
+        foreach (var p in Partitions(4))
+            cluster.Open(p);
+        AssertFallsAsleepAgain(cluster, 4);
+
+        cluster[1].Kill();
+        cluster.Run(1000);
+
+        Assert.Equal(0, cluster[2].Host!.AwakeCount);
+        cluster.RunUntil(() => Partitions(4).All(p => cluster.Leader(p) is not null), 1000, "new leaders");
+    }
+
     private static IEnumerable<int> Partitions(int count) => Enumerable.Range(0, count);
 
     private static ReplicationTestCluster Asleep(int partitions = 1)
