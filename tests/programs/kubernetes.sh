@@ -32,7 +32,8 @@ rejects() { ! template "${@:2}" >"$work/error" 2>&1 && grep -F "$1" "$work/error
 code_block() { sed -n "/^#* $1/,\$p" "$manual" | sed "1,/^\`\`\`$2/d" | sed '/^```/,$d'; }
 
 code_block TLS yaml >"$work/values.yaml"
-secure=(-f "$work/values.yaml" --set podMonitor.enabled=true)
+code_block "Schema registry" yaml >"$work/registry.yaml"
+secure=(-f "$work/values.yaml" -f "$work/registry.yaml" --set podMonitor.enabled=true)
 to_json <"$docs/deploy/kubernetes.yaml" >"$work/manifest.json"
 echo 'config: { topicDefaults: { retention.ms: 604800000 } }' >"$work/retention.yaml"
 
@@ -69,6 +70,9 @@ check "large numbers are not in scientific notation" query other 'config | conta
 check "config overrides the chart's defaults" query other 'config | contains("anonymousLoopback: false")'
 check "the node ports are the advertised ports" query nodeport \
   '[kind("Service").spec.ports[].nodePort | values] == [30090, 30091, 30092] and (config | contains(":3009{node.id}"))'
+check "the registry's port is in both Services, and open to the Kafka clients" query secure \
+  '[kind("Service") | select(any(.spec.ports[]; .port == 8081)).metadata.name] == ["raftlog-brokers", "raftlog"]
+    and any(kind("NetworkPolicy").spec.ingress[]; .ports == [{port: 9092}, {port: 8081}])'
 check "every Service port is a container port" query secure '[kind("Service").spec.ports[].port] - [container.ports[].containerPort] == []'
 
 [ "${3:-}" = isolated ] || { skip "pods: cannot create network namespaces" && finish; }
@@ -199,6 +203,7 @@ check_cluster() {
     check "secure: the token reads metrics" responds 200 0 /metrics "${token[@]}"
     check "secure: the admin API rejects the token" responds 403 0 /api/v1/overview "${token[@]}"
     check "secure: the admin API requires authentication" responds 401 0 /api/v1/overview
+    check "secure: the CLI finds the schema registry" inside 1 raftlog schema list
     check "secure: the new broker has replicas and an external address" soon new_broker_is_advertised
     check "secure: an external client reads all records" prints_all_records external_kcat -C -t orders -o beginning -e
   else

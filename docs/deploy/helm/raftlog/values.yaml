@@ -37,7 +37,7 @@ external:                 # a listener for clients outside Kubernetes, with one 
 
 networkPolicy:
   enabled: true
-  clients:                # may reach the Kafka port
+  clients:                # may reach the Kafka port and the schema registry
     - podSelector: {}
   scrapers:               # may reach the admin port
     - namespaceSelector:
@@ -50,3 +50,4 @@ podMonitor:               # for the Prometheus Operator
 config:                   # merged into broker.yaml (docs/reference/configuration.md)
   autoCreateTopics: false
   topicDefaults: { default.replication.factor: 3, min.insync.replicas: 2 }
+  # schemaRegistry: { port: 8081 }   # enables the registry, and adds its port to the Services and the NetworkPolicy

@@ -8,6 +8,11 @@
 {{ if .Values.tls.secret }}https{{ else }}http{{ end }}
 {{- end }}
 
+{{/* The schema registry's port; empty if the registry is disabled. */}}
+{{- define "raftlog.registryPort" -}}
+{{ with (.Values.config.schemaRegistry | default dict).port }}{{ int . }}{{ end }}
+{{- end }}
+
 {{/* broker.yaml. It must not depend on replicas, or scaling would restart every broker. */}}
 {{- define "raftlog.config" -}}
 {{ mergeOverwrite (include "raftlog.baseConfig" . | fromYaml) .Values.config | toYaml }}

@@ -22,7 +22,7 @@ spec:
         - podSelector:
             matchLabels: { app: {{ .Release.Name }} }
     {{- with .Values.networkPolicy.clients }}
-    - ports: [{ port: 9092 }]
+    - ports: [{ port: 9092 }{{ with include "raftlog.registryPort" $ }}, { port: {{ . }} }{{ end }}]
       from: {{ toJson . }}
     {{- end }}
     {{- with .Values.networkPolicy.scrapers }}

@@ -11,6 +11,9 @@ spec:
     - { name: kafka, port: 9092 }
     - { name: brokers, port: 9093 }
     - { name: admin, port: 9644 }
+    {{- with include "raftlog.registryPort" . }}
+    - { name: schema-registry, port: {{ . }} }
+    {{- end }}
 ---
 # The bootstrap service.
 apiVersion: v1
@@ -21,6 +24,9 @@ spec:
   selector: { app: {{ .Release.Name }} }
   ports:
     - { name: kafka, port: 9092 }
+    {{- with include "raftlog.registryPort" . }}
+    - { name: schema-registry, port: {{ . }} }
+    {{- end }}
 {{- if .Values.external.host }}
 {{- range $id := until (int .Values.replicas) }}
 ---

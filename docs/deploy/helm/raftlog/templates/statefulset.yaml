@@ -91,6 +91,9 @@ spec:
             - { name: kafka, containerPort: 9092 }
             - { name: brokers, containerPort: 9093 }
             - { name: admin, containerPort: 9644 }
+            {{- with include "raftlog.registryPort" . }}
+            - { name: schema-registry, containerPort: {{ . }} }
+            {{- end }}
             {{- if .Values.external.host }}
             - { name: public, containerPort: 9094 }
             {{- end }}
