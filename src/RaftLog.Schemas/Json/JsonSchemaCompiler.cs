@@ -41,19 +41,19 @@ internal sealed class JsonSchemaCompiler
             ? value.ToString()
             : "";
 
-    private Uri Combine(Uri baseUri, string relative)
+    private Uri Combine(Uri baseUri, string relative, Func<string, SchemaException> error)
     {
         _budget.SpendOn(baseUri.OriginalString);
         return relative.Length == 0 ? baseUri
             : Uri.TryCreate(baseUri, relative, out var combined) ? combined
-            : throw new SchemaException($"'{SchemaException.Clip(relative)}' is not a valid URI");
+            : throw error($"'{SchemaException.Clip(relative)}' is not a valid URI");
     }
 
     private Subschema AddDocument(string name, JsonText source)
     {
         var scope = new JsonScope(
             source,
-            Combine(DefaultBase, name),
+            Combine(DefaultBase, name, static problem => new($"the reference name {problem}")),
             Text(source.Root, "$schema").Contains("/draft/20", StringComparison.Ordinal)
         );
         _named.TryAdd(scope.Base.ToString(), (scope, source.Root));
@@ -83,10 +83,12 @@ internal sealed class JsonSchemaCompiler
 
     private JsonScope RegisterNames(JsonScope scope, JsonElement value)
     {
-        var id = (Text(value, "$id") is { Length: > 0 } declared ? declared : Text(value, "id")).Split('#', 2);
+        var keyword = Text(value, "$id").Length > 0 ? "$id" : "id";
+        var id = Text(value, keyword).Split('#', 2);
         if (id[0].Length > 0)
         {
-            scope = scope with { Base = Combine(scope.Base, id[0]) };
+            var uri = Combine(scope.Base, id[0], problem => scope.Source.Error(value.GetProperty(keyword), problem));
+            scope = scope with { Base = uri };
             _named.TryAdd(scope.Base.ToString(), (scope, value));
         }
 
@@ -106,7 +108,7 @@ internal sealed class JsonSchemaCompiler
         {
             var (owner, scope, target) = _references[i];
             var reference = scope.Source.String(target, "$ref");
-            var resolved = Resolve(scope, reference)
+            var resolved = Resolve(scope, reference, problem => scope.Source.Error(target, problem))
                 ?? throw scope.Source.Error(
                     target,
                     $"the $ref '{SchemaException.Clip(reference)}' is not found in this schema or its references; the registry never downloads a schema"
@@ -132,15 +134,15 @@ internal sealed class JsonSchemaCompiler
         return isOnPath[schema];
     }
 
-    private Subschema? Resolve(JsonScope scope, string reference)
+    private Subschema? Resolve(JsonScope scope, string reference, Func<string, SchemaException> error)
     {
         var parts = reference.Split('#', 2);
-        var uri = Combine(scope.Base, parts[0]);
+        var uri = Combine(scope.Base, parts[0], error);
 
         // A registry reference is named by the text of the $ref, whatever the $id of the referring schema is.
         if (
             !_named.TryGetValue(uri.ToString(), out var found)
-            && !_named.TryGetValue(Combine(DefaultBase, parts[0]).ToString(), out found)
+            && !_named.TryGetValue(Combine(DefaultBase, parts[0], error).ToString(), out found)
         )
             return
                 uri.Host == "json-schema.org"
