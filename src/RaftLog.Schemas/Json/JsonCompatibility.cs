@@ -9,7 +9,11 @@ namespace RaftLog.Schemas.Json;
 /// its alternatives. A recursive pair is assumed to hold while it is being proved, which is an induction on the depth
 /// of the value.
 /// </remarks>
-internal sealed class JsonCompatibility(WorkBudget budget)
+/// <param name="budget">Bounds the work.</param>
+/// <param name="appliesDefaults">
+/// True to assume that the reader fills a missing required property with its default, as Confluent's registry does.
+/// </param>
+internal sealed class JsonCompatibility(WorkBudget budget, bool appliesDefaults)
 {
     private const int StepsPerPair = 40;
 
@@ -28,9 +32,12 @@ internal sealed class JsonCompatibility(WorkBudget budget)
     private readonly Stack<(Subschema, Conjunction)> _assumed = [];
     private int _depth;
 
+    /// <summary>The proof for conditions such as <c>if</c> and <c>not</c>, which test the value as written.</summary>
+    private JsonCompatibility WithoutDefaults => field ??= appliesDefaults ? new(budget, appliesDefaults: false) : this;
+
     internal static List<Incompatibility> Find(Subschema reader, Subschema writer, WorkBudget budget) =>
         [
-            .. new JsonCompatibility(budget)
+            .. new JsonCompatibility(budget, appliesDefaults: true)
                 .Compare(reader, new([writer], budget), FieldPath.Root)
                 .Select(static each => new Incompatibility(each.Code, each.Path.ToString(), each.Reason))
                 .Distinct(),
@@ -60,7 +67,12 @@ internal sealed class JsonCompatibility(WorkBudget budget)
     }
 
     internal bool Accepts(Subschema reader, Subschema writer, FieldPath path) =>
-        Compare(reader, new([writer], budget), path).Count == 0;
+        WithoutDefaults.Compare(reader, new([writer], budget), path).Count == 0;
+
+    internal bool HasDefault(Subschema reader, string property) =>
+        appliesDefaults
+        && reader.Properties.GetValueOrDefault(property) is { Default: { } value } schema
+        && _validator.IsValid(schema, value);
 
     private static List<Violation> Limit(IEnumerable<Violation> violations) =>
         [.. violations.Take(SchemaLimits.IncompatibilitiesMax)];
@@ -111,7 +123,11 @@ internal sealed class JsonCompatibility(WorkBudget budget)
         var candidates = branches.Where(branch => !IsEmpty(writer.With(branch), DiscriminatorDepthMax)).ToList();
         if (candidates is [var only])
             return Compare(only, writer, path);
-        var accepting = candidates.FindIndex(branch => Compare(branch, writer, path).Count == 0);
+
+        // A branch that needs a default must not displace the branch that matches the value as written.
+        var accepting = candidates.FindIndex(branch => WithoutDefaults.Compare(branch, writer, path).Count == 0);
+        if (accepting < 0)
+            accepting = candidates.FindIndex(branch => Compare(branch, writer, path).Count == 0);
         if (accepting < 0)
             return
             [
@@ -144,7 +160,7 @@ internal sealed class JsonCompatibility(WorkBudget budget)
         List<Violation> violations = [];
         if (!Excludes(writer, reader.If, path))
             violations.AddRange(Compare(reader.Then, writer.With(same.Select(static each => each.Then)), path));
-        if (Compare(reader.If, writer, path).Count > 0)
+        if (WithoutDefaults.Compare(reader.If, writer, path).Count > 0)
             violations.AddRange(Compare(reader.Else, writer.With(same.Select(static each => each.Else)), path));
         return violations;
     }

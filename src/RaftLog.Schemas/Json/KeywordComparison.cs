@@ -57,6 +57,7 @@ internal sealed class KeywordComparison(
     private IEnumerable<Violation> OfObjects() =>
         reader
             .Required.Where(name => !writer.Parts.Any(part => part.Required.Contains(budget.SpendOn(name))))
+            .Where(name => !proof.HasDefault(reader, name))
             .Select(name => new Violation(
                 "REQUIRED_PROPERTY_ADDED",
                 path[name],

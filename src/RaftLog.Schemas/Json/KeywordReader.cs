@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace RaftLog.Schemas.Json;
 
-/// <summary>Validates the keywords of one schema object and translates them. Annotations are ignored.</summary>
+/// <summary>Validates the keywords of one schema object and translates them.</summary>
 internal sealed class KeywordReader(
     JsonScope scope,
     OrderedDictionary<string, JsonElement> keywords,
@@ -31,6 +31,7 @@ internal sealed class KeywordReader(
         {
             Types = Find("type") is { } type ? TypesOf(type) : JsonTypes.Any,
             Values = ReadValues(),
+            Default = Find("default"),
             Bounds =
             [
                 .. NumberBounds("minimum", "exclusiveMinimum", isUpper: false),

@@ -36,6 +36,8 @@ internal sealed class Subschema
     /// <summary>The values of <c>enum</c> or <c>const</c>, by <see cref="JsonValues.KeyOf"/>; null for any.</summary>
     internal Dictionary<string, JsonElement>? Values { get; set; }
 
+    internal JsonElement? Default { get; set; }
+
     internal IReadOnlyList<Bound> Bounds { get; set; } = [];
 
     internal JsonNumber? MultipleOf { get; set; }
