@@ -11,12 +11,13 @@ internal sealed class ProtoLinker(ProtoFile file)
 {
     private readonly WorkBudget _budget = new();
 
-    internal static ProtoFile Link(ProtoSource source, Func<string, ProtoFile?> findImport)
+    /// <summary>Links a file. The <c>fallback</c> files replace an import that is not found.</summary>
+    internal static ProtoFile Link(ProtoSource source, Func<string, ProtoFile?> findImport, HashSet<ProtoFile>? fallback = null)
     {
         var file = new ProtoFile(source);
         var linker = new ProtoLinker(file);
         linker.DeclareFile();
-        linker.Import(findImport);
+        linker.Import(findImport, fallback);
         foreach (var field in file.Symbols.Values.OfType<ProtoField>())
             linker.ResolveTypes(field);
         foreach (var method in file.Symbols.Values.OfType<MethodDescriptorProto>())
@@ -116,7 +117,7 @@ internal sealed class ProtoLinker(ProtoFile file)
         }
     }
 
-    private void Import(Func<string, ProtoFile?> findImport)
+    private void Import(Func<string, ProtoFile?> findImport, HashSet<ProtoFile>? fallback)
     {
         HashSet<ProtoFile> visible = [file];
         var exported = file.Proto.PublicDependency.ToHashSet();
@@ -128,7 +129,7 @@ internal sealed class ProtoLinker(ProtoFile file)
                 ?? (
                     index >= file.Proto.Dependency.Count
                         ? []
-                        : throw file.Source.Error(
+                        : fallback ?? throw file.Source.Error(
                             path,
                             $"the import '{SchemaException.Clip(path)}' is not found; register that file, and add a reference with this name"
                         )

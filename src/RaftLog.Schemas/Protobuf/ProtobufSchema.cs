@@ -21,7 +21,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         _file = Link(ProtoParser.Parse(text));
 
         ProtoFile Link(ProtoSource source) =>
-            ProtoLinker.Link(source, path => dependencies.GetValueOrDefault(path)?._file ?? WellKnownFiles.Find(path));
+ProtoLinker.Link(source, path => dependencies.GetValueOrDefault(path)?._file ?? WellKnownFiles.Find(path), UnimportedFiles(source, dependencies));
     }
 
     public override string Type => ProtobufType;
@@ -72,6 +72,17 @@ internal sealed class ProtobufSchema : ParsedSchema
             ? message
             : messages.Where(static each => !each.IsMapEntry).ElementAtOrDefault(index)
                 ?? throw new SchemaException($"the schema has no message with index {index}");
+
+    /// <summary>
+    /// Returns the exports of the references that no import names; null if there are none. Some clients name a
+    /// reference after its message instead of its path.
+    /// </summary>
+    private static HashSet<ProtoFile>? UnimportedFiles(ProtoSource source, Dictionary<string, ProtobufSchema> dependencies)
+    {
+        var imports = dependencies.Values.SelectMany(static each => each._file.Proto.Dependency).Concat(source.Proto.Dependency);
+        var files = dependencies.Keys.Except(imports).SelectMany(name => dependencies[name]._file.Exports).ToHashSet();
+        return files.Count > 0 ? files : null;
+    }
 
     private static FileDescriptorProto ReadDescriptor(string base64)
     {

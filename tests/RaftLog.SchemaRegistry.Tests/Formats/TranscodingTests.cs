@@ -65,4 +65,14 @@ public class TranscodingTests
         Assert.Equal(JsonNode.Parse(message.ToString())?.ToJsonString(), Decode(schema, Encode(schema, json)));
         Assert.Equal(Quoted("{'max':2}"), Decode(schema, Encode(schema, "{'max':2}", "Range")));
     }
+
+    [Fact]
+    public void An_import_falls_back_to_the_references_that_no_import_names()
+    {
+        var part = Parse("PROTOBUF", "message P { int32 n = 1; }");
+        var whole = Parse("PROTOBUF", "import 'p.proto'; message W { P p = 1; }", ("P", part));
+
+        Assert.Equal(Quoted("{'p':{'n':1}}"), Decode(whole, Encode(whole, "{'p':{'n':1}}")));
+        Assert.Throws<SchemaException>(() => Parse("PROTOBUF", "import 'p.proto'; import 'q.proto';", ("p.proto", part)));
+    }
 }
