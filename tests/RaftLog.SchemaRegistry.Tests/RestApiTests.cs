@@ -1,3 +1,5 @@
+using RaftLog.Server.Observability;
+
 namespace RaftLog.SchemaRegistry.Tests;
 
 public class RestApiTests : BrokerTest
@@ -179,4 +181,22 @@ public class RestApiTests : BrokerTest
         await Api.SendAsync("PUT /config/b", new { alias = "a" });
         await Api.ExpectAsync("GET /subjects/b/metadata?key=owner&value=shop", "id 1 v1");
     }
+
+    [Fact]
+    public async Task The_default_context_has_the_global_settings()
+    {
+        await Api.ExpectAsync("PUT /config/:.:", "{'compatibility':'FULL'}", new { compatibility = "FULL" });
+        await Api.ExpectAsync("GET /config", "{'compatibilityLevel':'FULL'}");
+        await Api.ExpectAsync("GET /mode/%3A.%3A", "{'mode':'READWRITE'}");
+        await Api.ExpectAsync("DELETE /subjects/:.:", "error 42208");
+    }
+
+    [Fact]
+    public Task The_version_is_the_brokers() =>
+        Api.ExpectAsync("GET /v1/metadata/version", $"{{'version':'{BuildIdentity.Version}','commitId':'{BuildIdentity.Commit}'}}");
+
+    [Fact]
+    public Task A_registration_with_metadata_returns_the_version() =>
+        new Rest(Broker.SchemaRegistryUrl) { AcceptsUnknownProperties = false }.ExpectAsync(
+            "POST /subjects/a/versions", "id 1 v1", new { schema = RecordOf(), metadata = new { properties = new { owner = "shop" } } });
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using RaftLog.Protocol;
 using RaftLog.Schemas;
+using RaftLog.Server.Observability;
 using static RaftLog.Protocol.AclOperation;
 
 namespace RaftLog.Server.SchemaRegistry.Resources;
@@ -72,6 +73,7 @@ internal static class RegistryRoutes
                 },
             },
         }),
+        new("GET /v1/metadata/version", null, static _ => new JsonObject { ["version"] = BuildIdentity.Version, ["commitId"] = BuildIdentity.Commit }),
         new("GET /schemas", null, SchemaReads.List),
         new("GET /schemas/types", null, static _ => new JsonArray(
             ParsedSchema.JsonType,
@@ -102,6 +104,8 @@ internal static class RegistryRoutes
         new("POST /compatibility/subjects/{subject}/versions", Read, CompatibilityChecks.CheckSubjectAsync),
         new("POST /compatibility/subjects/{subject}/versions/{version}", Read, CompatibilityChecks.CheckVersionAsync),
         .. SettingsRoutes("", null),
+        // The default context is the only context, so its settings are the global settings.
+        .. SettingsRoutes("/:.:", null),
         .. SettingsRoutes("/{name}", DescribeConfigs),
         // RaftLog's own route, for schema id validation and the console.
         new("GET /subjects/{subject}/ids", Read, SubjectReads.ListIds),
@@ -126,7 +130,7 @@ internal static class RegistryRoutes
         var found = Array.Find(routes, route => route.Method == request.Method)
             ?? throw new RegistryException(
                 RegistryError.MethodNotAllowed,
-                $"HTTP 405 Method Not Allowed: {path} supports {string.Join(" and ", routes.Select(static route => route.Method))}."
+                $"HTTP 405 Method Not Allowed: {path} supports {string.Join(" and ", routes.Select(static route => route.Method).Distinct())}."
             );
         return (found, found.Segments.Zip(segments).ToDictionary());
     }

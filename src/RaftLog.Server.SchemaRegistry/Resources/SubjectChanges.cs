@@ -22,7 +22,7 @@ internal static class SubjectChanges
                     (id is null || id == call.Image.IdOf(key)) && (version is null || version == key.Version)
                 );
             if (existing.Version > 0)
-                return await RegisteredAsync(call, existing);
+                return await RegisteredAsync(call, schema, existing);
 
             // All subjects share the ids, so choosing an id needs more than access to one subject.
             if (SchemaDecisions.RequireWritable(call.Image, call.Subject) == SubjectSettings.Import)
@@ -53,7 +53,7 @@ internal static class SubjectChanges
                 $"version {added.Key.Version} with id {added.Image.IdOf(added.Key)}"
             );
             call.Workers.Cache(schema.Stored, schema.Parsed);
-            return await RegisteredAsync(call, added.Key);
+            return await RegisteredAsync(call, schema, added.Key);
         }
     }
 
@@ -75,11 +75,11 @@ internal static class SubjectChanges
         );
 
     /// <summary>
-    /// Older clients expect only the id. Newer clients ask for the whole version, which has the GUID.
+    /// Older clients expect only the id. Clients that send metadata or accept unknown properties get the whole version.
     /// </summary>
-    private static async Task<RegistryResponse> RegisteredAsync(RegistryCall call, SubjectVersion key) =>
+    private static async Task<RegistryResponse> RegisteredAsync(RegistryCall call, SubmittedSchema schema, SubjectVersion key) =>
         RegistryResponse.Of(
-            call.AcceptsUnknownProperties
+            call.AcceptsUnknownProperties || schema.Stored.Metadata is not null
                 ? SchemaViews.Of(call.Image, key, await SchemaViews.TextAsync(call, key))
                 : new JsonObject { ["id"] = call.Image.IdOf(key) }
         );
