@@ -3,11 +3,9 @@
 The failover check registers SCHEMAS schemas (2,000 by default), and the speed check five times as many.
 Times are printed, not asserted.
 """
-import base64
 import itertools
 import json
 import re
-import subprocess
 import sys
 import time
 import traceback
@@ -17,6 +15,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from brokers import Client, cluster
+from conformance import conformance, descriptor_of
 
 CLIENTS = 20
 KILLS = 4
@@ -56,11 +55,9 @@ def protoc_descriptors(executable, _):
     with cluster(executable, 1) as [broker]:
         client = Client(broker.registry)
         for file in files:
-            descriptor_set = subprocess.check_output(["protoc", f"-I{file.parent}", "-I/usr/include", "-o/dev/stdout", file.name])
-            descriptor = bytes(itertools.dropwhile(lambda byte: byte >= 0x80, descriptor_set[1:]))[1:]  # skips the tag and the length
             first, second = (
                 client.call("POST", f"/subjects/{file.name}/versions", schemaType="PROTOBUF", schema=schema)
-                for schema in (file.read_text(), base64.b64encode(descriptor).decode()))
+                for schema in (file.read_text(), descriptor_of(file)))
             assert first["id"] == second["id"], file
     return f"{len(files)} files"
 
@@ -162,7 +159,7 @@ def speed(executable, count):
 
 
 def main(executable, count="2000", *names):
-    checks = [check for check in (avro_verdicts, protoc_descriptors, console_records, largest_schemas, failover, speed) if check.__name__ in names or not names]
+    checks = [check for check in (conformance, avro_verdicts, protoc_descriptors, console_records, largest_schemas, failover, speed) if check.__name__ in names or not names]
     failed = 0
     for check in checks:
         try:
