@@ -50,6 +50,9 @@ public class AccessTests
         await As("other:o").ExpectAsync("GET /schemas", "[]");
         await As(null).ExpectAsync("GET /subjects", "error 401");
         await As("reader:wrong").ExpectAsync("GET /subjects", "error 401");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var challenge = await http.GetAsync($"{broker.SchemaRegistryUrl}/subjects", Cancel);
+        Assert.Equal("Basic", Assert.Single(challenge.Headers.WwwAuthenticate).Scheme);
 
         Assert.Matches(
             "User:writer.*subject orders-value.*version 1 with id 1",
@@ -143,6 +146,9 @@ public class AccessTests
         );
         token = "invalid";
         Assert.Equal(401, (await Assert.ThrowsAsync<SchemaRegistryException>(() => RegisterAsync("small"))).ErrorCode);
+        using var http = new HttpClient(handler, disposeHandler: false);
+        using var challenge = await http.GetAsync($"{broker.SchemaRegistryUrl}/subjects", Cancel);
+        Assert.Equal("Bearer", Assert.Single(challenge.Headers.WwwAuthenticate).Scheme);
 
         Task<int> RegisterAsync(string title) =>
             client.RegisterAsync("a", new(SchemaFormat.Json, Quoted($"{{'title':'{title}'}}")), ct: Cancel);

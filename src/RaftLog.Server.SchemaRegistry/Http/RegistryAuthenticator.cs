@@ -20,6 +20,17 @@ internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSetting
     /// <summary>The listener name in logs and in the audit log.</summary>
     internal const string Listener = "schemaRegistry";
 
+    private bool AcceptsPasswords => sasl?.Mechanisms.Any(static mechanism => mechanism != SaslMechanisms.OAuthBearer) == true;
+
+    /// <summary>Adds a <c>WWW-Authenticate</c> header for each scheme that the listener accepts.</summary>
+    internal void Challenge(HttpResponse response)
+    {
+        if (AcceptsPasswords)
+            response.Headers.Append("WWW-Authenticate", "Basic realm=\"RaftLog\", charset=\"UTF-8\"");
+        if (sasl?.Tokens is not null)
+            response.Headers.Append("WWW-Authenticate", "Bearer realm=\"RaftLog\"");
+    }
+
     internal async Task<ClientIdentity> AuthenticateAsync(HttpContext context, AuthenticationServices services)
     {
         var (request, connection) = (context.Request, context.Connection);
@@ -45,11 +56,10 @@ internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSetting
             return client;
         }
 
-        var acceptsPasswords = sasl.Mechanisms.Any(static mechanism => mechanism != SaslMechanisms.OAuthBearer);
         var header = request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries);
         var (mechanism, token) = (header[0].ToUpperInvariant(), header[^1]) switch
         {
-            ("BASIC", var encoded) when acceptsPasswords && Base64.IsValid(encoded) => (
+            ("BASIC", var encoded) when AcceptsPasswords && Base64.IsValid(encoded) => (
                 SaslMechanisms.Plain,
                 "\0" + string.Join('\0', Encoding.UTF8.GetString(Convert.FromBase64String(encoded)).Split(':', 2))
             ),
@@ -59,7 +69,7 @@ internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSetting
             ),
             _ => throw new RegistryException(
                 RegistryError.Unauthenticated,
-                $"Unauthorized. Send {(acceptsPasswords ? "the name and password of a cluster user (HTTP Basic)" : "a bearer token")}."
+                $"Unauthorized. Send {(AcceptsPasswords ? "the name and password of a cluster user (HTTP Basic)" : "a bearer token")}."
             ),
         };
         var exchange = new SaslAuthenticator(

@@ -32,7 +32,7 @@ internal sealed class RegistryEndpoint(RegistryAuthenticator authenticator)
             : "application/vnd.schemaregistry.v1+json";
         http.Headers.XContentTypeOptions = "nosniff";
         if (response.Status == StatusCodes.Status401Unauthorized)
-            http.Headers.WWWAuthenticate = "Basic realm=\"RaftLog\", charset=\"UTF-8\"";
+            authenticator.Challenge(http);
         await http.Body.WriteAsync(response.Body, context.RequestAborted);
     }
 
