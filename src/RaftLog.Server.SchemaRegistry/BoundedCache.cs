@@ -31,4 +31,13 @@ internal sealed class BoundedCache<TKey, TValue>(long weightMax, IEqualityCompar
             return value;
         }
     }
+
+    internal void Remove(TKey key)
+    {
+        lock (_lock)
+        {
+            if (_entries.TryRemove(key, out var entry))
+                _weight -= entry.Weight;
+        }
+    }
 }

@@ -4,6 +4,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.Primitives;
 using RaftLog.Server.Security;
 
 namespace RaftLog.Server.SchemaRegistry;
@@ -22,7 +24,16 @@ internal sealed record RegistryRequest(
     RegistrySender? Sender,
     byte[]? Body = null,
     bool AcceptsUnknownProperties = false
-);
+)
+{
+    private readonly Dictionary<string, StringValues> _query = QueryHelpers.ParseQuery(Target.Split('?', 2).ElementAtOrDefault(1));
+
+    internal string Path => Target.Split('?', 2)[0];
+
+    internal StringValues Query(string name) => _query.GetValueOrDefault(name);
+
+    internal bool Flag(string name) => string.Equals(Query(name), "true", StringComparison.OrdinalIgnoreCase);
+}
 
 /// <summary>The identity of a request's client.</summary>
 internal sealed record RegistrySender(string Principal, string Listener, string Address)

@@ -26,19 +26,17 @@ internal sealed class RegistryService(
     long bytesMax
 ) : IDisposable
 {
-    private const int CacheBytesMax = 8 << 20;
-
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>The time for which another broker may still return a permanently deleted schema by its id.</summary>
-    private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(5);
+    /// <summary>The time that a lookup waits for the leader before it uses an expired cache entry.</summary>
+    private static readonly TimeSpan RevalidationTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Leadership _leadership = new(services.Cluster, services.Partitions);
     private readonly SchemaWorkers _workers = new();
     private readonly Lock _lock = new();
-    private volatile BoundedCache<string, CachedResponse> _cache = new(CacheBytesMax);
+    private volatile LookupCache _cache = new(services.Time);
     private volatile bool _isStopped;
     private SchemaCoordinator? _coordinator;
 
@@ -57,18 +55,15 @@ internal sealed class RegistryService(
     internal async Task<RegistryResponse> SendAsync(RegistryRequest request, CancellationToken cancellationToken)
     {
         var (cache, started) = (_cache, time.GetTimestamp());
-        if (
-            HttpMethods.IsGet(request.Method)
-            && cache.Find(request.Target) is { Response.CacheFor: { } subject } cached
-            && time.GetElapsedTime(cached.Timestamp) < CacheLifetime
-            && new SubjectAccess(request.Sender, authorizer, audit).CanRead(subject)
-        )
-            return cached.Response;
+        var cached = cache.Find(request, new SubjectAccess(request.Sender, authorizer, audit));
+        if (cached is { IsExpired: false, Response: var fresh })
+            return fresh;
+        var timeout = cached is null ? AttemptTimeout : RevalidationTimeout;
         while (true)
         {
-            var response = await AttemptAsync(request, forwards: true, cancellationToken);
-            if (response.CacheFor is not null)
-                cache.Set(request.Target, new(response, started), request.Target.Length + response.Body.Length);
+            var response = await cache.UpdateAsync(request, () => AttemptAsync(request, forwards: true, timeout, cancellationToken));
+            if (cached is { Response: var expired } && IsRetriable(request, response))
+                return expired;
             if (!IsRetriable(request, response) || _isStopped || time.GetElapsedTime(started) > RetryTimeout)
                 return response;
             await Task.Delay(RetryInterval, time, cancellationToken);
@@ -85,7 +80,7 @@ internal sealed class RegistryService(
         var request = JsonSerializer.Deserialize(bytes.Span, RegistryJson.Default.RegistryRequest)
             ?? throw new InvalidDataException("Empty schema registry request.");
         return JsonSerializer.SerializeToUtf8Bytes(
-            await AttemptAsync(request, forwards: false, cancellationToken),
+            await AttemptAsync(request, forwards: false, AttemptTimeout, cancellationToken),
             RegistryJson.Default.RegistryResponse
         );
     }
@@ -110,16 +105,22 @@ internal sealed class RegistryService(
 
     private static RegistryException Unavailable(string message) => new(RegistryError.Unavailable, message);
 
-    /// <summary>Runs one attempt on the thread pool. This is the request's exception boundary.</summary>
-    private async Task<RegistryResponse> AttemptAsync(
-        RegistryRequest request,
-        bool forwards,
-        CancellationToken cancellationToken
-    )
+    private async Task<RegistryResponse> AttemptAsync(RegistryRequest request, bool forwards, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(AttemptTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        var token = either.Token;
+        using var deadline = new CancellationTokenSource(timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var response = await RespondAsync(request, forwards, either.Token);
+
+        // Replacing the cache also discards the results of the lookups that are still running.
+        var mayHaveSucceeded = response.Status is StatusCodes.Status200OK or StatusCodes.Status500InternalServerError;
+        if (mayHaveSucceeded && HttpMethods.IsDelete(request.Method) && request.Flag("permanent"))
+            _cache = new(services.Time);
+        return response;
+    }
+
+    /// <summary>Runs one attempt on the thread pool. This is the request's exception boundary.</summary>
+    private async Task<RegistryResponse> RespondAsync(RegistryRequest request, bool forwards, CancellationToken token)
+    {
         try
         {
             return await Task.Run(() => ExecuteAsync(request, forwards, token), token).WaitAsync(token);
@@ -146,12 +147,6 @@ internal sealed class RegistryService(
                 RegistryError.InternalError,
                 "The request failed because of a bug in RaftLog. See the broker log."
             );
-        }
-        finally
-        {
-            // Replacing the cache also discards the results of the lookups that are still running.
-            if (HttpMethods.IsDelete(request.Method))
-                _cache = new(CacheBytesMax);
         }
     }
 
@@ -221,6 +216,4 @@ internal sealed class RegistryService(
             ? topic
             : throw Unavailable($"{TopicNames.Schemas} cannot be created yet: {result.Message}");
     }
-
-    private sealed record CachedResponse(RegistryResponse Response, long Timestamp);
 }

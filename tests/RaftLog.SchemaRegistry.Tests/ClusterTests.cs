@@ -57,4 +57,25 @@ public class ClusterTests
 
         Assert.Equal([1, 2, 3, 4, 5], (await Task.WhenAll(sends)).Select(static sent => sent.Offset));
     }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_broker_without_a_quorum_returns_the_ids_that_it_has_cached()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, cancellationToken: Cancel);
+        var brokers = cluster.Brokers.Select(static broker => new Rest(broker.SchemaRegistryUrl)).ToList();
+        await brokers[0].RegisterAsync("a", RecordOf(), "id 1 v1");
+        var expected = await LookUpAsync("");
+        await brokers[0].ExpectAsync("DELETE /subjects/other?permanent=true", "error 40401");
+        await cluster.Time.AdvanceAsync(TimeSpan.FromSeconds(6));
+
+        cluster.Isolate(1);
+        cluster.Isolate(2);
+
+        Assert.All(expected, static response => Assert.Contains("schema", response, StringComparison.Ordinal));
+        Assert.Equal(expected, await LookUpAsync("?subject=a"));
+
+        async Task<List<string>> LookUpAsync(string query) =>
+            [.. (await Task.WhenAll(brokers.Select(broker => broker.SendAsync("GET /schemas/ids/1" + query)))).Select(Rest.Summarize)];
+    }
 }

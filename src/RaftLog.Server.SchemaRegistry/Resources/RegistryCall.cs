@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Primitives;
 
 namespace RaftLog.Server.SchemaRegistry.Resources;
@@ -14,10 +13,6 @@ namespace RaftLog.Server.SchemaRegistry.Resources;
 internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, string> pathValues, SchemaImage image)
 {
     private const int NameCharsMax = 1000;
-
-    private readonly Dictionary<string, StringValues> _query = QueryHelpers.ParseQuery(
-        request.Target.Split('?', 2).ElementAtOrDefault(1)
-    );
 
     internal required SubjectAccess Access { get; init; }
 
@@ -89,9 +84,9 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
                 $"The {kind} is invalid. It needs 1 to {NameCharsMax} characters, and no control characters."
             );
 
-    internal StringValues Query(string name) => _query.GetValueOrDefault(name);
+    internal StringValues Query(string name) => request.Query(name);
 
-    internal bool Flag(string name) => string.Equals(Query(name), "true", StringComparison.OrdinalIgnoreCase);
+    internal bool Flag(string name) => request.Flag(name);
 
     /// <summary>Applies <c>offset</c> and <c>limit</c>.</summary>
     internal JsonArray Page<T>(IEnumerable<T> items, Func<T, JsonNode> toJson) =>
