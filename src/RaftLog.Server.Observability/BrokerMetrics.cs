@@ -66,6 +66,7 @@ public sealed class BrokerMetrics
             : null;
         Groups = new GroupMetrics(factory, Registry, options.PerPartition, KafkaNames);
         Shares = new ShareMetrics(factory, Registry, options.PerPartition);
+        SchemaRegistry = new SchemaRegistryMetrics(factory);
         Transactions = new TransactionMetrics(factory, Registry);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
 
@@ -122,6 +123,8 @@ public sealed class BrokerMetrics
     public GroupMetrics Groups { get; }
 
     internal ShareMetrics Shares { get; }
+
+    internal SchemaRegistryMetrics SchemaRegistry { get; }
 
     /// <summary>File descriptors, memory and the disk reserve.</summary>
     internal ResourceMetrics Resources { get; }

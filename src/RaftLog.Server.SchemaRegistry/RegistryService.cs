@@ -22,6 +22,7 @@ internal sealed class RegistryService(
     IPeerCalls peers,
     IAuthorizer authorizer,
     AuditTrail audit,
+    SchemaRegistryMetrics metrics,
     TimeProvider time,
     long bytesMax
 ) : IDisposable
@@ -40,6 +41,8 @@ internal sealed class RegistryService(
     private volatile bool _isStopped;
     private SchemaCoordinator? _coordinator;
 
+    internal SchemaRegistryMetrics Metrics => metrics;
+
     private SchemaCoordinator Coordinator
     {
         get
@@ -47,7 +50,7 @@ internal sealed class RegistryService(
             lock (_lock)
                 return _isStopped
                     ? throw Unavailable("The broker is stopping.")
-                    : _coordinator ??= new(services, bytesMax);
+                    : _coordinator ??= new(services, metrics, bytesMax);
         }
     }
 
@@ -63,7 +66,11 @@ internal sealed class RegistryService(
         {
             var response = await cache.UpdateAsync(request, () => AttemptAsync(request, forwards: true, timeout, cancellationToken));
             if (cached is { Response: var expired } && IsRetriable(request, response))
+            {
+                metrics.CountStaleLookup();
                 return expired;
+            }
+
             if (!IsRetriable(request, response) || _isStopped || time.GetElapsedTime(started) > RetryTimeout)
                 return response;
             await Task.Delay(RetryInterval, time, cancellationToken);

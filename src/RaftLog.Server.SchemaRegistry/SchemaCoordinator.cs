@@ -2,14 +2,15 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.CoordinatorRuntime;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.SchemaRegistry;
 
 /// <summary>Holds the registry's state while this broker leads <c>__raftlog_schemas</c>. Thread-safe.</summary>
-internal sealed class SchemaCoordinator(CoordinatorServices services, long bytesMax)
+internal sealed class SchemaCoordinator(CoordinatorServices services, SchemaRegistryMetrics metrics, long bytesMax)
     : Coordinator(
         services,
-        new CoordinatorKind(TopicNames.Schemas, "schemas", shard => new HostedSchemas(shard, bytesMax))
+        new CoordinatorKind(TopicNames.Schemas, "schemas", shard => new HostedSchemas(shard, metrics, bytesMax))
     )
 {
     /// <summary>The coordinator key of all schemas. It maps to partition 0.</summary>
@@ -67,7 +68,7 @@ internal sealed class SchemaCoordinator(CoordinatorServices services, long bytes
             );
     }
 
-    private sealed class HostedSchemas(CoordinatorShard shard, long bytesMax) : HostedMachine
+    private sealed class HostedSchemas(CoordinatorShard shard, SchemaRegistryMetrics metrics, long bytesMax) : HostedMachine
     {
         internal CoordinatorShard Shard => shard;
 
@@ -88,6 +89,7 @@ internal sealed class SchemaCoordinator(CoordinatorServices services, long bytes
                     $"The registry has reached its limit of {bytesMax} bytes. Delete schemas permanently, or raise schemaRegistry.memoryMax."
                 );
             Image = next;
+            PublishMetrics();
             foreach (var (key, value) in records.Select(SchemaRecordCodec.Write))
                 shard.Append(key, value, now.UnixMs);
         }
@@ -100,13 +102,15 @@ internal sealed class SchemaCoordinator(CoordinatorServices services, long bytes
             return true;
         }
 
-        // The registry has no cluster configs, no timers and no parked requests.
-        internal override void ApplyMetadata(MetadataImage image) { }
+        internal override void BeginLeading(in DecisionTime now) => PublishMetrics();
 
-        internal override void BeginLeading(in DecisionTime now) { }
+        internal override void Unload(ErrorCode error) => metrics.SetContents(0, 0, 0, 0);
+
+        // The registry has no cluster configs and no timers.
+        internal override void ApplyMetadata(MetadataImage image) { }
 
         internal override void FireNextTimer(in DecisionTime now) { }
 
-        internal override void Unload(ErrorCode error) { }
+        private void PublishMetrics() => metrics.SetContents(Count, Image.Subjects.Count, Image.Bytes, bytesMax);
     }
 }

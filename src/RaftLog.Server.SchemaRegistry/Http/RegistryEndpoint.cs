@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using RaftLog.Schemas;
+using RaftLog.Server.SchemaRegistry.Resources;
 using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Server.SchemaRegistry.Http;
@@ -22,7 +24,10 @@ internal sealed class RegistryEndpoint(RegistryAuthenticator authenticator)
 
     internal async Task ServeAsync(HttpContext context)
     {
-        var response = await RespondAsync(context);
+        var started = Stopwatch.GetTimestamp();
+        var (method, target) = RequestLineOf(context);
+        var response = await RespondAsync(context, method, target);
+        _opened?.Registry.Metrics.CountRequest(RegistryRoutes.LabelOf(method, target), response.Status, Stopwatch.GetElapsedTime(started));
         var http = context.Response;
         (http.StatusCode, http.ContentLength) = (response.Status, response.Body.Length);
         http.ContentType = context
@@ -36,7 +41,17 @@ internal sealed class RegistryEndpoint(RegistryAuthenticator authenticator)
         await http.Body.WriteAsync(response.Body, context.RequestAborted);
     }
 
-    private async Task<RegistryResponse> RespondAsync(HttpContext context)
+    private static (string Method, string Target) RequestLineOf(HttpContext context)
+    {
+        // Only the raw target distinguishes a slash from the %2F in a subject such as shop/money.proto.
+        var http = context.Features.GetRequiredFeature<IHttpRequestFeature>();
+        return (
+            HttpMethods.IsHead(http.Method) ? HttpMethods.Get : http.Method,
+            http.RawTarget is ['/', ..] ? http.RawTarget : context.Request.Path.ToUriComponent() + http.QueryString
+        );
+    }
+
+    private async Task<RegistryResponse> RespondAsync(HttpContext context, string method, string target)
     {
         using var body = new MemoryStream();
         try
@@ -48,19 +63,13 @@ internal sealed class RegistryEndpoint(RegistryAuthenticator authenticator)
                 );
             var client = await authenticator.AuthenticateAsync(context, authentication);
             await ReadBodyAsync(context, body);
-
-            // Only the raw target distinguishes a slash from the %2F in a subject such as shop/money.proto.
-            var http = context.Features.GetRequiredFeature<IHttpRequestFeature>();
-            var target = http.RawTarget is ['/', ..]
-                ? http.RawTarget
-                : context.Request.Path.ToUriComponent() + http.QueryString;
             return await registry.SendAsync(
                 new(
-                    HttpMethods.IsHead(http.Method) ? HttpMethods.Get : http.Method,
+                    method,
                     target,
                     RegistrySender.Of(client),
                     body.ToArray(),
-                    http.Headers.ContainsKey("Confluent-Accept-Unknown-Properties")
+                    context.Request.Headers.ContainsKey("Confluent-Accept-Unknown-Properties")
                 ),
                 context.RequestAborted
             );

@@ -114,14 +114,8 @@ internal static class RegistryRoutes
     /// <summary>Returns the route and the values of its path parameters.</summary>
     internal static (RegistryRoute Route, Dictionary<string, string> Values) Match(RegistryRequest request)
     {
-        var path = request.Target.Split('?', 2)[0];
-        var segments = path.Trim('/') is { Length: > 0 } trimmed
-            ? Array.ConvertAll(trimmed.Split('/'), Uri.UnescapeDataString)
-            : [];
-        var routes = Array.FindAll(All, route =>
-            route.Segments.Length == segments.Length
-            && route.Segments.Zip(segments).All(static each => each.First[0] == '{' || each.First == each.Second)
-        );
+        var (path, segments) = (request.Path, SegmentsOf(request.Target));
+        var routes = RoutesOf(segments);
         if (routes.Length == 0)
             throw new RegistryException(
                 RegistryError.UnknownRoute,
@@ -134,6 +128,19 @@ internal static class RegistryRoutes
             );
         return (found, found.Segments.Zip(segments).ToDictionary());
     }
+
+    /// <summary>Returns the route's label in the metrics.</summary>
+    internal static string LabelOf(string method, string target) =>
+        Array.Find(RoutesOf(SegmentsOf(target)), route => route.Method == method)?.Template ?? "unknown";
+
+    private static string[] SegmentsOf(string target) =>
+        target.Split('?', 2)[0].Trim('/') is { Length: > 0 } path ? Array.ConvertAll(path.Split('/'), Uri.UnescapeDataString) : [];
+
+    private static RegistryRoute[] RoutesOf(string[] segments) =>
+        Array.FindAll(All, route =>
+            route.Segments.Length == segments.Length
+            && route.Segments.Zip(segments).All(static each => each.First[0] == '{' || each.First == each.Second)
+        );
 
     private static RegistryRoute[] SettingsRoutes(string suffix, AclOperation? reading) =>
         [

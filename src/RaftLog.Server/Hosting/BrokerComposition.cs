@@ -220,7 +220,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                     Logger = loggers.CreateLogger(RegistryLog.Category),
                 },
                 authorizer,
-                audit
+                audit,
+                metrics.SchemaRegistry
             ),
             SchemaRegistryUrl = Registry?.Url,
             Audit = audit,
@@ -284,7 +285,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         BrokerNode node,
         CoordinatorServices services,
         IAuthorizer authorizer,
-        AuditTrail audit
+        AuditTrail audit,
+        SchemaRegistryMetrics metrics
     )
     {
         _schemas = new RegistryService(
@@ -292,6 +294,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             node.PeerCalls,
             authorizer,
             audit,
+            metrics,
             node.Time,
             node.Options.SchemaRegistry.MemoryMax
         );
