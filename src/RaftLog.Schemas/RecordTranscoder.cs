@@ -74,6 +74,16 @@ public sealed class RecordTranscoder(Func<string, Task<JsonElement?>> get)
         };
     }
 
+    /// <summary>Removes the failed and missing schemas from the cache, so that they are requested again.</summary>
+    public void ClearFailures()
+    {
+        foreach (var (path, loading) in _schemas)
+        {
+            if (loading is not { IsCompletedSuccessfully: true, Result: not null } && _schemas.Remove(path))
+                _cachedChars -= CharsPerEntry;
+        }
+    }
+
     private static JsonElement? Member(JsonElement owner, string name, JsonValueKind kind) =>
         owner.ValueKind == JsonValueKind.Object && owner.TryGetProperty(name, out var value) && value.ValueKind == kind
             ? value

@@ -96,4 +96,41 @@ public class SchemaTests(LiveCluster live)
         Task<Outcome> OnAsync(EmbeddedBroker broker, string line) =>
             shell.DoAsync($"schema {line} --schema-registry-url {broker.SchemaRegistryUrl}");
     }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Consume_decodes_known_ids_during_a_registry_outage_and_new_ids_after_it()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var registry = await EmbeddedBroker.StartAsync(cancellationToken: ct);
+        var (scene, url) = (new CliScenario(live), $"--schema-registry-url {registry.SchemaRegistryUrl}");
+        await scene.CreateAsync(scene.Orders);
+        foreach (var field in (string[])["first", "second"])
+        {
+            scene.Shell.Write("order.avsc", Order.Replace("id", field, StringComparison.Ordinal));
+            await scene.DoAsync($"schema register {field} order.avsc {url}");
+        }
+
+        await using var producer = live.Client.CreateProducer<string, byte[]>();
+        var consume = scene.Shell.Start($"consume {scene.Orders} --from start {url}");
+        await ProduceAsync(schemaId: 1, value: 1);
+        await consume.WaitForTextAsync("""{"first":1}""");
+
+        await registry.StopAsync();
+        await ProduceAsync(schemaId: 2, value: 2);
+        await ProduceAsync(schemaId: 1, value: 3);
+        await producer.SendAsync(scene.Orders, "key", "outage"u8.ToArray(), ct: ct);
+        Assert.Contains("""{"first":3}""", await consume.WaitForTextAsync("outage"), StringComparison.Ordinal);
+
+        await registry.StartAgainAsync(ct);
+        var decoded = consume.WaitForTextAsync("""{"second":4}""");
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        while (!decoded.IsCompleted && await timer.WaitForNextTickAsync(ct))
+            await ProduceAsync(schemaId: 2, value: 4);
+        Assert.Contains("printed as stored", await decoded, StringComparison.Ordinal);
+        await consume.InterruptAsync();
+
+        async Task ProduceAsync(byte schemaId, int value) =>
+            await producer.SendAsync(scene.Orders, "key", [0, 0, 0, 0, schemaId, (byte)(value << 1)], ct: ct);
+    }
 }

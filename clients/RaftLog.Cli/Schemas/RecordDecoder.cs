@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using RaftLog.Client.SchemaRegistry;
 using RaftLog.Records;
@@ -32,17 +33,23 @@ internal readonly record struct DecodedRecord(DecodedData? Key, DecodedData? Val
     }
 }
 
-/// <summary>Decodes consumed records. It looks for the registry only when a record has a schema id.</summary>
+/// <summary>
+/// Decodes consumed records. It looks for the registry only when a record has a schema id. After a registry failure, it
+/// uses only the cached schemas until a backoff has passed.
+/// </summary>
 internal sealed class RecordDecoder(Invocation run, bool isEnabled) : IDisposable
 {
     /// <summary>Binary keys can look like ids. After this many unknown ids, that part is no longer decoded.</summary>
     private const int UnknownIdsMax = 100;
 
+    private const double BackoffSecondsMax = 60;
+
     private readonly HashSet<SchemaId> _unknownKeys = [];
     private readonly HashSet<SchemaId> _unknownValues = [];
     private Registry? _registry;
     private RecordTranscoder? _transcoder;
-    private bool _isEnabled = isEnabled;
+    private long? _failedAt;
+    private double _backoffSeconds;
     private bool _hasWarned;
 
     public void Dispose() => _registry?.Dispose();
@@ -55,32 +62,71 @@ internal sealed class RecordDecoder(Invocation run, bool isEnabled) : IDisposabl
         var (data, unknown) = isKey ? (record.Key, _unknownKeys) : (record.Value, _unknownValues);
         var header = record.Headers.GetLast(SchemaFraming.HeaderOf(isKey))?.Value;
         if (
-            !_isEnabled
+            !isEnabled
             || data is null
             || unknown.Count >= UnknownIdsMax
             || !SchemaFraming.TryReadId(header ?? data, out var id)
         )
             return null;
+        _transcoder ??= new(GetAsync);
+        if (_failedAt is { } failedAt && Stopwatch.GetElapsedTime(failedAt).TotalSeconds >= _backoffSeconds)
+        {
+            _failedAt = null;
+            _transcoder.ClearFailures();
+        }
+
+        DecodedData? decoded = null;
         try
         {
-            _registry ??= await Registry.FindAsync(run);
-            _isEnabled = _registry is not null;
-            var decoded = _registry is null
-                ? null
-                : await (_transcoder ??= new(_registry.TryGetAsync)).DecodeAsync(data, header);
-            if (decoded is null)
-                unknown.Add(id);
-            else if (decoded.Problem is { } problem)
+            decoded = await _transcoder.DecodeAsync(data, header);
+            if (decoded?.Problem is { } problem)
                 Warn(record, problem);
-            return decoded;
         }
         catch (Exception e) when (e is CliException or SchemaRegistryException or SchemaException)
         {
-            _isEnabled = e is SchemaException or SchemaRegistryException { IsRetriable: false };
-            unknown.Add(id);
             Warn(record, $"{e.Message} {(e as CliException)?.Advice}".TrimEnd());
-            return null;
+
+            // Rethrowing the cached failure for every record of a backoff would slow down the output.
+            if (_failedAt is not null && e is not SchemaException)
+                _transcoder.ClearFailures();
         }
+
+        if (decoded is null && _failedAt is null)
+            unknown.Add(id);
+        return decoded;
+    }
+
+    /// <summary>Reports every schema as missing during a backoff.</summary>
+    private async Task<JsonElement?> GetAsync(string path)
+    {
+        if (_failedAt is not null)
+            return null;
+        var started = Stopwatch.GetTimestamp();
+        try
+        {
+            if ((_registry ??= await Registry.FindAsync(run)) is not { } registry)
+            {
+                StartBackoff(started);
+                return null;
+            }
+
+            var response = await registry.TryGetAsync(path);
+            _backoffSeconds = 0;
+            return response;
+        }
+        // A denial concerns one schema. Any other failure concerns the whole registry.
+        catch (Exception e) when (e is CliException or SchemaRegistryException { Status: not 403 })
+        {
+            StartBackoff(started);
+            throw;
+        }
+    }
+
+    /// <summary>A request blocks the output, so a slow failure causes a longer backoff.</summary>
+    private void StartBackoff(long requestStarted)
+    {
+        var seconds = Math.Max(_backoffSeconds, Stopwatch.GetElapsedTime(requestStarted).TotalSeconds);
+        (_failedAt, _backoffSeconds) = (Stopwatch.GetTimestamp(), Math.Clamp(2 * seconds, 1, BackoffSecondsMax));
     }
 
     private void Warn(in ConsumedRecord<byte[], byte[]> record, string problem)
