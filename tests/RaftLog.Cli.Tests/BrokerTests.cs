@@ -22,6 +22,8 @@ public partial class BrokerTests(LiveCluster live)
         var consumed = await Example.Of(lines[1]).Start(shell, "-n", "1").Ended;
 
         Assert.Equal("hello\n", consumed.Out);
+        var registry = (await dev.WaitForTextAsync("Schemas")).Split("Schemas  ")[1].Split('\n')[0];
+        await shell.DoAsync($"schema list --schema-registry-url {registry}");
         Assert.Matches(@"Console  http://localhost:\d+\n", (await dev.InterruptAsync()).Expect(ExitCode.Success).Out);
         Assert.Empty(Directory.EnumerateFileSystemEntries(shell.Folder));
     }
