@@ -7,21 +7,36 @@ namespace RaftLog.Server.Observability;
 internal sealed class SchemaRegistryMetrics(MetricFactory factory)
 {
     private readonly Counter _requests = factory.CreateCounter(
-        "raftlog_schema_registry_requests_total", "Requests on this broker's schema registry port, by route and HTTP status.", "route", "status");
+        "raftlog_schema_registry_requests_total",
+        "Requests on this broker's schema registry port, by route and HTTP status.",
+        "route",
+        "status"
+    );
     private readonly Histogram _durations = factory.CreateHistogram(
         "raftlog_schema_registry_request_duration_seconds",
         "Time to handle a schema registry request, including authentication, forwarding and retries.",
-        new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets, LabelNames = ["route"] });
+        new HistogramConfiguration { Buckets = BrokerMetrics.DurationBuckets, LabelNames = ["route"] }
+    );
     private readonly Counter _staleLookups = factory.CreateCounter(
-        "raftlog_schema_registry_stale_lookups_total", "Lookups by id that were served from an expired cache entry, because the registry's leader was unavailable.");
+        "raftlog_schema_registry_stale_lookups_total",
+        "Lookups by id that were served from an expired cache entry, because the registry's leader was unavailable."
+    );
     private readonly Gauge _schemas = factory.CreateGauge(
-        "raftlog_schema_registry_schemas", "Stored schemas, including soft-deleted schemas. 0 unless this broker leads the registry and has loaded it for a request.");
+        "raftlog_schema_registry_schemas",
+        "Stored schemas, including soft-deleted schemas. 0 unless this broker leads the registry and has loaded it for a request."
+    );
     private readonly Gauge _subjects = factory.CreateGauge(
-        "raftlog_schema_registry_subjects", "Subjects on the registry's leader, including soft-deleted subjects.");
+        "raftlog_schema_registry_subjects",
+        "Subjects on the registry's leader, including soft-deleted subjects."
+    );
     private readonly Gauge _bytes = factory.CreateGauge(
-        "raftlog_schema_registry_memory_bytes", "The estimated memory of the stored schemas on the registry's leader.");
+        "raftlog_schema_registry_memory_bytes",
+        "The estimated memory of the stored schemas on the registry's leader."
+    );
     private readonly Gauge _bytesMax = factory.CreateGauge(
-        "raftlog_schema_registry_memory_max_bytes", "The value of schemaRegistry.memoryMax on the registry's leader. Above it, new schemas are rejected.");
+        "raftlog_schema_registry_memory_max_bytes",
+        "The value of schemaRegistry.memoryMax on the registry's leader. Above it, new schemas are rejected."
+    );
 
     /// <summary>Counts a request. The route must be a template, so that clients cannot create series.</summary>
     internal void CountRequest(string route, int status, TimeSpan duration)

@@ -35,7 +35,7 @@ internal sealed class LookupCache(TimeProvider time)
         return response;
     }
 
-    /// <summary>Omits the parameters that do not affect the response, so that different clients share an entry.</summary>
+    /// <summary>Omits the parameters that do not affect the response, so that clients share an entry.</summary>
     private static string KeyOf(RegistryRequest request) =>
         $"{request.Path}?{request.Flag("fetchMaxId")}&{request.Query("format")}";
 

@@ -26,7 +26,9 @@ internal sealed record RegistryRequest(
     bool AcceptsUnknownProperties = false
 )
 {
-    private readonly Dictionary<string, StringValues> _query = QueryHelpers.ParseQuery(Target.Split('?', 2).ElementAtOrDefault(1));
+    private readonly Dictionary<string, StringValues> _query = QueryHelpers.ParseQuery(
+        Target.Split('?', 2).ElementAtOrDefault(1)
+    );
 
     internal string Path => Target.Split('?', 2)[0];
 

@@ -64,7 +64,9 @@ internal sealed class RegistryService(
         var timeout = cached is null ? AttemptTimeout : RevalidationTimeout;
         while (true)
         {
-            var response = await cache.UpdateAsync(request, () => AttemptAsync(request, forwards: true, timeout, cancellationToken));
+            var response = await cache.UpdateAsync(request, () =>
+                AttemptAsync(request, forwards: true, timeout, cancellationToken)
+            );
             if (cached is { Response: var expired } && IsRetriable(request, response))
             {
                 metrics.CountStaleLookup();
@@ -112,7 +114,12 @@ internal sealed class RegistryService(
 
     private static RegistryException Unavailable(string message) => new(RegistryError.Unavailable, message);
 
-    private async Task<RegistryResponse> AttemptAsync(RegistryRequest request, bool forwards, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<RegistryResponse> AttemptAsync(
+        RegistryRequest request,
+        bool forwards,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);

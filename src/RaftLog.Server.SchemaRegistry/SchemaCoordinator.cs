@@ -68,7 +68,8 @@ internal sealed class SchemaCoordinator(CoordinatorServices services, SchemaRegi
             );
     }
 
-    private sealed class HostedSchemas(CoordinatorShard shard, SchemaRegistryMetrics metrics, long bytesMax) : HostedMachine
+    private sealed class HostedSchemas(CoordinatorShard shard, SchemaRegistryMetrics metrics, long bytesMax)
+        : HostedMachine
     {
         internal CoordinatorShard Shard => shard;
 

@@ -76,6 +76,10 @@ public class ClusterTests
         Assert.Equal(expected, await LookUpAsync("?subject=a"));
 
         async Task<List<string>> LookUpAsync(string query) =>
-            [.. (await Task.WhenAll(brokers.Select(broker => broker.SendAsync("GET /schemas/ids/1" + query)))).Select(Rest.Summarize)];
+            [
+                .. (
+                    await Task.WhenAll(brokers.Select(broker => broker.SendAsync("GET /schemas/ids/1" + query)))
+                ).Select(Rest.Summarize),
+            ];
     }
 }

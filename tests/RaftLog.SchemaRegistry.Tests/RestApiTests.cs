@@ -193,10 +193,16 @@ public class RestApiTests : BrokerTest
 
     [Fact]
     public Task The_version_is_the_brokers() =>
-        Api.ExpectAsync("GET /v1/metadata/version", $"{{'version':'{BuildIdentity.Version}','commitId':'{BuildIdentity.Commit}'}}");
+        Api.ExpectAsync(
+            "GET /v1/metadata/version",
+            $"{{'version':'{BuildIdentity.Version}','commitId':'{BuildIdentity.Commit}'}}"
+        );
 
     [Fact]
     public Task A_registration_with_metadata_returns_the_version() =>
         new Rest(Broker.SchemaRegistryUrl) { AcceptsUnknownProperties = false }.ExpectAsync(
-            "POST /subjects/a/versions", "id 1 v1", new { schema = RecordOf(), metadata = new { properties = new { owner = "shop" } } });
+            "POST /subjects/a/versions",
+            "id 1 v1",
+            new { schema = RecordOf(), metadata = new { properties = new { owner = "shop" } } }
+        );
 }

@@ -12,7 +12,11 @@ internal sealed class ProtoLinker(ProtoFile file)
     private readonly WorkBudget _budget = new();
 
     /// <summary>Links a file. The <c>fallback</c> files replace an import that is not found.</summary>
-    internal static ProtoFile Link(ProtoSource source, Func<string, ProtoFile?> findImport, HashSet<ProtoFile>? fallback = null)
+    internal static ProtoFile Link(
+        ProtoSource source,
+        Func<string, ProtoFile?> findImport,
+        HashSet<ProtoFile>? fallback = null
+    )
     {
         var file = new ProtoFile(source);
         var linker = new ProtoLinker(file);
@@ -129,10 +133,11 @@ internal sealed class ProtoLinker(ProtoFile file)
                 ?? (
                     index >= file.Proto.Dependency.Count
                         ? []
-                        : fallback ?? throw file.Source.Error(
-                            path,
-                            $"the import '{SchemaException.Clip(path)}' is not found; register that file, and add a reference with this name"
-                        )
+                        : fallback
+                            ?? throw file.Source.Error(
+                                path,
+                                $"the import '{SchemaException.Clip(path)}' is not found; register that file, and add a reference with this name"
+                            )
                 );
             _budget.Spend(imported.Count);
             visible.UnionWith(imported);

@@ -21,7 +21,11 @@ internal sealed class ProtobufSchema : ParsedSchema
         _file = Link(ProtoParser.Parse(text));
 
         ProtoFile Link(ProtoSource source) =>
-ProtoLinker.Link(source, path => dependencies.GetValueOrDefault(path)?._file ?? WellKnownFiles.Find(path), UnimportedFiles(source, dependencies));
+            ProtoLinker.Link(
+                source,
+                path => dependencies.GetValueOrDefault(path)?._file ?? WellKnownFiles.Find(path),
+                UnimportedFiles(source, dependencies)
+            );
     }
 
     public override string Type => ProtobufType;
@@ -77,9 +81,14 @@ ProtoLinker.Link(source, path => dependencies.GetValueOrDefault(path)?._file ?? 
     /// Returns the exports of the references that no import names; null if there are none. Some clients name a
     /// reference after its message instead of its path.
     /// </summary>
-    private static HashSet<ProtoFile>? UnimportedFiles(ProtoSource source, Dictionary<string, ProtobufSchema> dependencies)
+    private static HashSet<ProtoFile>? UnimportedFiles(
+        ProtoSource source,
+        Dictionary<string, ProtobufSchema> dependencies
+    )
     {
-        var imports = dependencies.Values.SelectMany(static each => each._file.Proto.Dependency).Concat(source.Proto.Dependency);
+        var imports = dependencies
+            .Values.SelectMany(static each => each._file.Proto.Dependency)
+            .Concat(source.Proto.Dependency);
         var files = dependencies.Keys.Except(imports).SelectMany(name => dependencies[name]._file.Exports).ToHashSet();
         return files.Count > 0 ? files : null;
     }

@@ -20,7 +20,8 @@ internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSetting
     /// <summary>The listener name in logs and in the audit log.</summary>
     internal const string Listener = "schemaRegistry";
 
-    private bool AcceptsPasswords => sasl?.Mechanisms.Any(static mechanism => mechanism != SaslMechanisms.OAuthBearer) == true;
+    private bool AcceptsPasswords =>
+        sasl?.Mechanisms.Any(static mechanism => mechanism != SaslMechanisms.OAuthBearer) == true;
 
     /// <summary>Adds a <c>WWW-Authenticate</c> header for each scheme that the listener accepts.</summary>
     internal void Challenge(HttpResponse response)

@@ -27,7 +27,11 @@ internal sealed class RegistryEndpoint(RegistryAuthenticator authenticator)
         var started = Stopwatch.GetTimestamp();
         var (method, target) = RequestLineOf(context);
         var response = await RespondAsync(context, method, target);
-        _opened?.Registry.Metrics.CountRequest(RegistryRoutes.LabelOf(method, target), response.Status, Stopwatch.GetElapsedTime(started));
+        _opened?.Registry.Metrics.CountRequest(
+            RegistryRoutes.LabelOf(method, target),
+            response.Status,
+            Stopwatch.GetElapsedTime(started)
+        );
         var http = context.Response;
         (http.StatusCode, http.ContentLength) = (response.Status, response.Body.Length);
         http.ContentType = context

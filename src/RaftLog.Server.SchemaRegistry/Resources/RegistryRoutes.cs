@@ -73,7 +73,11 @@ internal static class RegistryRoutes
                 },
             },
         }),
-        new("GET /v1/metadata/version", null, static _ => new JsonObject { ["version"] = BuildIdentity.Version, ["commitId"] = BuildIdentity.Commit }),
+        new("GET /v1/metadata/version", null, static _ => new JsonObject
+        {
+            ["version"] = BuildIdentity.Version,
+            ["commitId"] = BuildIdentity.Commit,
+        }),
         new("GET /schemas", null, SchemaReads.List),
         new("GET /schemas/types", null, static _ => new JsonArray(
             ParsedSchema.JsonType,
@@ -134,7 +138,9 @@ internal static class RegistryRoutes
         Array.Find(RoutesOf(SegmentsOf(target)), route => route.Method == method)?.Template ?? "unknown";
 
     private static string[] SegmentsOf(string target) =>
-        target.Split('?', 2)[0].Trim('/') is { Length: > 0 } path ? Array.ConvertAll(path.Split('/'), Uri.UnescapeDataString) : [];
+        target.Split('?', 2)[0].Trim('/') is { Length: > 0 } path
+            ? Array.ConvertAll(path.Split('/'), Uri.UnescapeDataString)
+            : [];
 
     private static RegistryRoute[] RoutesOf(string[] segments) =>
         Array.FindAll(All, route =>

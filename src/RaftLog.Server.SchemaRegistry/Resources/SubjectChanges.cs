@@ -77,7 +77,11 @@ internal static class SubjectChanges
     /// <summary>
     /// Older clients expect only the id. Clients that send metadata or accept unknown properties get the whole version.
     /// </summary>
-    private static async Task<RegistryResponse> RegisteredAsync(RegistryCall call, SubmittedSchema schema, SubjectVersion key) =>
+    private static async Task<RegistryResponse> RegisteredAsync(
+        RegistryCall call,
+        SubmittedSchema schema,
+        SubjectVersion key
+    ) =>
         RegistryResponse.Of(
             call.AcceptsUnknownProperties || schema.Stored.Metadata is not null
                 ? SchemaViews.Of(call.Image, key, await SchemaViews.TextAsync(call, key))

@@ -64,9 +64,24 @@ public class CompatibilityTests
     [InlineData("JSON", "{'oneOf':[{'type':'null'},{'type':'number'}]}", "{'type':['integer','null']}", "")]
     [InlineData("JSON", "{'items':{'$ref':'#'},'maxItems':3}", "{'items':{'$ref':'#'},'maxItems':2}", "")]
     [InlineData("JSON", "{'required':['a'],'properties':{'a':{'default':1}}}", "{}", "")]
-    [InlineData("JSON", "{'required':['a'],'properties':{'a':{'type':'string','default':1}}}", "{'additionalProperties':false}", "$.a REQUIRED_PROPERTY_ADDED")]
-    [InlineData("JSON", "{'not':{'type':'object'}}", "{'not':{'required':['a'],'properties':{'a':{'default':1}}}}", "$ NOT_EXTENDED")]
-    [InlineData("JSON", "{'if':{'required':['a'],'properties':{'a':{'default':1}}},'else':false}", "{}", "$ NOT_ALLOWED")]
+    [InlineData(
+        "JSON",
+        "{'required':['a'],'properties':{'a':{'type':'string','default':1}}}",
+        "{'additionalProperties':false}",
+        "$.a REQUIRED_PROPERTY_ADDED"
+    )]
+    [InlineData(
+        "JSON",
+        "{'not':{'type':'object'}}",
+        "{'not':{'required':['a'],'properties':{'a':{'default':1}}}}",
+        "$ NOT_EXTENDED"
+    )]
+    [InlineData(
+        "JSON",
+        "{'if':{'required':['a'],'properties':{'a':{'default':1}}},'else':false}",
+        "{}",
+        "$ NOT_ALLOWED"
+    )]
     [InlineData("JSON", "{'enum':[1]}", "{'enum':[1.0,2]}", "$ VALUE_REMOVED")]
     [InlineData(
         "JSON",

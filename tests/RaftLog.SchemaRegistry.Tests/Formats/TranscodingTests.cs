@@ -73,6 +73,8 @@ public class TranscodingTests
         var whole = Parse("PROTOBUF", "import 'p.proto'; message W { P p = 1; }", ("P", part));
 
         Assert.Equal(Quoted("{'p':{'n':1}}"), Decode(whole, Encode(whole, "{'p':{'n':1}}")));
-        Assert.Throws<SchemaException>(() => Parse("PROTOBUF", "import 'p.proto'; import 'q.proto';", ("p.proto", part)));
+        Assert.Throws<SchemaException>(() =>
+            Parse("PROTOBUF", "import 'p.proto'; import 'q.proto';", ("p.proto", part))
+        );
     }
 }
