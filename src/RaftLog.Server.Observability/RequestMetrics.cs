@@ -105,8 +105,8 @@ public sealed class RequestMetrics
 
         private static readonly string[] PhaseNames = ["local", "wait", "send"];
 
-        private readonly Counter.Child?[] _errorChildren = new Counter.Child?[ErrorPlaces];
         private readonly Histogram.Child?[] _phaseChildren = new Histogram.Child?[PhaseNames.Length];
+        private Counter.Child?[]? _errorChildren;
         private Counter.Child? _ok;
         private Counter.Child? _failed;
         private Histogram.Child? _duration;
@@ -138,7 +138,8 @@ public sealed class RequestMetrics
         public Counter.Child Error(short code)
         {
             var place = code is >= -1 and < ErrorPlaces - 2 ? code + 1 : ErrorPlaces - 1;
-            return _errorChildren[place] ??= owner._errors.WithLabels(
+            var children = _errorChildren ??= new Counter.Child?[ErrorPlaces];
+            return children[place] ??= owner._errors.WithLabels(
                 api,
                 place == ErrorPlaces - 1 ? "other" : owner._names.ErrorName(code)
             );
