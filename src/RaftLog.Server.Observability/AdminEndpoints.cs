@@ -25,8 +25,6 @@ public static class AdminEndpoints
 
     private const string Verbose = "verbose";
 
-    private static readonly string[] ReadMethods = [HttpMethods.Get, HttpMethods.Head];
-
     private static readonly object Hidden = new();
 
     /// <summary>Maps the paths for one broker. They serve GET and HEAD from in-memory state.</summary>
@@ -40,15 +38,20 @@ public static class AdminEndpoints
         IBrokerHealth health
     )
     {
-        // Use plain RequestDelegates, because minimal API parameter binding would compile expression trees at every
-        // start.
-        endpoints.MapMethods("/", ReadMethods, context => Respond(context, StatusCodes.Status200OK, Index));
-        endpoints.MapMethods("/healthz", ReadMethods, context => Respond(context, StatusCodes.Status200OK, "ok\n"));
-        endpoints.MapMethods("/startupz", ReadMethods, context => RespondStarted(context, health));
-        endpoints.MapMethods("/readyz", ReadMethods, context => RespondReady(context, health));
-        endpoints.MapMethods("/restartz", ReadMethods, context => RespondRestart(context, health));
-        endpoints.MapMetrics("/metrics", metrics.Registry);
+        foreach (var (path, handler) in Routes(metrics, health))
+            endpoints.Map(path, handler);
         return endpoints;
+    }
+
+    /// <summary>Serves the same paths without ASP.NET Core's routing. Case and a trailing slash are ignored.</summary>
+    internal static RequestDelegate CreateHandler(BrokerMetrics metrics, IBrokerHealth health)
+    {
+        var routes = Routes(metrics, health);
+        return context =>
+        {
+            var path = context.Request.Path.Value ?? "";
+            return routes.GetValueOrDefault(path.EndsWith('/') ? path[..^1] : path, RespondNotFound)(context);
+        };
     }
 
     /// <summary>
@@ -61,6 +64,33 @@ public static class AdminEndpoints
 
     /// <summary>Omits details from the response, for an unauthenticated client.</summary>
     internal static void HideDetails(HttpContext context) => context.Items[Hidden] = Hidden;
+
+    private static Dictionary<string, RequestDelegate> Routes(BrokerMetrics metrics, IBrokerHealth health) =>
+        new(StringComparer.OrdinalIgnoreCase)
+        {
+            [""] = GetOrHead(context => Respond(context, StatusCodes.Status200OK, Index)),
+            ["/healthz"] = GetOrHead(context => Respond(context, StatusCodes.Status200OK, "ok\n")),
+            ["/startupz"] = GetOrHead(context => RespondStarted(context, health)),
+            ["/readyz"] = GetOrHead(context => RespondReady(context, health)),
+            ["/restartz"] = GetOrHead(context => RespondRestart(context, health)),
+            ["/metrics"] = new MetricServerMiddleware(RespondNotFound, new() { Registry = metrics.Registry }).Invoke,
+        };
+
+    private static RequestDelegate GetOrHead(RequestDelegate handler) =>
+        context =>
+        {
+            if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))
+                return handler(context);
+            context.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
+            context.Response.Headers.Allow = "GET, HEAD";
+            return Task.CompletedTask;
+        };
+
+    private static Task RespondNotFound(HttpContext context)
+    {
+        context.Response.StatusCode = StatusCodes.Status404NotFound;
+        return Task.CompletedTask;
+    }
 
     private static Task RespondStarted(HttpContext context, IBrokerHealth health) =>
         health.State == BrokerState.Starting

@@ -34,7 +34,7 @@ public static class BrokerLogging
         );
         var filter = new LoggerFilterOptions { MinLevel = options.Level };
 
-        // ASP.NET Core logs every request at info level, which is useful only for debugging.
+        // Kestrel's info-level events are useful only for debugging.
         if (options.Level is LogLevel.Information)
             filter.Rules.Add(new LoggerFilterRule(null, "Microsoft.*", LogLevel.Warning, null));
         return new LoggerFactory([provider], filter);

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
 using RaftLog.Server.AdminApi;
@@ -16,12 +14,12 @@ namespace RaftLog.Server.Hosting;
 /// </summary>
 internal sealed class Endpoints : IAsyncDisposable
 {
-    private readonly WebApplication _app;
+    private readonly KestrelHost _kestrel;
     private readonly TaskCompletionSource<ConnectionServices> _isOpen;
     private readonly IReadOnlyList<IDisposable?> _owned;
 
     internal Endpoints(
-        WebApplication app,
+        KestrelHost kestrel,
         TaskCompletionSource<ConnectionServices> isOpen,
         IReadOnlyList<IDisposable?> owned,
         IReadOnlyList<IPEndPoint> kafka,
@@ -30,7 +28,7 @@ internal sealed class Endpoints : IAsyncDisposable
         PeerEndpoint? peer
     )
     {
-        (_app, _isOpen, _owned) = (app, isOpen, owned);
+        (_kestrel, _isOpen, _owned) = (kestrel, isOpen, owned);
         (Kafka, Admin, Advertised, Peer) = (kafka, admin, advertised, peer);
     }
 
@@ -38,7 +36,7 @@ internal sealed class Endpoints : IAsyncDisposable
 
     internal IPEndPoint Admin { get; }
 
-    internal SocketBlockPool SocketBlocks => _app.Services.GetRequiredService<SocketBlockPool>();
+    internal SocketBlockPool SocketBlocks => _kestrel.SocketBlocks;
 
     /// <summary>Access control for the admin endpoint.</summary>
     internal required AdminAccess AdminAccess { get; init; }
@@ -69,7 +67,7 @@ internal sealed class Endpoints : IAsyncDisposable
     internal async Task DrainAsync(TimeSpan drain, TimeProvider time, Func<Task> disconnectPeers)
     {
         using var deadline = new CancellationTokenSource(drain, time);
-        var stopping = _app.StopAsync(deadline.Token);
+        var stopping = _kestrel.StopAsync(deadline.Token);
         await Composition.DrainAsync(deadline.Token);
         await disconnectPeers();
         await stopping;
@@ -80,7 +78,7 @@ internal sealed class Endpoints : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _isOpen.TrySetCanceled();
-        await _app.DisposeAsync();
+        await _kestrel.DisposeAsync();
         foreach (var owned in _owned)
             owned?.Dispose();
         await Composition.DisposeAsync();

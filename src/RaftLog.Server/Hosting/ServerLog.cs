@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Hosting;
@@ -31,4 +32,7 @@ internal static partial class ServerLog
         "Listener {Listener} advertises {Host}, which its certificate does not match: hostname verification will fail in most clients. Set listeners.{Index}.advertised to a name in the certificate, or issue one for {Host}"
     )]
     internal static partial void CertificateForOthers(ILogger logger, string listener, string host, int index);
+
+    [LoggerMessage(4490, LogLevel.Debug, "HTTP request finished: {Method} {Path} returned {Status}")]
+    internal static partial void HttpRequestFinished(ILogger logger, string method, PathString path, int status);
 }

@@ -1,14 +1,12 @@
 using System.Net;
 using System.Net.Security;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
@@ -37,7 +35,8 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private readonly List<ListenOptions> _kafka = [];
     private readonly BrokerOptions _options;
     private readonly ILoggerFactory _loggers;
-    private readonly WebApplication _app;
+    private readonly KestrelHost _kestrel;
+    private readonly RequestDelegate _http;
     private readonly List<ListenAddress> _addresses;
     private readonly List<ListenerTls?> _tls = [];
     private readonly List<SaslListenerSettings?> _sasl;
@@ -122,25 +121,22 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             _addresses.Add(_registry.Address);
         }
 
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "RaftLog" });
-        builder.Services.AddSingleton(loggers);
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.Services.AddRoutingCore();
-        builder.WebHost.UseSocketTransport(limits.Memory.Sockets).ConfigureKestrel(Listen);
-        _app = builder.Build();
-        var blocks = _app.Services.GetRequiredService<SocketBlockPool>();
+        _kestrel = new KestrelHost(limits.Memory.Sockets, Listen, loggers);
+        var blocks = _kestrel.SocketBlocks;
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
+        List<Func<HttpContext, RequestDelegate, Task>> middleware = [];
         if (_registry is not null)
-            _app.Use(next => context => _registry.InvokeAsync(context, next));
-        _app.Use(next => context => _api.InvokeAsync(context, next)); // the admin API does its own access control
+            middleware.Add(_registry.InvokeAsync);
+        middleware.Add(_api.InvokeAsync); // the admin API does its own access control
         if (AdminChecks.EndpointRequiresAuthentication(options.Admin))
-            _app.Use(next => context => _access.InvokeAsync(context, next));
-        _app.Use(next => context => files.InvokeAsync(context, next));
-        var hosts = new HostCheck(options);
+            middleware.Add(_access.InvokeAsync);
+        middleware.Add(files.InvokeAsync);
         if (!AdminChecks.EndpointRequiresAuthentication(options.Admin) && !options.Admin.Insecure)
-            _app.Use(next => context => hosts.InvokeAsync(context, next));
-        _app.UseRouting();
-        _app.MapAdminEndpoints(metrics, health);
+            middleware.Add(new HostCheck(options).InvokeAsync);
+        middleware.Reverse();
+        _http = middleware.Aggregate(AdminEndpoints.CreateHandler(metrics, health), static (next, invoke) =>
+            context => invoke(context, next)
+        );
         foreach (var listener in options.Listeners)
             metrics.Connections.Listening(listener.Name);
     }
@@ -160,7 +156,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var logger = _loggers.CreateLogger("RaftLog.Server");
         foreach (var address in _addresses)
             address.Open(logger);
-        await _app.StartAsync(cancellationToken);
+        await _kestrel.StartAsync(_http, cancellationToken);
         _isBound = true;
         var bound = _kafka.ConvertAll(static l => l.IPEndPoint!);
         var advertised = _options.Listeners.Select((listener, i) => AdvertisedOf(listener, bound[i])).ToList();
@@ -179,7 +175,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         {
             Registry = _registry,
         };
-        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer)
+        return new Endpoints(_kestrel, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer)
         {
             Composition = composition,
             AdminAccess = _access,
@@ -192,7 +188,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     {
         if (_isBound)
             return;
-        await _app.DisposeAsync();
+        await _kestrel.DisposeAsync();
         foreach (var address in _addresses)
             address.EndPoint.Dispose();
         foreach (var owned in Owned())
@@ -349,15 +345,5 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         {
             _waitingConnections.Leave(address.Address);
         }
-    }
-
-    /// <summary>
-    /// Leaves signal handling to the host process. The default lifetime would swallow signals until shutdown completes.
-    /// </summary>
-    private sealed class NoLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -23,10 +23,12 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         _application = builder.Build();
-        _application.MapAdminEndpoints(
-            new BrokerMetrics(new MetricsOptions(), new MetricNames(new Dictionary<short, string>(), _ => "")),
-            _health
+        var metrics = new BrokerMetrics(
+            new MetricsOptions(),
+            new MetricNames(new Dictionary<short, string>(), _ => "")
         );
+        _application.MapGroup("/routed").MapAdminEndpoints(metrics, _health);
+        _application.MapFallback(AdminEndpoints.CreateHandler(metrics, _health));
     }
 
     public async ValueTask InitializeAsync()
@@ -125,6 +127,25 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync("/console")).Status);
         using var post = await _client.PostAsync("/healthz", null, TestContext.Current.CancellationToken);
         Assert.Equal(HttpStatusCode.MethodNotAllowed, post.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("GET", "/", 200)]
+    [InlineData("HEAD", "/healthz", 200)]
+    [InlineData("GET", "/HealthZ/", 200)]
+    [InlineData("GET", "/metrics/", 200)]
+    [InlineData("GET", "/metrics/more", 404)]
+    [InlineData("DELETE", "/readyz", 405)]
+    public async Task Paths_match_with_and_without_routing(string method, string path, int status)
+    {
+        foreach (var prefix in new[] { "", "/routed" })
+        {
+            using var request = new HttpRequestMessage(new HttpMethod(method), prefix + path);
+            using var response = await _client.SendAsync(request, TestContext.Current.CancellationToken);
+
+            Assert.Equal(status, (int)response.StatusCode);
+            Assert.Equal(status == 405 ? ["GET", "HEAD"] : [], response.Content.Headers.Allow);
+        }
     }
 
     private async Task<(HttpStatusCode Status, string Text)> GetAsync(string path)
