@@ -11,7 +11,7 @@ using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|balancer|compaction|tiering|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -213,11 +213,13 @@ try
         case "balancer":
             await new BalancerSuite(broker, Number(2, 48), Number(3, 1500), verdict).RunAsync();
             break;
-        case "tiering" or "tiering-chaos":
+        case "tiering" or "tiering-cost" or "tiering-chaos":
             if (Programs.Find(args.Length > 2 ? args[2] : "weed") is not { } store)
                 verdict.Skip(args[0], "the S3 server is not installed; conda-forge has seaweedfs and garage");
             else if (args[0] == "tiering")
                 await new TieringSuite(broker, store, Number(3, 256), Number(4, 10), verdict).RunAsync();
+            else if (args[0] == "tiering-cost")
+                await new UploadCostSuite(broker, store, Number(3, 256), Number(4, 3), verdict).RunAsync();
             else
                 await new TieringChaosSuite(
                     broker,

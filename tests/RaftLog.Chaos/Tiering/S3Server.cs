@@ -37,6 +37,8 @@ internal sealed class S3Server : IDisposable
 
     internal int Port => _ports[0];
 
+    internal int ProcessId => _process!.Id;
+
     /// <summary>A direct connection to the brokers' prefix.</summary>
     internal S3ObjectStore Store { get; }
 

@@ -7,18 +7,24 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Tiering;
 
-/// <summary>Three broker processes that reach an <see cref="S3Server"/> through a <see cref="StoreProxy"/>.</summary>
+/// <summary>Broker processes with an S3 endpoint on loopback.</summary>
 internal sealed class TieredCluster : IDisposable
 {
     internal static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = WaitMax };
+    private readonly StoreProxy? _proxy;
 
+    /// <summary>Creates brokers that connect directly to the store.</summary>
+    internal TieredCluster(IReadOnlyList<string> broker, int storePort, int brokers) =>
+        Brokers = new ChaosCluster(broker, brokers, S3Server.SettingsFor(storePort));
+
+    /// <summary>Creates three brokers that connect through <see cref="Proxy"/>.</summary>
     internal TieredCluster(IReadOnlyList<string> broker, S3Server server, params string[] settings)
     {
         // The proxies share the thread pool with blocking waits.
         ThreadPool.SetMinThreads(workerThreads: 8, completionPortThreads: 1);
-        Proxy = new StoreProxy(server.Port);
+        _proxy = new StoreProxy(server.Port);
         Brokers = new ChaosCluster(
             broker,
             3,
@@ -31,14 +37,38 @@ internal sealed class TieredCluster : IDisposable
         );
     }
 
-    internal StoreProxy Proxy { get; }
+    internal StoreProxy Proxy => _proxy ?? throw new InvalidOperationException("The cluster has no proxy.");
 
     internal ChaosCluster Brokers { get; }
+
+    /// <summary>Produces records with consecutive keys as fast as possible, and waits for their acknowledgements.</summary>
+    internal static void Produce(
+        IProducer<int, byte[]?> producer,
+        string topic,
+        int first,
+        int count,
+        Func<int, byte[]> valueOf
+    )
+    {
+        var (clock, acknowledged) = (Stopwatch.StartNew(), 0);
+        for (var key = first; key < first + count; key++)
+        {
+            while (key - first - Volatile.Read(ref acknowledged) > 8000 && clock.Elapsed < WaitMax * 4)
+                Polling.Moment();
+            producer.Produce(topic, new Message<int, byte[]?> { Key = key, Value = valueOf(key) }, report =>
+                Interlocked.Add(ref acknowledged, report.Error.IsError ? 0 : 1)
+            );
+        }
+
+        producer.Flush(WaitMax);
+        if (acknowledged != count)
+            throw new InvalidOperationException($"{count - acknowledged} records of {topic} were not acknowledged.");
+    }
 
     public void Dispose()
     {
         Brokers.Dispose();
-        Proxy.Dispose();
+        _proxy?.Dispose();
         _http.Dispose();
     }
 

@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Confluent.Kafka;
 using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Tiering;
 
 /// <summary>
-/// Tiered storage against a real S3 server: misconfiguration, the cost of uploads, remote reads, a new replica, an
+/// Tiered storage against a real S3 server: misconfiguration, upload memory, remote reads, a new replica, an
 /// outage, and a restore. Performance targets apply only at full size; a smaller run prints the figures.
 /// </summary>
 internal sealed class TieringSuite(
@@ -74,15 +73,11 @@ internal sealed class TieringSuite(
         var segments = $"segment.bytes={Math.Max(1 << 20, Bytes / 80)}";
         await cluster.CreateTopicAsync("plain", 1, 1, segments, "remote.storage.enable=false");
         await cluster.CreateTopicAsync(Topic, 1, 1, segments, $"local.retention.bytes={Bytes / 20}");
-        var (plain, memory) = (Produce(cluster, "plain", 0, _records), PeakMemory(cluster));
-        var tiered = Produce(cluster, Topic, 0, _records);
+        Produce(cluster, "plain", 0, _records);
+        var memory = PeakMemory(cluster);
+        Produce(cluster, Topic, 0, _records);
         await cluster.BackUpAsync();
         memory = PeakMemory(cluster) - memory;
-        Target(
-            "uploading costs at most 15 % of the throughput",
-            plain / tiered >= 0.85,
-            $"{Rate(plain):F0} MB/s without, {Rate(tiered):F0} MB/s with uploads"
-        );
         Target("uploading costs at most 64 MB", memory <= 64e6, $"{memory / 1e6:F0} MB");
         var isEvicted = await Polling.UntilAsync(
             async () => (await DescribeAsync(cluster)).GetProperty("bytes").GetInt64() < Bytes / 10,
@@ -171,23 +166,10 @@ internal sealed class TieringSuite(
         CheckRecords(cluster, "nothing is missing after a backup and a restore", records);
     }
 
-    private TimeSpan Produce(TieredCluster cluster, string topic, int first, int count)
+    private void Produce(TieredCluster cluster, string topic, int first, int count)
     {
         using var producer = cluster.NewProducer();
-        var (clock, acknowledged) = (Stopwatch.StartNew(), 0);
-        for (var key = first; key < first + count; key++)
-        {
-            while (key - first - Volatile.Read(ref acknowledged) > 8000 && clock.Elapsed < TieredCluster.WaitMax * 4)
-                Polling.Moment();
-            producer.Produce(topic, new Message<int, byte[]?> { Key = key, Value = ValueOf(key).ToArray() }, report =>
-                Interlocked.Add(ref acknowledged, report.Error.IsError ? 0 : 1)
-            );
-        }
-
-        producer.Flush(TieredCluster.WaitMax);
-        return acknowledged == count
-            ? clock.Elapsed
-            : throw new InvalidOperationException($"{count - acknowledged} records of {topic} were not acknowledged.");
+        TieredCluster.Produce(producer, topic, first, count, key => ValueOf(key).ToArray());
     }
 
     private void CheckRecords(TieredCluster cluster, string claim, int count)
