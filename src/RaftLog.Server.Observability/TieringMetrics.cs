@@ -20,7 +20,7 @@ internal sealed class TieringMetrics(MetricFactory factory, CollectorRegistry re
         );
         var failing = factory.CreateGauge(
             "raftlog_tiering_failing_partitions",
-            "Partitions that this broker leads whose uploads fail, or whose objects are missing. Normally 0."
+            "Partitions on this broker whose uploads or evictions fail, or whose objects are missing. Normally 0."
         );
         var bytes = new ExpiringGaugeSeries(
             factory.CreateGauge(
@@ -37,7 +37,7 @@ internal sealed class TieringMetrics(MetricFactory factory, CollectorRegistry re
                 .Select(static each => (each.Name.Topic, each.Tiering.Status))
                 .ToList();
             lag.Set(led.Max(static each => each.Status.UploadLag)?.TotalSeconds ?? 0);
-            failing.Set(led.Count(static each => each.Status.Problem is not null));
+            failing.Set(partitions().Count(static each => each.Tiering.Status.Problem is not null));
             lock (scrape)
             {
                 bytes.Begin();

@@ -60,7 +60,7 @@ internal sealed class PartitionTrims(
             state.Remote.Durable(LogIndex.Min(replica.CommitIndex, synced ?? LogIndex.Zero));
         }
 
-        var localStart = Offset.Max(state.LogStartOffset, state.Remote.EvictableEnd);
+        var localStart = Offset.Max(state.LogStartOffset, partition.Tiering.VerifiedEnd);
         if (localStart <= _log.FirstOffset)
             return;
         var current = (localStart, _log.LastSegmentIndex);

@@ -26,6 +26,19 @@ internal sealed record ObjectFooter(ObjectFooter.Block[] Blocks, AbortedTransact
             reader.ReadList(() => new AbortedTransaction(reader.ReadNumber(), reader.ReadOffset(), reader.ReadOffset()))
         ));
 
+    /// <summary>Finds the footer in the last bytes of an object that has no catalog row; null if none is intact.</summary>
+    internal static ObjectFooter? Find(ReadOnlySpan<byte> tail)
+    {
+        ReadOnlySpan<byte> header = [(byte)RemoteKind.Footer, RemoteFormat.Version];
+        for (var start = tail.LastIndexOf(header); start >= 0; start = tail[..start].LastIndexOf(header))
+        {
+            if (RemoteFormat.IsIntact(tail[start..]))
+                return Read(tail[start..].ToArray());
+        }
+
+        return null;
+    }
+
     internal byte[] ToBytes() => RemoteFormat.Encode(RemoteKind.Footer, writer =>
         {
             writer.WriteList(Blocks, block =>

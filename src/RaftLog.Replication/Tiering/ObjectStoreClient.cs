@@ -36,6 +36,8 @@ public sealed class ObjectStoreClient(
 
     internal bool AcceptsUploads => _failures[(int)ObjectOperation.Put] is null;
 
+    internal bool AcceptsReads => _failures[(int)ObjectOperation.Get] is null;
+
     /// <summary>Returns the totals since the broker started.</summary>
     public (long Requests, long Failures, long Bytes) CountsOf(ObjectOperation operation)
     {

@@ -10,7 +10,8 @@ namespace RaftLog.Replication.Tiering;
 /// </summary>
 public static class RemoteFormat
 {
-    private const byte Version = 1;
+    internal const byte Version = 1;
+
     private const int CrcBytes = sizeof(uint);
 
     /// <summary>Encodes a structure.</summary>

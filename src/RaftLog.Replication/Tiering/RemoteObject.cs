@@ -52,6 +52,8 @@ internal sealed record RemoteObject
 
     internal long StoredBytes => FooterPosition + FooterBytes;
 
+    internal bool Overlaps(Offset start, Offset end) => End.Offset > start && Start.Offset < end;
+
     internal string KeyIn(RaftGroupId group) =>
         RemoteKeys.Folder(Owner, group)
         + RemoteKeys.Name(Term, Start.Offset.Value, Nonce, IsPage ? RemoteKeys.PageSuffix : RemoteKeys.DataSuffix);

@@ -21,17 +21,28 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
 
     internal Task<ObjectFooter> ReadFooterAsync(RemoteObject row) => ReadFooterAsync(row, ObjectFooter.Read);
 
-    /// <summary>Reads a block, which the caller releases.</summary>
-    internal Task<Payload> ReadBlockAsync(RemoteObject row, ObjectFooter.Block block)
+    /// <summary>Reads a block, which the caller releases. A consumer passes its position.</summary>
+    internal Task<Payload> ReadBlockAsync(RemoteObject row, ObjectFooter.Block block, Offset? from = null)
     {
         var key = row.KeyIn(group);
-        return GetAsync<Payload>(key, block.Position, block.Bytes, () => LoadAsync(key, block));
+        return GetAsync<Payload>(
+            key,
+            block.Position,
+            block.Bytes,
+            new(group, from ?? block.End.Offset, block.End.Offset),
+            () => LoadAsync(key, block)
+        );
     }
 
-    internal bool TryReadAhead(RemoteObject row, ObjectFooter.Block block)
+    internal bool TryReadAhead(RemoteObject row, ObjectFooter.Block block, Offset from)
     {
         var key = row.KeyIn(group);
-        return storage.Cache.TryReadAhead((key, block.Position), block.Bytes + ItemBytes, () => LoadAsync(key, block));
+        return storage.Cache.TryReadAhead(
+            (key, block.Position),
+            block.Bytes + ItemBytes,
+            new(group, from, block.End.Offset),
+            () => LoadAsync(key, block)
+        );
     }
 
     /// <summary>
@@ -74,7 +85,7 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
         where T : class
     {
         var key = row.KeyIn(group);
-        return GetAsync<T>(key, row.FooterPosition, row.FooterBytes * DecodedFactor, async () =>
+        return GetAsync<T>(key, row.FooterPosition, row.FooterBytes * DecodedFactor, unread: null, async () =>
         {
             var footer = new byte[row.FooterBytes];
             await storage.Client.ReadAsync(key, row.FooterPosition, footer, bytes =>
@@ -84,8 +95,13 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
         });
     }
 
-    private async Task<T> GetAsync<T>(string key, long position, int bytes, Func<Task<object>> load) =>
-        (T)await (usesCache ? storage.Cache.GetAsync((key, position), bytes + ItemBytes, load) : load());
+    private async Task<T> GetAsync<T>(
+        string key,
+        long position,
+        int bytes,
+        RemoteCache.UnreadRange? unread,
+        Func<Task<object>> load
+    ) => (T)await (usesCache ? storage.Cache.GetAsync((key, position), bytes + ItemBytes, unread, load) : load());
 
     private async Task<object> LoadAsync(string key, ObjectFooter.Block block)
     {

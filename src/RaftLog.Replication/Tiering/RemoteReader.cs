@@ -23,11 +23,12 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
         bool atLeastOne
     )
     {
+        storage.Cache.AdvanceTo(group, from);
         var (row, footer, block) = await _objects.FindBlockAsync(catalog, boundary => boundary.Offset > from)
             ?? throw new ObjectStoreException(
                 $"Offset {from} is neither on this broker nor in its catalog of objects."
             );
-        var payload = await _objects.ReadBlockAsync(row, block);
+        var payload = await _objects.ReadBlockAsync(row, block, from);
         var batches = new BatchLease();
         var status = EncodedEntries.ReadBatches(payload, from, end, bytesMax, atLeastOne, batches);
         payload.Release();
@@ -56,7 +57,7 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
     {
         await foreach (
             var row in _objects.WalkAsync(catalog.Rows, row =>
-                Overlaps(row, start, end) && row.MaxTimestampMs >= timestampMs
+                row.Overlaps(start, end) && row.MaxTimestampMs >= timestampMs
             )
         )
         {
@@ -93,7 +94,7 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
         {
             foreach (var row in rows.OrderByDescending(static row => row.MaxTimestampMs))
             {
-                if (Overlaps(row, start, end) && MayWin(row.MaxTimestampMs, row.Start.Offset))
+                if (row.Overlaps(start, end) && MayWin(row.MaxTimestampMs, row.Start.Offset))
                     await (row.IsPage ? VisitAsync(await _objects.ReadPageAsync(row)) : VisitBlocksAsync(row));
             }
         }
@@ -112,9 +113,6 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
             }
         }
     }
-
-    private static bool Overlaps(RemoteObject row, Offset start, Offset end) =>
-        row.End.Offset > start && row.Start.Offset < end;
 
     /// <summary>
     /// Finds a block's first record at or after a timestamp, or without one, the record with the largest.
@@ -155,12 +153,15 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
         var remaining = ReadAheadBlocks;
         try
         {
-            await foreach (var row in _objects.WalkAsync(catalog.Rows, row => Overlaps(row, from, catalog.LocalStart)))
+            await foreach (var row in _objects.WalkAsync(catalog.Rows, row => row.Overlaps(from, catalog.LocalStart)))
             {
                 foreach (var block in (await _objects.ReadFooterAsync(row)).Blocks)
                 {
-                    if (block.End.Offset > from && (!_objects.TryReadAhead(row, block) || --remaining == 0))
+                    if (block.End.Offset <= from)
+                        continue;
+                    if (!_objects.TryReadAhead(row, block, from) || --remaining == 0)
                         return;
+                    from = block.End.Offset;
                 }
             }
         }

@@ -17,7 +17,7 @@ internal sealed class RemoteState
     /// <summary>The size of the catalog's command; 0 if the partition never had a catalog.</summary>
     internal int CommandBytes { get; private set; }
 
-    /// <summary>The offset below which this replica may delete its segments.</summary>
+    /// <summary>The offset below which this replica may delete the segments whose objects it can read.</summary>
     internal Offset EvictableEnd { get; private set; }
 
     internal bool HasPendingEviction => _catalog.LocalStart > EvictableEnd;

@@ -53,9 +53,10 @@ internal readonly struct TieredRetention(RemoteCatalog catalog, SegmentBoundary[
     }
 
     /// <summary>
-    /// Returns the end of the segments below <paramref name="limit"/> that exceed local retention; 0 if none.
+    /// Returns the end of the segments below <paramref name="limit"/> that exceed local retention; 0 if none. On
+    /// a low disk, all closed segments do, and an active segment of at least <paramref name="objectBytes"/>.
     /// </summary>
-    internal Offset LocalStart(TieringSettings settings, bool isDiskLow, Offset limit)
+    internal Offset LocalStart(TieringSettings settings, bool isDiskLow, Offset limit, int objectBytes)
     {
         var (start, bytes) = (Offset.Zero, segments.Sum(static segment => segment.Bytes));
         for (var i = 0; i < segments.Length && EndOf(i) <= limit; i++)
@@ -72,7 +73,10 @@ internal readonly struct TieredRetention(RemoteCatalog catalog, SegmentBoundary[
             var isTooOld =
                 nowMs - (isClosed ? Math.Min(segment.NewestTimeMs, appendedMs) : appendedMs)
                 > settings.LocalRetentionMs;
-            if (!isTooOld && !(isClosed && (isDiskLow || bytes >= settings.LocalRetentionBytes)))
+            var isTooLarge = isClosed
+                ? isDiskLow || bytes >= settings.LocalRetentionBytes
+                : isDiskLow && segment.Bytes >= objectBytes;
+            if (!isTooOld && !isTooLarge)
                 break;
             start = EndOf(i);
         }

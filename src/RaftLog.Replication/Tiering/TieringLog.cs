@@ -50,4 +50,24 @@ internal static partial class TieringLog
         "Objects of {Partition} are lost: {Reason} Check tiering.url, put the objects back, or skip their offsets with 'raftlog topic trim'"
     )]
     internal static partial void ObjectsLost(ILogger logger, TopicPartition partition, string reason);
+
+    [LoggerMessage(
+        6507,
+        LogLevel.Error,
+        "Eviction of {Partition} is blocked: {Reason} This broker keeps the records on disk. Check that all brokers have the same tiering.url and tiering.endpoint"
+    )]
+    internal static partial void EvictionBlocked(ILogger logger, TopicPartition partition, string reason);
+
+    [LoggerMessage(
+        6508,
+        LogLevel.Warning,
+        "Unlisted objects of {Partition} may hold the only copy of lost records. The leader keeps {Count} objects up to term {Term} in {Folder}. To recover the records, see docs/operating/backup.md"
+    )]
+    internal static partial void UnlistedObjectsKept(
+        ILogger logger,
+        TopicPartition partition,
+        int count,
+        Term term,
+        string folder
+    );
 }

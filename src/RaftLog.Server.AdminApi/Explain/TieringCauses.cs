@@ -20,7 +20,23 @@ internal static class TieringCauses
             )
             : null;
 
-    internal static IEnumerable<Cause> Of(PartitionAnalysis partition)
+    internal static IEnumerable<Cause> Of(PartitionAnalysis partition) =>
+        OfLeader(partition).Concat(OfFollowers(partition));
+
+    private static IEnumerable<Cause> OfFollowers(PartitionAnalysis partition) =>
+        from broker in partition.Members
+        let problem = partition.ReplicaOn(broker)?.Figures?.Tiering?.Problem
+        where broker != partition.Leader && problem is not null
+        select new Cause(
+            Severity.Warning,
+            "tieringFails",
+            $"Tiered storage of {partition.Name} fails on broker {broker}: {problem}",
+            [],
+            "Give all brokers the same tiering settings, and copy any objects from the wrong store to the right store.",
+            Broker: broker
+        );
+
+    private static IEnumerable<Cause> OfLeader(PartitionAnalysis partition)
     {
         if (
             partition.LeaderReplica?.Figures is not { Tiering: { } tiering } figures

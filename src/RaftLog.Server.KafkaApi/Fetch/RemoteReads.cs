@@ -45,9 +45,11 @@ internal sealed class RemoteReads(Action completed)
             result.Batches?.Dispose();
         }
 
-        if (_pending.Count >= PendingMax)
+        // A downloaded block is always served, because the pending reads may be waiting for its room in the cache.
+        var from = new Offset(target.Query.FetchOffset);
+        if (_pending.Count >= PendingMax && !partition.Tiering.AdvanceTo(from))
             return null;
-        var read = partition.Tiering.ReadAsync(new Offset(target.Query.FetchOffset), bytesMax, atLeastOne, onlyStable);
+        var read = partition.Tiering.ReadAsync(from, bytesMax, atLeastOne, onlyStable);
         if (read.IsCompleted)
             return read.GetAwaiter().GetResult();
         _pending.Add(target, read);

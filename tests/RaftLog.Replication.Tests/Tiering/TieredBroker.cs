@@ -19,7 +19,8 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
         MemoryObjectStore? store = null,
         string backupId = "a",
         RemoteStorageOptions? options = null,
-        SimulatedDisk? disk = null
+        SimulatedDisk? disk = null,
+        long freeDiskBytesMin = 0
     )
     {
         SetSynchronizationContext(this);
@@ -28,7 +29,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             Disk,
             new ReplicationOptions
             {
-                FreeDiskBytesMin = 0,
+                FreeDiskBytesMin = freeDiskBytesMin,
                 DrainRoundsMax = int.MaxValue,
                 Cleaner = new() { Interval = TimeSpan.Zero },
                 RetentionInterval = TimeSpan.FromSeconds(1),

@@ -60,7 +60,7 @@ public sealed class TieringTests : IDisposable
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
-    public async Task A_follower_serves_evicted_records_or_sends_the_consumer_to_the_leader()
+    public async Task A_follower_serves_evicted_records_and_evicts_nothing_that_its_store_lacks()
     {
         await using var cluster = new TestCluster(3) { IsSteady = true };
         int[] ids = [1, 2, 3];
@@ -77,12 +77,19 @@ public sealed class TieringTests : IDisposable
         await cluster.EverywhereAsync("t", static each => each is { Leader.Value: 1, State.InSync.Length: 3 });
         using var producer = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         await producer.ProduceAsync("t", Batches.Of("a"));
-        await Waiting.UntilAsync(() =>
-            ids.All(id => cluster[id].Node.Host.Partitions.Single().Tiering.HasEvictedRecords)
-        );
+        await Waiting.UntilAsync(() => cluster[2].Node.Host.Partitions.Single().Tiering.HasEvictedRecords);
+        var misconfigured = cluster[3].Node.Host.Partitions.Single().Tiering;
+        await Waiting.UntilAsync(() => misconfigured.Status.Problem is not null);
 
+        Assert.False(misconfigured.HasEvictedRecords);
+        await Waiting.UntilAsync(async () => (await FetchInRackAsync(3)).Values() is ["a"]);
+
+        // A follower that loses an object after the eviction sends the consumer to the leader.
+        var path = _store.GetFiles("*.log", SearchOption.AllDirectories).Single().FullName;
+        File.Move(path, path + ".away");
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await FetchInRackAsync(2)).ErrorCode);
+        File.Move(path + ".away", path);
         await Waiting.UntilAsync(async () => (await FetchInRackAsync(2)).Values() is ["a"]);
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await FetchInRackAsync(3)).ErrorCode);
 
         async Task<FetchResponse.PartitionData> FetchInRackAsync(int id)
         {

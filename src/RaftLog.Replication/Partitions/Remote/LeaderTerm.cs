@@ -57,7 +57,7 @@ internal sealed record LeaderTerm(
         && (isDiskLow || settings is not { LocalRetentionBytes: null, LocalRetentionMs: null })
         // The objects of a formerly compacted topic must lose their deleted keys first.
         && Offset.Max(catalog.CleanedEnd, LogStart) >= State.CleanedByAll
-            ? RetentionOf(catalog).LocalStart(settings, isDiskLow, limit)
+            ? RetentionOf(catalog).LocalStart(settings, isDiskLow, limit, Options.ObjectBytes)
             : Offset.Zero;
 
     /// <summary>

@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Replication.Partitions.Remote;
@@ -9,7 +10,8 @@ namespace RaftLog.Replication.Partitions.Remote;
 /// <remarks>
 /// An object is deleted by the second sweep that finds it unlisted, and only if a manifest without it has existed for
 /// <see cref="RemoteStorageOptions.DeleteDelay"/>. That is safe even for a deposed leader. An object of the leader's
-/// term or an earlier term that the committed catalog lacks can never be listed later.
+/// term or an earlier term that the committed catalog lacks can never be listed later. If the log has lost
+/// committed records, the earlier terms' objects stay (<see cref="LostRecordSearch"/>).
 /// </remarks>
 internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, ObjectUploader uploader)
 {
@@ -18,6 +20,7 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, Obj
     private readonly Queue<string> _deletable = new();
     private HashSet<string> _unlisted = [];
     private long? _sweptAt;
+    private Term? _keptTerm;
     private bool _awaitsManifest;
     private bool _mayHaveGarbage;
 
@@ -51,6 +54,8 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, Obj
             unlisted.AddRange(await inventory.ListUnreferencedAsync(backupId, leader.Term));
         var hasManifest = manifestKey is not null && unlisted.Remove(manifestKey);
         await RepairAsync(inventory);
+        if (!leader.Settings.DeletesObjects)
+            await KeepLostRecordsAsync(inventory, unlisted);
 
         _deletable.Clear();
         if (!_awaitsManifest && (hasManifest || leader.Settings.DeletesObjects))
@@ -67,6 +72,21 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, Obj
     {
         for (var i = 0; i < DeletesPerCycle && _deletable.TryDequeue(out var key); i++)
             await leader.Storage.Client.DeleteAsync(key);
+    }
+
+    /// <summary>Keeps whole terms, because a restore of lost records also needs their manifest and all that it lists.</summary>
+    private async Task KeepLostRecordsAsync(ObjectInventory inventory, List<string> unlisted)
+    {
+        var (folder, keys) = (RemoteKeys.Folder(leader.BackupId, leader.Partition.Id), unlisted.ToHashSet());
+        var own = (await inventory.ListAsync(leader.BackupId)).Where(each => keys.Contains(folder + each.Name));
+        var last = await new LostRecordSearch(leader, editor.Current).FindLastTermAsync(
+            own,
+            lacksObjects: Loss is not null
+        );
+        var count = unlisted.RemoveAll(key => RemoteKeys.TermOf(Path.GetFileName(key)) <= last);
+        if (last is { } term && term != _keptTerm)
+            TieringLog.UnlistedObjectsKept(leader.Storage.Logger, leader.Partition.Name, count, term, folder);
+        _keptTerm = last;
     }
 
     private async Task RepairAsync(ObjectInventory inventory)

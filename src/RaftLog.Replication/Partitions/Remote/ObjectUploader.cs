@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Partitions.Remote;
 
@@ -60,14 +61,44 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
         return true;
     }
 
-    /// <summary>Replaces a missing object or page. Returns false if its entries are no longer on this broker.</summary>
+    /// <summary>Replaces a missing object or page. Returns false if any replica may have evicted its entries.</summary>
     internal async Task<bool> TryUploadAgainAsync(RemoteObject missing)
     {
-        if (Offset.Max(missing.Start.Offset, leader.LogStart) < leader.Log.FirstOffset)
+        // A leader with the wrong store still has such entries, and must not replace the objects that the others read.
+        if (
+            Offset.Max(missing.Start.Offset, leader.LogStart)
+            < Offset.Max(leader.Log.FirstOffset, editor.Current.LocalStart)
+        )
             return false;
         var (catalog, position) = await editor.ExpandAsync(editor.Current, missing.Start.Index, missing.Level);
         await RewriteAsync(catalog, position, 1, keepsEqual: false);
         return true;
+    }
+
+    /// <summary>Advances the local start, after replacing the unreadable objects below it.</summary>
+    internal async Task EvictAsync(Offset end)
+    {
+        var objects = new RemoteObjects(leader.Storage, leader.Partition.Id, usesCache: false);
+        var (start, replaced) = (Offset.Max(editor.Current.LocalStart, leader.LogStart), 0);
+        await CheckAsync(editor.Current.Rows);
+        if (replaced > 0)
+            TieringLog.ObjectsUploadedAgain(leader.Storage.Logger, leader.Partition.Name, replaced);
+        await editor.CommitAsync(editor.Current with { LocalStart = end });
+
+        async Task CheckAsync(IEnumerable<RemoteObject> rows)
+        {
+            foreach (var row in rows.Where(row => row.Overlaps(start, end)))
+            {
+                try
+                {
+                    await (row.IsPage ? CheckAsync(await objects.ReadPageAsync(row)) : objects.ReadFooterAsync(row));
+                }
+                catch (ObjectStoreException e) when (e.IsBadObject)
+                {
+                    replaced += await TryUploadAgainAsync(row) ? 1 : 0;
+                }
+            }
+        }
     }
 
     /// <summary>Starts to bring the objects up to the local log's compaction, if they are behind.</summary>

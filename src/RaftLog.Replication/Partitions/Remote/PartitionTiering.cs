@@ -14,12 +14,13 @@ namespace RaftLog.Replication.Partitions.Remote;
 public sealed class PartitionTiering
 {
     private const string NoStore =
-        "This broker has no tiering.url, but some of the partition's records are only in an object store.";
+        "This broker has no tiering.url, but the partition has evicted records to an object store.";
 
     private readonly Partition _partition;
     private readonly PartitionState _state;
     private readonly ReplicationServices _services;
     private readonly RemoteStorage? _storage;
+    private readonly EvictionCheck? _eviction;
     private volatile UploadScheduler? _uploads;
 
     internal PartitionTiering(
@@ -30,8 +31,10 @@ public sealed class PartitionTiering
     )
     {
         (_partition, _state, _services, _storage) = (partition, state, services, storage);
-        if (storage is not null)
-            partition.Replica.Repair.ReadFromStore = ReadEntriesAsync;
+        if (storage is null)
+            return;
+        _eviction = new EvictionCheck(partition, state.Remote, storage, services.Time);
+        partition.Replica.Repair.ReadFromStore = ReadEntriesAsync;
     }
 
     /// <summary>True if some readable records are not on this broker's disk.</summary>
@@ -50,7 +53,9 @@ public sealed class PartitionTiering
                 Offset.Max(status.LogStartOffset, Store.FirstOffset),
                 catalog.Rows.IsEmpty ? null : catalog.End.Offset,
                 lag,
-                _storage is null && status.IsLeader && HasEvictedRecords ? NoStore : uploads?.Problem
+                _storage is null && (HasEvictedRecords || catalog.LocalStart > status.LogStartOffset)
+                    ? NoStore
+                    : _eviction?.Problem ?? uploads?.Problem
             )
             {
                 IsOverdue = lag > _storage?.Options.UploadInterval + TimeSpan.FromMinutes(1),
@@ -59,6 +64,9 @@ public sealed class PartitionTiering
     }
 
     internal RemoteCatalog Catalog => _state.Remote.Catalog;
+
+    /// <summary>The offset below which this replica deletes its segments.</summary>
+    internal Offset VerifiedEnd => _eviction?.VerifiedEnd ?? Offset.Zero;
 
     private PartitionLog Store => _partition.Replica.Store;
 
@@ -96,6 +104,9 @@ public sealed class PartitionTiering
         return new PartitionRead(ReadStatus.OffsetOutOfRange, _partition.Status, null);
     }
 
+    /// <summary>Reports a consumer's position to the cache. Returns true if its next block has been downloaded.</summary>
+    public bool AdvanceTo(Offset from) => _storage?.Cache.AdvanceTo(_partition.Id, from) == true;
+
     /// <summary>
     /// Finds the first evicted record at or after a timestamp. Search the local log first, so that a concurrent
     /// eviction hides no record. A result takes precedence over the local result.
@@ -122,6 +133,7 @@ public sealed class PartitionTiering
     {
         if (_state.Remote.HasPendingEviction)
             _partition.DropSegments();
+        _eviction?.Tick();
         CurrentUploads()?.Tick(isDiskLow);
     }
 

@@ -8,7 +8,7 @@ namespace RaftLog.Replication.Partitions.Remote;
 /// <param name="TieredEndOffset">The exclusive end of the uploaded offsets; null without objects.</param>
 /// <param name="UploadLag">On a leader that uploads, the age of the oldest change that is not in the backup.</param>
 /// <param name="Problem">
-/// On a leader, the reason that uploads or reads fail, as sentences; null if there is none.
+/// The reason that uploads, evictions or reads fail, as sentences; null if there is none.
 /// </param>
 public readonly record struct TieringStatus(
     long RemoteBytes,

@@ -114,7 +114,7 @@ internal sealed class UploadCycle
         do
         {
             if (DueLocalStart(isDiskLow) is { } start)
-                await _editor.CommitAsync(_editor.Current with { LocalStart = start });
+                await _uploader.EvictAsync(start);
         } while (
             (isBackup || _leader.HasUrgentUpload(_editor.Current, isDiskLow))
             && await _uploader.AppendAsync(isBackup ? stableEnd : _leader.Partition.Status.LastStableOffset)
@@ -132,7 +132,10 @@ internal sealed class UploadCycle
     {
         var catalog = _editor.Current;
         var start = _leader.EvictableEnd(catalog, isDiskLow, catalog.End.Offset);
-        return start > Offset.Max(catalog.LocalStart, _leader.LogStart) && catalog.Covers(_leader.LogStart)
+        return
+            start > Offset.Max(catalog.LocalStart, _leader.LogStart)
+            && catalog.Covers(_leader.LogStart)
+            && _leader.Storage.Client.AcceptsReads
             ? start
             : null;
     }

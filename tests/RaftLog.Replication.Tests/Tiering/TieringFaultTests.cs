@@ -1,0 +1,140 @@
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tiering;
+using RaftLog.Simulation;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Replication.Tests.Tiering;
+
+public class TieringFaultTests
+{
+    private static readonly PartitionSettings Whole = TieredBroker.Evicting with { Tiering = new() { Uploads = true } };
+
+    [Fact]
+    public void An_object_that_vanished_before_its_eviction_is_uploaded_again()
+    {
+        using var broker = new TieredBroker(options: TieredBroker.Small with { DeleteDelay = TimeSpan.FromHours(1) }).Open(Whole);
+        broker.Produce(100);
+        broker.Pass(6);
+
+        broker.Store.Objects.Clear();
+        ReplicationHost.Configure(broker.Partition, TieredBroker.Evicting);
+        broker.Pass(5);
+
+        Assert.True(broker.Partition.Tiering.HasEvictedRecords);
+        Assert.Equal(Enumerable.Range(0, 100), broker.ReadAll());
+    }
+
+    [Fact]
+    public void A_replica_with_another_store_keeps_its_segments_and_does_not_replace_evicted_objects()
+    {
+        var (store, disk) = (new MemoryObjectStore(), new SimulatedDisk(1));
+        using (var first = new TieredBroker(store, disk: disk).Open())
+        {
+            first.Produce(100);
+            first.Finish(first.Partition.Tiering.BackUpAsync());
+            Assert.NotEqual(Offset.Zero, first.Partition.Tiering.Catalog.LocalStart);
+        }
+
+        using var broker = new TieredBroker(disk: disk).Open();
+        broker.Pass(30);
+
+        Assert.Equal(Enumerable.Range(0, 100), broker.ReadAll());
+        Assert.Contains("tiering.url", broker.Partition.Tiering.Status.Problem, StringComparison.Ordinal);
+        Assert.Contains(broker.Partition.Tiering.Catalog.Rows[0].KeyIn(Broker.Group), store.Objects.Keys);
+        foreach (var (key, content) in store.Objects)
+            broker.Store.Objects[key] = content;
+        broker.Pass(30);
+        Assert.True(broker.Partition.Tiering.Status is { LocalStartOffset.Value: >= 90, Problem: null });
+        Assert.Equal(Enumerable.Range(0, 100), broker.ReadAll());
+    }
+
+    [Theory]
+    [InlineData(0, 100)]
+    [InlineData(50, 50)]
+    [InlineData(2, 1)]
+    public void Records_that_an_unclean_election_lost_stay_restorable_until_their_offsets_expire(int kept, int lost)
+    {
+        var store = new MemoryObjectStore();
+        SimulatedDisk stale;
+        using (var first = new TieredBroker(store).Open(Whole))
+        {
+            first.Produce(kept);
+            stale = first.Disk.Copy();
+            first.Produce(lost);
+            first.Pass(10);
+        }
+
+        var oldKeys = store.Objects.Keys.ToList();
+        using var broker = new TieredBroker(store, disk: stale).Open(Whole);
+        broker.Produce(120);
+        broker.Pass(60);
+
+        var copy = new MemoryObjectStore();
+        oldKeys.ForEach(key => copy.Objects[key] = Assert.Contains(key, store.Objects));
+        using (var restored = new TieredBroker(copy, "b").Restore(Whole))
+            Assert.Equal(Enumerable.Range(0, kept + lost), restored.ReadAll());
+        broker.Finish(broker.Partition.TrimAsync(new Offset(kept + lost)));
+        broker.Pass(60);
+        Assert.Empty(oldKeys.Intersect(store.Objects.Keys));
+    }
+
+    [Theory]
+    [InlineData(1000)]
+    [InlineData(100_000)]
+    public void Readers_that_outnumber_the_cached_blocks_download_each_block_about_once(int fetchBytes)
+    {
+        const int Readers = 12;
+        const int Records = 180;
+        var options = new RemoteStorageOptions { ObjectBytes = 160_000, BlockBytes = 20_000, CacheBytes = 100_000 };
+        using var broker = new TieredBroker(options: options).Open(TieredBroker.Evicting with { SegmentBytes = 50_000 });
+        for (var i = 0; i < Readers; i++)
+            broker.Produce(Records);
+        broker.Pass(5);
+        var next = Enumerable.Range(0, Readers).ToDictionary(static i => i, static i => new Offset(i * Records));
+
+        // Like a fetch, a round uses only the cached batches, and leaves its other reads to fill the cache.
+        for (var round = 0; round < 2000 && next.Count > 0; round++)
+        {
+            foreach (var (reader, from) in next.ToList())
+            {
+                var read = broker.Partition.Tiering.ReadAsync(from, fetchBytes, atLeastOne: true, onlyStable: false);
+                using var batches = read.IsCompleted ? broker.Finish(read).Batches : null;
+                if ((next[reader] = batches?.EndOffset ?? from).Value >= (reader + 1) * Records)
+                    next.Remove(reader);
+            }
+
+            broker.Broker.Time.Advance(TimeSpan.FromMilliseconds(10));
+            broker.Settle();
+            Assert.InRange(broker.Storage.CachedBytes, 0, options.CacheBytes);
+        }
+
+        // Neighbouring readers both download the block at their boundary.
+        var downloaded = (double)broker.Storage.Client.CountsOf(ObjectOperation.Get).Bytes;
+        Assert.InRange(downloaded / broker.Partition.Tiering.Status.RemoteBytes, 1, 1.5);
+        Assert.Empty(next);
+    }
+
+    [Theory]
+    [InlineData(0, 20_000)]
+    [InlineData(0, 1 << 30)]
+    [InlineData(8000, 1 << 30)]
+    public void A_disk_that_filled_during_an_outage_is_freed_when_the_store_returns(int freeBytes, int segmentBytes)
+    {
+        var disk = new SimulatedDisk(1) { CapacityBytes = 1 << 20 };
+        using var broker = new TieredBroker(disk: disk, freeDiskBytesMin: 80_000).Open(Whole with { SegmentBytes = segmentBytes });
+        broker.Broker.Reserve.TargetBytes = 200_000;
+        broker.FailStore(static _ => true);
+        broker.Produce(500);
+        broker.Pass(2);
+        disk.CapacityBytes = disk.UsedBytes + freeBytes;
+        broker.Pass(30);
+        Assert.False(broker.Broker.Host.AcceptsProduces);
+
+        broker.FailStore(static _ => false);
+        broker.Pass(30);
+
+        Assert.True(broker.Broker.Host.AcceptsProduces);
+        broker.Produce(1);
+        Assert.Equal(Enumerable.Range(0, 501), broker.ReadAll());
+    }
+}
