@@ -144,10 +144,12 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
 
     /// <inheritdoc/>
-    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) => Send(group, message, entries, lingers: false);
+    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
+        Send(group, message, entries, lingers: false);
 
     /// <inheritdoc/>
-    public void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) => Send(group, append, entries, lingers: true);
+    public void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) =>
+        Send(group, append, entries, lingers: true);
 
     /// <inheritdoc/>
     public void FlushLingering()

@@ -16,8 +16,8 @@ namespace RaftLog.Records;
 /// There are three implementations, which give the same value. The input length and the CPU's features select one. The
 /// first folds the input with 512-bit carry-less multiplication (x86 with VPCLMULQDQ, from <see cref="FoldBytesMin"/>
 /// bytes). The second runs three interleaved streams of the crc32 instruction, which has a latency of three cycles and
-/// a throughput of one, and folds a fourth stream beside them (x86 with SSE4.2 and PCLMULQDQ). The native build uses this
-/// one, because it is compiled for CPUs without AVX. The third processes eight bytes at a time, with the CRC
+/// a throughput of one, and folds a fourth stream beside them (x86 with SSE4.2 and PCLMULQDQ). The native build uses
+/// this one, because it is compiled for CPUs without AVX. The third processes eight bytes at a time, with the CRC
 /// instruction where the CPU has one (including Arm) and with a table otherwise.
 /// </remarks>
 public static class Crc32C

@@ -247,7 +247,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         OutboundConnection connection,
         RaftGroupId group,
         ref RaftMessage rest,
-        IEntrySource source, bool lingers
+        IEntrySource source,
+        bool lingers
     )
     {
         if (!_lists.TryTake(out var entries))

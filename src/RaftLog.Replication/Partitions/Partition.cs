@@ -88,7 +88,9 @@ public sealed class Partition : IReplicaListener
     /// <summary>A consistent snapshot of the partition's current status.</summary>
     public PartitionStatus Status => _status.Read();
 
-    /// <summary>While this number stays the same, a <see cref="Status"/> that was read after it is still current.</summary>
+    /// <summary>
+    /// While this number stays the same, a <see cref="Status"/> that was read after it is still current.
+    /// </summary>
     public int StatusVersion => _status.Version;
 
     /// <summary>The topic settings that apply to partitions.</summary>

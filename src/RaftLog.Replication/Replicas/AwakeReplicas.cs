@@ -25,14 +25,17 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
 
     /// <summary>
     /// The number of broker ticks per tick of a group. Slowing the groups' timers bounds their CPU time. Heartbeats
-    /// stay frequent enough for followers on a broker whose timers run at full speed, unless so many groups are awake that
-    /// their messages would arrive faster than the peers can handle them.
+    /// stay frequent enough for followers on a broker whose timers run at full speed, unless so many groups are awake
+    /// that their messages would arrive faster than the peers can handle them.
     /// </summary>
     internal int TickStride =>
-        Math.Max(Count / options.ReplicasPerTimeout, Math.Min(
-            1 + (Count / options.AwakeGroupsPerTick),
-            Math.Clamp(options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2), 1, TickStrideMax)
-        ));
+        Math.Max(
+            Count / options.ReplicasPerTimeout,
+            Math.Min(
+                1 + (Count / options.AwakeGroupsPerTick),
+                Math.Clamp(options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2), 1, TickStrideMax)
+            )
+        );
 
     internal int Count
     {

@@ -51,7 +51,8 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     {
         get
         {
-            var willingness = services.IsDraining ? Willingness.Unwilling
+            var willingness =
+                services.IsDraining ? Willingness.Unwilling
                 : IsDiskFull || IsInMaintenance || replica.Corruption.Detected is not null ? Willingness.Reluctant
                 : Willingness.Willing;
             return willingness == Willingness.Willing || _node.IsLoneVoter() ? Willingness.Willing : willingness;

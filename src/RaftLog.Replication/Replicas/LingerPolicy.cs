@@ -21,7 +21,9 @@ internal sealed class LingerPolicy(TimeProvider time)
     /// <summary>The mean latency that lingering may add without being paused.</summary>
     private static readonly TimeSpan Allowance = TimeSpan.FromMicroseconds(200);
 
-    /// <summary>Once a follower has waited this long, it gets the next append at once, with its lingering ones.</summary>
+    /// <summary>
+    /// Once a follower has waited this long, it gets the next append at once, with its lingering ones.
+    /// </summary>
     private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(5);
 
     /// <summary>With longer pauses between the appends to a follower, there is nothing to batch.</summary>
@@ -83,7 +85,8 @@ internal sealed class LingerPolicy(TimeProvider time)
         }
     }
 
-    private static TimeSpan Clamp(TimeSpan value, TimeSpan min, TimeSpan max) => new(Math.Clamp(value.Ticks, min.Ticks, max.Ticks));
+    private static TimeSpan Clamp(TimeSpan value, TimeSpan min, TimeSpan max) =>
+        new(Math.Clamp(value.Ticks, min.Ticks, max.Ticks));
 
     private TimeSpan TimeSinceSend(NodeId follower, TimeSpan now) =>
         _sentAt.TryGetValue(follower, out var sentAt) ? now - sentAt : TimeSpan.MaxValue;

@@ -26,7 +26,9 @@ internal sealed record ObjectFooter(ObjectFooter.Block[] Blocks, AbortedTransact
             reader.ReadList(() => new AbortedTransaction(reader.ReadNumber(), reader.ReadOffset(), reader.ReadOffset()))
         ));
 
-    /// <summary>Finds the footer in the last bytes of an object that has no catalog row; null if none is intact.</summary>
+    /// <summary>
+    /// Finds the footer in the last bytes of an object that has no catalog row; null if none is intact.
+    /// </summary>
     internal static ObjectFooter? Find(ReadOnlySpan<byte> tail)
     {
         ReadOnlySpan<byte> header = [(byte)RemoteKind.Footer, RemoteFormat.Version];

@@ -196,7 +196,9 @@ internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider tim
         }
     }
 
-    /// <summary>Evicts items, and counts a new item. Returns null, or a signal to await before the next attempt.</summary>
+    /// <summary>
+    /// Evicts items, and counts a new item. Returns null, or a signal to await before the next attempt.
+    /// </summary>
     private TaskCompletionSource? TakeRoom(int bytes, bool mayWait)
     {
         lock (_lock)

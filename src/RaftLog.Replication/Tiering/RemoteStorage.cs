@@ -67,7 +67,9 @@ public sealed class RemoteStorage : IDisposable
     /// <summary>Limits the number of partitions that work on the store at a time.</summary>
     internal AsyncSlots Cycles { get; } = new(CyclesMax);
 
-    /// <summary>Limits the number of replicas that verify objects at a time. Evictions do not wait for uploads.</summary>
+    /// <summary>
+    /// Limits the number of replicas that verify objects at a time. Evictions do not wait for uploads.
+    /// </summary>
     internal AsyncSlots EvictionChecks { get; } = new(CyclesMax);
 
     /// <summary>Fails all running and later requests.</summary>

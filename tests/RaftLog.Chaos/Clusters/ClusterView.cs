@@ -44,7 +44,14 @@ internal sealed class ClusterView : IDisposable
         );
 
     internal Task AddPartitionsAsync(string topic, int total) =>
-        _admin.CreatePartitionsAsync([new PartitionsSpecification { Topic = topic, IncreaseTo = total }], new CreatePartitionsOptions { RequestTimeout = TimeSpan.FromSeconds(90), OperationTimeout = TimeSpan.FromSeconds(60) });
+        _admin.CreatePartitionsAsync(
+            [new PartitionsSpecification { Topic = topic, IncreaseTo = total }],
+            new CreatePartitionsOptions
+            {
+                RequestTimeout = TimeSpan.FromSeconds(90),
+                OperationTimeout = TimeSpan.FromSeconds(60),
+            }
+        );
 
     /// <summary>Requests a preferred leader election for the topic's partitions.</summary>
     /// <returns>False if the request failed.</returns>

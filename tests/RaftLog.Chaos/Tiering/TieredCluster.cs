@@ -41,7 +41,9 @@ internal sealed class TieredCluster : IDisposable
 
     internal ChaosCluster Brokers { get; }
 
-    /// <summary>Produces records with consecutive keys as fast as possible, and waits for their acknowledgements.</summary>
+    /// <summary>
+    /// Produces records with consecutive keys as fast as possible, and waits for their acknowledgements.
+    /// </summary>
     internal static void Produce(
         IProducer<int, byte[]?> producer,
         string topic,

@@ -9,7 +9,13 @@ namespace RaftLog.Chaos.Tiering;
 /// Measures one broker's peak produce throughput without uploads, with uploads to a <see cref="DiscardingStore"/>, and
 /// with uploads to an S3 server on the same machine. The order rotates, and a run ends when everything is uploaded.
 /// </summary>
-internal sealed class UploadCostSuite(IReadOnlyList<string> broker, string storeProgram, int mebibytes, int rounds, Verdict verdict)
+internal sealed class UploadCostSuite(
+    IReadOnlyList<string> broker,
+    string storeProgram,
+    int mebibytes,
+    int rounds,
+    Verdict verdict
+)
 {
     private const int Partitions = 4;
     private const int RecordBytes = 4096;
@@ -25,7 +31,12 @@ internal sealed class UploadCostSuite(IReadOnlyList<string> broker, string store
         using var alone = new TieredCluster(broker, discarding.Port, brokers: 1);
         using var shared = new TieredCluster(broker, server.Port, brokers: 1);
         await Task.WhenAll(alone.Brokers.StartAllAsync(), shared.Brokers.StartAllAsync());
-        Mode[] modes = [new("no uploads", alone, false), new("discarding store", alone, true), new("S3 server", shared, true)];
+        Mode[] modes =
+        [
+            new("no uploads", alone, false),
+            new("discarding store", alone, true),
+            new("S3 server", shared, true),
+        ];
 
         // Round 0 is a warm-up.
         for (var round = 0; round <= rounds; round++)
@@ -33,17 +44,27 @@ internal sealed class UploadCostSuite(IReadOnlyList<string> broker, string store
             for (var i = 0; i < modes.Length; i++)
             {
                 var mode = modes[(round + i) % modes.Length];
-                var run = await MeasureAsync(mode, $"cost-{round}-{i}", (long)mebibytes << (round == 0 ? 18 : 20), server);
+                var run = await MeasureAsync(
+                    mode,
+                    $"cost-{round}-{i}",
+                    (long)mebibytes << (round == 0 ? 18 : 20),
+                    server
+                );
                 if (round > 0)
                     mode.Runs.Add(run);
             }
         }
 
         Array.ForEach(modes, Print);
-        verdict.Check("uploading costs at most 15 % of the throughput", Median(Costs(modes[1])) <= 15, $"{Spread(Costs(modes[1]), "F0")} %");
+        verdict.Check(
+            "uploading costs at most 15 % of the throughput",
+            Median(Costs(modes[1])) <= 15,
+            $"{Spread(Costs(modes[1]), "F0")} %"
+        );
         Console.WriteLine($"  with the S3 server on the same CPUs and disk: {Spread(Costs(modes[2]), "F0")} %");
 
-        IEnumerable<double> Costs(Mode mode) => mode.Runs.Zip(modes[0].Runs, static (run, plain) => 100 * (1 - (run.Rate / plain.Rate)));
+        IEnumerable<double> Costs(Mode mode) =>
+            mode.Runs.Zip(modes[0].Runs, static (run, plain) => 100 * (1 - (run.Rate / plain.Rate)));
     }
 
     private static double Median(IEnumerable<double> values) => values.Order().ElementAt(values.Count() / 2);
@@ -68,13 +89,18 @@ internal sealed class UploadCostSuite(IReadOnlyList<string> broker, string store
         Row("test process CPU s/GB", "F2", static run => run.Test.CpuSeconds);
 
         void Row(string name, string format, Func<Run, double> value) =>
-            Console.WriteLine($"    {name,-28} {Spread(mode.Runs.Select(value), format)}");
+            Console.WriteLine($"    {name, -28} {Spread(mode.Runs.Select(value), format)}");
     }
 
     private async Task<Run> MeasureAsync(Mode mode, string topic, long bytes, S3Server server)
     {
         var cluster = mode.Cluster;
-        await cluster.CreateTopicAsync(topic, Partitions, 1, $"remote.storage.enable={(mode.Uploads ? "true" : "false")}");
+        await cluster.CreateTopicAsync(
+            topic,
+            Partitions,
+            1,
+            $"remote.storage.enable={(mode.Uploads ? "true" : "false")}"
+        );
         using var producer = cluster.NewProducer();
         await producer.ProduceAsync(topic, new());
         await cluster.BackUpAsync();
@@ -85,7 +111,11 @@ internal sealed class UploadCostSuite(IReadOnlyList<string> broker, string store
 
         int[] processes = [cluster.Brokers.ProcessOf(0).Id, server.ProcessId, Environment.ProcessId];
         var uploaded = await cluster.SumAsync(UploadedBytes);
-        var (before, clock, value) = (Array.ConvertAll(processes, Usage.Of), Stopwatch.StartNew(), new byte[RecordBytes]);
+        var (before, clock, value) = (
+            Array.ConvertAll(processes, Usage.Of),
+            Stopwatch.StartNew(),
+            new byte[RecordBytes]
+        );
         TieredCluster.Produce(producer, topic, 0, (int)(bytes / RecordBytes), key =>
         {
             _noise.AsSpan(key % (_noise.Length / RecordBytes) * RecordBytes, RecordBytes).CopyTo(value);
@@ -102,7 +132,10 @@ internal sealed class UploadCostSuite(IReadOnlyList<string> broker, string store
             throw new InvalidOperationException($"{mode.Name}: {uploaded} of {bytes} bytes were uploaded.");
         using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
         await admin.DeleteTopicsAsync([topic]);
-        Polling.Until(() => Directory.GetDirectories(cluster.Brokers.DataDir(0), $"{topic}-*").Length == 0, TimeSpan.FromSeconds(5));
+        Polling.Until(
+            () => Directory.GetDirectories(cluster.Brokers.DataDir(0), $"{topic}-*").Length == 0,
+            TimeSpan.FromSeconds(5)
+        );
         return new Run(acknowledgedRate, rate, used[0], used[1], used[2]);
     }
 
@@ -120,7 +153,10 @@ internal sealed class UploadCostSuite(IReadOnlyList<string> broker, string store
             using var process = Process.GetProcessById(processId);
             var io = File.ReadLines($"/proc/{processId}/io")
                 .Select(static line => line.Split(':'))
-                .ToDictionary(static pair => pair[0], static pair => double.Parse(pair[1], CultureInfo.InvariantCulture) / 1e9);
+                .ToDictionary(
+                    static pair => pair[0],
+                    static pair => double.Parse(pair[1], CultureInfo.InvariantCulture) / 1e9
+                );
             return new(process.TotalProcessorTime.TotalSeconds, io["read_bytes"], io["write_bytes"]);
         }
 

@@ -68,7 +68,10 @@ public sealed class FrameSenderTests : IDisposable
 
         await UntilAsync(() => _output.Count == 1);
 
-        Assert.Equal([FrameType.Messages, FrameType.Ping, FrameType.Messages, FrameType.Ping, FrameType.Messages], GatedOutput.TypesOf(_output.Writes[0]));
+        Assert.Equal(
+            [FrameType.Messages, FrameType.Ping, FrameType.Messages, FrameType.Ping, FrameType.Messages],
+            GatedOutput.TypesOf(_output.Writes[0])
+        );
         Assert.True(sender.TryTakePong(LastPing()));
     }
 

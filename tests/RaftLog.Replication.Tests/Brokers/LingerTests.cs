@@ -38,7 +38,11 @@ public sealed class LingerTests
     [InlineData(true, 1, 10_000, 1)]
     [InlineData(true, 1, 100, 30)]
     public void Nothing_lingers_if_switched_off_or_all_replicas_are_needed_or_appends_are_large_or_rare(
-        bool isOn, int inSyncMin, int valueBytes, int intervalMs)
+        bool isOn,
+        int inSyncMin,
+        int valueBytes,
+        int intervalMs
+    )
     {
         using var cluster = Start(isOn, inSyncMin);
         ProduceInTurn(cluster, appends: 1, intervalMs);

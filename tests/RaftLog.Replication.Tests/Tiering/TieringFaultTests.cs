@@ -12,7 +12,12 @@ public class TieringFaultTests
     [Fact]
     public void An_object_that_vanished_before_its_eviction_is_uploaded_again()
     {
-        using var broker = new TieredBroker(options: TieredBroker.Small with { DeleteDelay = TimeSpan.FromHours(1) }).Open(Whole);
+        using var broker = new TieredBroker(
+            options: TieredBroker.Small with
+            {
+                DeleteDelay = TimeSpan.FromHours(1),
+            }
+        ).Open(Whole);
         broker.Produce(100);
         broker.Pass(6);
 
@@ -85,8 +90,18 @@ public class TieringFaultTests
     {
         const int Readers = 12;
         const int Records = 180;
-        var options = new RemoteStorageOptions { ObjectBytes = 160_000, BlockBytes = 20_000, CacheBytes = 100_000 };
-        using var broker = new TieredBroker(options: options).Open(TieredBroker.Evicting with { SegmentBytes = 50_000 });
+        var options = new RemoteStorageOptions
+        {
+            ObjectBytes = 160_000,
+            BlockBytes = 20_000,
+            CacheBytes = 100_000,
+        };
+        using var broker = new TieredBroker(options: options).Open(
+            TieredBroker.Evicting with
+            {
+                SegmentBytes = 50_000,
+            }
+        );
         for (var i = 0; i < Readers; i++)
             broker.Produce(Records);
         broker.Pass(5);
@@ -121,7 +136,12 @@ public class TieringFaultTests
     public void A_disk_that_filled_during_an_outage_is_freed_when_the_store_returns(int freeBytes, int segmentBytes)
     {
         var disk = new SimulatedDisk(1) { CapacityBytes = 1 << 20 };
-        using var broker = new TieredBroker(disk: disk, freeDiskBytesMin: 80_000).Open(Whole with { SegmentBytes = segmentBytes });
+        using var broker = new TieredBroker(disk: disk, freeDiskBytesMin: 80_000).Open(
+            Whole with
+            {
+                SegmentBytes = segmentBytes,
+            }
+        );
         broker.Broker.Reserve.TargetBytes = 200_000;
         broker.FailStore(static _ => true);
         broker.Produce(500);

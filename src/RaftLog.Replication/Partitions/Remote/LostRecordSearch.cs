@@ -4,14 +4,18 @@ using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Partitions.Remote;
 
-/// <summary>Finds unlisted objects that may hold the only copy of committed records, as after an unclean election.</summary>
+/// <summary>
+/// Finds unlisted objects that may hold the only copy of committed records, as after an unclean election.
+/// </summary>
 /// <remarks>
 /// A leader uploads only committed records, so its objects end at or before the first offset of any later term. An
 /// object that ends after that offset proves that the log has lost records.
 /// </remarks>
 internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
 {
-    /// <summary>The last name of a term need not have the last records, because a merged object starts earlier.</summary>
+    /// <summary>
+    /// The last name of a term need not have the last records, because a merged object starts earlier.
+    /// </summary>
     private const int ObjectsPerTerm = 64;
 
     private const int TailBytes = 64 << 10;
@@ -24,7 +28,9 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
 
     /// <summary>Returns the last earlier term that may have such an object; null if there is none.</summary>
     /// <param name="unlisted">The unlisted objects in the cluster's own folder, sorted by name.</param>
-    /// <param name="lacksObjects">True if listed objects are missing. An unlisted object may have replaced them.</param>
+    /// <param name="lacksObjects">
+    /// True if listed objects are missing. An unlisted object may have replaced them.
+    /// </param>
     internal async Task<Term?> FindLastTermAsync(IEnumerable<StoredObject> unlisted, bool lacksObjects)
     {
         var epochs = catalog.EpochsWith(leader.Log.Epochs).Rows.ToArray();

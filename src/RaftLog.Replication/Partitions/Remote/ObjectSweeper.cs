@@ -74,7 +74,9 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, Obj
             await leader.Storage.Client.DeleteAsync(key);
     }
 
-    /// <summary>Keeps whole terms, because a restore of lost records also needs their manifest and all that it lists.</summary>
+    /// <summary>
+    /// Keeps whole terms, because a restore of lost records also needs their manifest and all that it lists.
+    /// </summary>
     private async Task KeepLostRecordsAsync(ObjectInventory inventory, List<string> unlisted)
     {
         var (folder, keys) = (RemoteKeys.Folder(leader.BackupId, leader.Partition.Id), unlisted.ToHashSet());

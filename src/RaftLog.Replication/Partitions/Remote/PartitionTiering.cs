@@ -104,7 +104,9 @@ public sealed class PartitionTiering
         return new PartitionRead(ReadStatus.OffsetOutOfRange, _partition.Status, null);
     }
 
-    /// <summary>Reports a consumer's position to the cache. Returns true if its next block has been downloaded.</summary>
+    /// <summary>
+    /// Reports a consumer's position to the cache. Returns true if its next block has been downloaded.
+    /// </summary>
     public bool AdvanceTo(Offset from) => _storage?.Cache.AdvanceTo(_partition.Id, from) == true;
 
     /// <summary>
