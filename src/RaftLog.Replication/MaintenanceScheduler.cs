@@ -101,7 +101,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         {
             CheckDiskSpace();
             CheckClock();
-            _host.TickLogs(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
+            TickLogs(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
             _environment.Wal?.Maintain();
             _host.CountProducers();
             WriteCheckpointWhenDue();
@@ -118,6 +118,13 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
             _lastRetention = _services.Calendar.GetTimestamp();
             return EnforceRetentionAsync();
         }
+    }
+
+    /// <summary>Triggers background fsyncs of entries acknowledged from memory.</summary>
+    private void TickLogs(long nowMs)
+    {
+        foreach (var partition in _host.Partitions)
+            partition.Replica.Store.Tick(nowMs);
     }
 
     private void TickTiering()

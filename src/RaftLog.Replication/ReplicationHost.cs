@@ -426,13 +426,6 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>Lets the partitions deliver records to share groups.</summary>
     public void ServeShareGroups(IShareHost host) => _partitionServices.ServeShareGroups(host, Partitions);
 
-    /// <summary>Triggers background fsyncs of entries acknowledged from memory.</summary>
-    internal void TickLogs(long nowMs)
-    {
-        foreach (var partition in Partitions)
-            partition.Replica.Store.Tick(nowMs);
-    }
-
     /// <summary>Checks the broker-wide producer limit, above which partitions evict producers early.</summary>
     internal void CountProducers() =>
         _producerLimits.IsOverBrokerLimit =
