@@ -219,7 +219,14 @@ try
             else if (args[0] == "tiering")
                 await new TieringSuite(broker, store, Number(3, 256), Number(4, 10), verdict).RunAsync();
             else if (args[0] == "tiering-cost")
-                await new UploadCostSuite(broker, store, Number(3, 256), Number(4, 3), verdict).RunAsync();
+                await new UploadCostSuite(
+                    broker,
+                    store,
+                    Number(3, 1024),
+                    Number(4, 3),
+                    Number(5, 3),
+                    verdict
+                ).RunAsync();
             else
                 await new TieringChaosSuite(
                     broker,

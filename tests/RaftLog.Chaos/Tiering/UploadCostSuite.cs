@@ -6,7 +6,7 @@ using Confluent.Kafka;
 namespace RaftLog.Chaos.Tiering;
 
 /// <summary>
-/// Measures one broker's peak produce throughput without uploads, with uploads to a <see cref="DiscardingStore"/>, and
+/// Measures a cluster's peak produce throughput without uploads, with uploads to a <see cref="DiscardingStore"/>, and
 /// with uploads to an S3 server on the same machine. The order rotates, and a run ends when everything is uploaded.
 /// </summary>
 internal sealed class UploadCostSuite(
@@ -14,10 +14,11 @@ internal sealed class UploadCostSuite(
     string storeProgram,
     int mebibytes,
     int rounds,
+    int brokers,
     Verdict verdict
 )
 {
-    private const int Partitions = 4;
+    private const int Partitions = 6;
     private const int RecordBytes = 4096;
     private const string UploadedBytes = "raftlog_tiering_transferred_bytes_total{operation=\"put\"";
 
@@ -28,8 +29,8 @@ internal sealed class UploadCostSuite(
         using var server = new S3Server(storeProgram);
         using var discarding = new DiscardingStore();
         await server.StartAsync();
-        using var alone = new TieredCluster(broker, discarding.Port, brokers: 1);
-        using var shared = new TieredCluster(broker, server.Port, brokers: 1);
+        using var alone = new TieredCluster(broker, discarding.Port, brokers);
+        using var shared = new TieredCluster(broker, server.Port, brokers);
         await Task.WhenAll(alone.Brokers.StartAllAsync(), shared.Brokers.StartAllAsync());
         Mode[] modes =
         [
@@ -98,7 +99,7 @@ internal sealed class UploadCostSuite(
         await cluster.CreateTopicAsync(
             topic,
             Partitions,
-            1,
+            brokers,
             $"remote.storage.enable={(mode.Uploads ? "true" : "false")}"
         );
         using var producer = cluster.NewProducer();
@@ -109,7 +110,12 @@ internal sealed class UploadCostSuite(
         using (var sync = Process.Start("sync", ["--file-system", cluster.Brokers.Work]))
             await sync.WaitForExitAsync();
 
-        int[] processes = [cluster.Brokers.ProcessOf(0).Id, server.ProcessId, Environment.ProcessId];
+        int[][] processes =
+        [
+            [.. cluster.Brokers.Running.Select(i => cluster.Brokers.ProcessOf(i).Id)],
+            [server.ProcessId],
+            [Environment.ProcessId],
+        ];
         var uploaded = await cluster.SumAsync(UploadedBytes);
         var (before, clock, value) = (
             Array.ConvertAll(processes, Usage.Of),
@@ -125,7 +131,7 @@ internal sealed class UploadCostSuite(
         if (mode.Uploads)
             await cluster.BackUpAsync();
         var rate = bytes / 1e6 / clock.Elapsed.TotalSeconds;
-        var used = processes.Zip(before, (id, start) => Usage.Of(id).PerGbSince(start, bytes / 1e9)).ToList();
+        var used = processes.Zip(before, (ids, start) => Usage.Of(ids).PerGbSince(start, bytes / 1e9)).ToList();
 
         uploaded = await cluster.SumAsync(UploadedBytes) - uploaded;
         if (mode.Uploads != uploaded >= bytes)
@@ -148,7 +154,14 @@ internal sealed class UploadCostSuite(
 
     private sealed record Usage(double CpuSeconds, double ReadGb, double WrittenGb)
     {
-        internal static Usage Of(int processId)
+        internal static Usage Of(int[] processIds) =>
+            processIds
+                .Select(OfProcess)
+                .Aggregate(
+                    static (a, b) => new(a.CpuSeconds + b.CpuSeconds, a.ReadGb + b.ReadGb, a.WrittenGb + b.WrittenGb)
+                );
+
+        private static Usage OfProcess(int processId)
         {
             using var process = Process.GetProcessById(processId);
             var io = File.ReadLines($"/proc/{processId}/io")
