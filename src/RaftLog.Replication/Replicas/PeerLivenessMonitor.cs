@@ -201,9 +201,10 @@ internal sealed class PeerLivenessMonitor
 
     private void ExpireDisconnected()
     {
+        var timeoutTicks = _options.DisconnectTimeoutTicks * Math.Max(1, _dormancy.TimeoutFactor / 2);
         foreach (var (peer, since) in _disconnectedSince)
         {
-            if (_now - since < _options.DisconnectTimeoutTicks * _dormancy.TimeoutFactor)
+            if (_now - since < timeoutTicks)
                 continue;
             _disconnectedSince.Remove(peer);
             _dormancy.Lose(peer);
