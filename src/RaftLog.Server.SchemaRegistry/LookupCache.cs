@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 namespace RaftLog.Server.SchemaRegistry;
 
 /// <summary>
-/// The responses to lookups by id. An expired entry is kept for outages, because an id never changes its meaning.
-/// Thread-safe.
+/// The responses to lookups by id. An expired entry is kept for outages, because an id keeps its meaning until a
+/// permanent deletion. Thread-safe.
 /// </summary>
 internal sealed class LookupCache(TimeProvider time)
 {

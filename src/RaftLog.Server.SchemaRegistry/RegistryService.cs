@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.CoordinatorRuntime;
@@ -33,6 +34,12 @@ internal sealed class RegistryService(
 
     /// <summary>The time that a lookup waits for the leader before it uses an expired cache entry.</summary>
     private static readonly TimeSpan RevalidationTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Makes another broker clear its cache. It matches no route, and no client can send it. An older broker clears its
+    /// cache after any deletion.
+    /// </summary>
+    private static readonly RegistryRequest CacheInvalidation = new(HttpMethods.Delete, "cache", Sender: null);
 
     private readonly Leadership _leadership = new(services.Cluster, services.Partitions);
     private readonly SchemaWorkers _workers = new();
@@ -67,6 +74,8 @@ internal sealed class RegistryService(
             var response = await cache.UpdateAsync(request, () =>
                 AttemptAsync(request, forwards: true, timeout, cancellationToken)
             );
+            if (HasDeletedPermanently(request, response))
+                await InvalidatePeerCachesAsync();
             if (cached is { Response: var expired } && IsRetriable(request, response))
             {
                 metrics.CountStaleLookup();
@@ -88,6 +97,12 @@ internal sealed class RegistryService(
     {
         var request = JsonSerializer.Deserialize(bytes.Span, RegistryJson.Default.RegistryRequest)
             ?? throw new InvalidDataException("Empty schema registry request.");
+        if (request.Sender is null && request.Target == CacheInvalidation.Target)
+        {
+            ClearCache();
+            return default;
+        }
+
         return JsonSerializer.SerializeToUtf8Bytes(
             await AttemptAsync(request, forwards: false, AttemptTimeout, cancellationToken),
             RegistryJson.Default.RegistryResponse
@@ -112,6 +127,10 @@ internal sealed class RegistryService(
             && response.Json.GetProperty("error_code").GetInt32() == (int)RegistryError.TimedOut
         );
 
+    /// <summary>A timeout does not count: any client could otherwise empty the cache during an outage.</summary>
+    private static bool HasDeletedPermanently(RegistryRequest request, RegistryResponse response) =>
+        response.Status == StatusCodes.Status200OK && HttpMethods.IsDelete(request.Method) && request.Flag("permanent");
+
     private static RegistryException Unavailable(string message) => new(RegistryError.Unavailable, message);
 
     private async Task<RegistryResponse> AttemptAsync(
@@ -124,13 +143,42 @@ internal sealed class RegistryService(
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var response = await RespondAsync(request, forwards, either.Token);
-
-        // Replacing the cache also discards the results of the lookups that are still running.
-        var mayHaveSucceeded = response.Status is StatusCodes.Status200OK or StatusCodes.Status500InternalServerError;
-        if (mayHaveSucceeded && HttpMethods.IsDelete(request.Method) && request.Flag("permanent"))
-            _cache = new(services.Time);
+        if (HasDeletedPermanently(request, response))
+            ClearCache();
         return response;
     }
+
+    /// <summary>Replacing the cache also discards the results of the lookups that are still running.</summary>
+    private void ClearCache() => _cache = new(services.Time);
+
+    /// <summary>
+    /// An import may reuse a deleted id, so an expired entry could return the wrong schema in a later outage. A broker
+    /// that misses this call corrects its entry at the next lookup that reaches the leader.
+    /// </summary>
+    private async Task InvalidatePeerCachesAsync()
+    {
+        using var deadline = new CancellationTokenSource(RevalidationTimeout, time);
+        try
+        {
+            await Task.WhenAll(
+                from broker in services.Cluster.Image.Brokers.Values
+                where broker.Id != services.Cluster.SelfId
+                select CallAsync(broker.Id, CacheInvalidation, deadline.Token)
+            );
+        }
+        catch (Exception e) when (e is PeerCallException or OperationCanceledException)
+        {
+            // The deletion is committed, so an unreachable broker must not fail the request.
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, RegistryRequest request, CancellationToken token) =>
+        await peers.CallAsync(
+            to,
+            (byte)PeerCallKind.SchemaRegistryRequest,
+            JsonSerializer.SerializeToUtf8Bytes(request, RegistryJson.Default.RegistryRequest),
+            token
+        );
 
     /// <summary>Runs one attempt on the thread pool. This is the request's exception boundary.</summary>
     private async Task<RegistryResponse> RespondAsync(RegistryRequest request, bool forwards, CancellationToken token)
@@ -173,12 +221,7 @@ internal sealed class RegistryService(
             var leader = _leadership.Of(services.Cluster.Image, topic.GroupOf(0)).Leader;
             if (forwards && !leader.IsNone && leader != services.Cluster.SelfId)
             {
-                var bytes = await peers.CallAsync(
-                    leader,
-                    (byte)PeerCallKind.SchemaRegistryRequest,
-                    JsonSerializer.SerializeToUtf8Bytes(request, RegistryJson.Default.RegistryRequest),
-                    token
-                );
+                var bytes = await CallAsync(leader, request, token);
                 return JsonSerializer.Deserialize(bytes.Span, RegistryJson.Default.RegistryResponse)
                     ?? throw new InvalidDataException("Empty schema registry response.");
             }

@@ -71,6 +71,7 @@ public class ClusterTests
 
         cluster.Isolate(1);
         cluster.Isolate(2);
+        await Task.WhenAll(brokers.Select(static broker => broker.SendAsync("DELETE /subjects/other?permanent=true")));
 
         Assert.All(expected, static response => Assert.Contains("schema", response, StringComparison.Ordinal));
         Assert.Equal(expected, await LookUpAsync("?subject=a"));
@@ -81,5 +82,28 @@ public class ClusterTests
                     await Task.WhenAll(brokers.Select(broker => broker.SendAsync("GET /schemas/ids/1" + query)))
                 ).Select(Rest.Summarize),
             ];
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task No_broker_returns_a_deleted_schema_for_an_imported_id_during_an_outage()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, cancellationToken: Cancel);
+        var brokers = cluster.Brokers.Select(static broker => new Rest(broker.SchemaRegistryUrl)).ToList();
+        await brokers[0].RegisterAsync("a", RecordOf(), "id 1 v1");
+        var deleted = (await LookUpAsync())[0];
+        await brokers[0].ExpectAsync("DELETE /subjects/a", "[1]");
+        await brokers[0].ExpectAsync("DELETE /subjects/a?permanent=true", "[1]");
+        await brokers[0].SendAsync("PUT /mode", new { mode = "IMPORT" });
+        await brokers[0].ExpectAsync("POST /subjects/b/versions", "id 1 v1", new { schema = "\"int\"", id = 1 });
+        await cluster.Time.AdvanceAsync(TimeSpan.FromSeconds(6));
+
+        cluster.Isolate(1);
+        cluster.Isolate(2);
+
+        Assert.DoesNotContain(deleted, await LookUpAsync());
+
+        Task<string[]> LookUpAsync() =>
+            Task.WhenAll(brokers.Select(static async broker => $"{await broker.SendAsync("GET /schemas/ids/1")}"));
     }
 }
