@@ -159,7 +159,19 @@ internal sealed class BackupCalls
         }
 
         if (step.UploadsMetadata)
-            return new BackupStepResult(BackupId: await backup.UploadMetadataAsync(CancellationToken.None));
+        {
+            var own = await backup.UploadMetadataAsync(CancellationToken.None);
+            return new BackupStepResult(BackupId: own, MetadataTimeMs: await backup.Metadata.FindTimeAsync(own));
+        }
+
+        if (
+            step is { BackupId: { } backupId, MetadataTimeMs: { } timeMs }
+            && (await backup.Metadata.FindTimeAsync(backupId) ?? 0) < timeMs
+        )
+            throw new BackupException(
+                ErrorCode.InvalidConfig,
+                $"The object store of broker {_cluster.SelfId} lacks the metadata that the controller has just uploaded. Check that all brokers have the same tiering.url and tiering.endpoint."
+            );
         var uploads = await backup.BackUpPartitionsAsync(UploadTimeout);
         return new BackupStepResult(
             Uploads: Array.ConvertAll(uploads, static each => new PartitionUpload(
@@ -171,13 +183,15 @@ internal sealed class BackupCalls
 }
 
 /// <summary>
-/// The request of <see cref="PeerCallKind.Backup"/>. Without any field, the receiver uploads the partitions that it
-/// leads.
+/// The request of <see cref="PeerCallKind.Backup"/>. By default, the receiver uploads the partitions that it leads. It
+/// first checks that its store has the backup's metadata of the given time, and so is the controller's store.
 /// </summary>
 internal sealed record BackupStep(
     bool UploadsMetadata = false,
     string? RestoreFrom = null,
-    RestoreRequest? Restore = null
+    RestoreRequest? Restore = null,
+    string? BackupId = null,
+    long? MetadataTimeMs = null
 );
 
 /// <summary>The response of <see cref="PeerCallKind.Backup"/>. Parts that were not requested are null.</summary>
@@ -185,7 +199,8 @@ internal sealed record BackupStepResult(
     BackupStepFailure? Failure = null,
     string? BackupId = null,
     IReadOnlyList<PartitionUpload>? Uploads = null,
-    BackupDetail? Restored = null
+    BackupDetail? Restored = null,
+    long? MetadataTimeMs = null
 );
 
 /// <summary>An <see cref="ApiException"/> on another broker.</summary>

@@ -84,11 +84,11 @@ internal static class BackupResource
     {
         var (calls, cluster, time) = (Authorize(request), request.Services.Cluster, request.Services.Time);
         calls.RequireStore();
-        var id = body.DryRun
-            ? request.Image.Backup?.Id
-            : (
-                await calls.CallAsync(cluster.Controller, new BackupStep(UploadsMetadata: true), request.Aborted)
-            ).BackupId;
+        var metadata = body.DryRun
+            ? null
+            : await calls.CallAsync(cluster.Controller, new BackupStep(UploadsMetadata: true), request.Aborted);
+        var id = metadata?.BackupId ?? request.Image.Backup?.Id;
+        var step = new BackupStep(BackupId: id, MetadataTimeMs: metadata?.MetadataTimeMs);
         var image = cluster.Image;
         var topics = image
             .TopicsByName.Values.Where(TieringConfigs.IsRestorable)
@@ -103,11 +103,11 @@ internal static class BackupResource
         if (body.DryRun)
             return receipt;
 
-        await UploadAsync(request, pending);
+        await UploadAsync(request, step, pending);
         for (var started = time.GetTimestamp(); pending.Count > 0 && time.GetElapsedTime(started) < RetryTime; )
         {
             await Task.Delay(RetryDelay, time, request.Aborted);
-            await UploadAsync(request, pending);
+            await UploadAsync(request, step, pending);
         }
 
         return receipt with
@@ -119,14 +119,18 @@ internal static class BackupResource
     /// <summary>
     /// Asks every broker to upload. Removes the complete partitions, and updates the problems of the others.
     /// </summary>
-    private static async Task UploadAsync(ApiRequest request, Dictionary<RaftGroupId, BackupProblem> pending)
+    private static async Task UploadAsync(
+        ApiRequest request,
+        BackupStep step,
+        Dictionary<RaftGroupId, BackupProblem> pending
+    )
     {
         var image = request.Services.Image;
         var calls = image
             .Brokers.Values.Where(static broker => !broker.IsFenced)
             .ToDictionary(
                 static broker => broker.Id,
-                broker => request.Services.Backups.CallAsync(broker.Id, new BackupStep(), request.Aborted)
+                broker => request.Services.Backups.CallAsync(broker.Id, step, request.Aborted)
             );
         foreach (var (broker, call) in calls)
         {

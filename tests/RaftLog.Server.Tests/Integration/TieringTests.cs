@@ -100,6 +100,25 @@ public sealed class TieringTests : IDisposable
         }
     }
 
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_backup_is_incomplete_if_a_leader_has_another_store_than_the_controller()
+    {
+        await using var cluster = new TestCluster(3) { IsSteady = true };
+        int[] ids = [1, 2, 3];
+        await Task.WhenAll(ids.Select(id => cluster.StartAsync(id, options => options.Tiering.Url = UrlOf(id))));
+        await cluster.CreateAsync("a", [1]);
+        await cluster.CreateAsync("b", [2]);
+        await cluster.EverywhereAsync("b", static each => each.Leader.Value == 2);
+        using var api = new ApiClient(cluster[1]);
+
+        var (_, receipt, _) = await api.SettledAsync("backups", "{}");
+
+        Assert.Contains("the same tiering.url", receipt, StringComparison.Ordinal);
+
+        string UrlOf(int id) => new Uri(Path.Combine(_store.FullName, $"{id}")).AbsoluteUri;
+    }
+
     [Theory]
     [InlineData("https://bucket", null, "s3://bucket/prefix or file:///path")]
     [InlineData("file://relative", null, "s3://bucket/prefix or file:///path")]
