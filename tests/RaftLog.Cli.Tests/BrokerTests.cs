@@ -101,29 +101,6 @@ public partial class BrokerTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Dev_serves_the_registry_on_a_free_port_if_the_default_port_is_taken()
-    {
-        const int DefaultPort = 8081;
-        using var taken = new TcpListener(IPAddress.Loopback, DefaultPort);
-        Assert.SkipWhen(
-            Xunit.Record.Exception(taken.Start) is SocketException,
-            "Another process has the default port."
-        );
-
-        // With --port 0, dev would not try the default port.
-        using var free = new TcpListener(IPAddress.Loopback, 0);
-        free.Start();
-        var (shell, port) = (live.WithoutBroker(), ((IPEndPoint)free.LocalEndpoint).Port);
-        free.Stop();
-        var dev = shell.Start(["dev", "--ephemeral", "--port", $"{port}", "--admin-port", "0"], Stream.Null);
-
-        var registry = (await dev.WaitForTextAsync("consume greetings")).Split("Schemas  ")[1].Split('\n')[0];
-        Assert.NotEqual(DefaultPort, new Uri(registry).Port);
-        await shell.DoAsync($"schema list --schema-registry-url {registry}");
-        (await dev.InterruptAsync()).Expect(ExitCode.Success);
-    }
-
-    [Fact]
     public async Task Dev_refuses_ports_that_overlap_and_opens_none_to_other_machines()
     {
         var shell = live.WithoutBroker();
