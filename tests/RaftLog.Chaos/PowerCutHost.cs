@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using RaftLog.Server;
 using RaftLog.Server.Launcher;
 using RaftLog.Simulation;
-using RaftLog.Storage.Log.Wal;
 
 namespace RaftLog.Chaos;
 
@@ -16,6 +15,9 @@ internal static class PowerCutHost
 {
     /// <summary>Small enough that power cuts also hit checkpoints and reused frames.</summary>
     private const string SmallWal = "storage.walSize=256KiB";
+
+    /// <summary>Replay could write records behind the lost ones, and the broker would detect the hole itself.</summary>
+    private const string NoWal = "storage.walSize=0";
 
     internal const string Mode = "host";
     internal const string CutVariable = "RAFTLOG_CHAOS_CUT";
@@ -73,12 +75,12 @@ internal static class PowerCutHost
                     cancel
                 ),
             TimeProvider.System
-        ).RunAsync([.. brokerArguments, "--set", SmallWal], stop.Token);
+        ).RunAsync([.. brokerArguments, "--set", choice == Lie ? NoWal : SmallWal], stop.Token);
     }
 
     private static bool LiesAbout(string path, int syncs)
     {
-        if (!(path.EndsWith(".log", StringComparison.Ordinal) || path == WriteAheadLog.Path) || syncs < HonestSyncs)
+        if (!path.EndsWith(".log", StringComparison.Ordinal) || syncs < HonestSyncs)
             return false;
         if (syncs == HonestSyncs)
             Console.Error.WriteLine(FirstLie);
