@@ -20,4 +20,9 @@ public sealed class StorageOptions
     /// broker sizes it by the volume and creates it on demand.
     /// </summary>
     public long? WalSize { get; set; }
+
+    /// <summary>
+    /// Whether the write-ahead log and the large appends of followers bypass the page cache, where Linux supports it.
+    /// </summary>
+    public bool DirectIo { get; set; } = true;
 }

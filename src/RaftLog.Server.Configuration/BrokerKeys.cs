@@ -109,6 +109,13 @@ internal static class BrokerKeys
                     o => o.FairSyncs,
                     (o, v) => o.FairSyncs = v,
                     "Fair fsync scheduling: partitions with a backlog yield to those that write little. While both are written, that can cost the former more than half of their throughput: switch it off where throughput counts and latency does not."
+                ),
+                new ValueKey<StorageOptions, bool>(
+                    "directIo",
+                    new TrueOrFalse(),
+                    o => o.DirectIo,
+                    (o, v) => o.DirectIo = v,
+                    "On Linux, the write-ahead log and the large appends of followers bypass the page cache (O_DIRECT), which saves CPU time. Durability is the same. A file system without direct I/O gets buffered writes."
                 )
             ),
             TieringKeys.Root(),

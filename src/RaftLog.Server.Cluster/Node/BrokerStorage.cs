@@ -73,7 +73,11 @@ internal sealed class BrokerStorage : IDisposable
         IDisk disk = options.Node.IsInMemory
             ? new MemoryDisk()
             : WithHandleCache(
-                new MeasuredDisk(OpenDisk(location, dependencies.OpenDisk), new DiskObserver(metrics), time),
+                new MeasuredDisk(
+                    OpenDisk(location, options.Storage, dependencies.OpenDisk),
+                    new DiskObserver(metrics),
+                    time
+                ),
                 files,
                 metrics.Resources
             );
@@ -137,11 +141,11 @@ internal sealed class BrokerStorage : IDisposable
         return cache;
     }
 
-    private static IDisk OpenDisk(string location, Func<string, IDisk>? openDisk)
+    private static IDisk OpenDisk(string location, StorageOptions storage, Func<string, IDisk>? openDisk)
     {
         try
         {
-            return openDisk?.Invoke(location) ?? new PosixDisk(location);
+            return openDisk?.Invoke(location) ?? new PosixDisk(location) { AllowsDirectIo = storage.DirectIo };
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Access)
         {

@@ -6,8 +6,14 @@ namespace RaftLog.Storage.Disks;
 /// </summary>
 public interface IDiskFile : IDisposable
 {
+    /// <summary>The alignment that <see cref="WriteDirect"/> needs to bypass the page cache.</summary>
+    const int BlockBytes = 4096;
+
     /// <summary>The file's length in bytes.</summary>
     long Length { get; }
+
+    /// <summary>The distance to the next multiple of <see cref="BlockBytes"/>; 0 at a multiple.</summary>
+    static int BytesToBlockEnd(long position) => (int)(-position & (BlockBytes - 1));
 
     /// <summary>Reads up to <paramref name="buffer"/>'s length; fewer bytes only at the end of the file.</summary>
     int Read(Span<byte> buffer, long position);
@@ -20,6 +26,12 @@ public interface IDiskFile : IDisposable
 
     /// <summary>Writes the pieces consecutively, with one vectored write where supported.</summary>
     void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position);
+
+    /// <summary>
+    /// Has the same result as <c>Write</c>, for bytes that are fsynced next and not read soon. If the write ends at a
+    /// multiple of <see cref="BlockBytes"/>, it may bypass the page cache and wait for the disk.
+    /// </summary>
+    void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) => Write(pieces, position);
 
     /// <summary>Truncates the file, or extends it with zeros.</summary>
     void SetLength(long length);

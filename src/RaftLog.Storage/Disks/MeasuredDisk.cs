@@ -70,6 +70,13 @@ public sealed class MeasuredDisk(IDisk disk, IDiskObserver observer, TimeProvide
             observer.OnWritten(path, time.GetElapsedTime(start));
         }
 
+        public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+        {
+            var start = time.GetTimestamp();
+            file.WriteDirect(pieces, position);
+            observer.OnWritten(path, time.GetElapsedTime(start));
+        }
+
         public void SetLength(long length) => file.SetLength(length);
 
         public void Allocate(long length) => file.Allocate(length);

@@ -12,6 +12,8 @@ internal static partial class PosixCalls
     public const int LockExclusive = 2;
     public const int LockNonBlocking = 4;
     public const int AdviceDontNeed = 4;
+    public const int AdviceHugePage = 14;
+    public const int SetStatusFlags = 4;
 
     private const int Interrupted = 4;
     private const int OpenCloseOnExecLinux = 0x80000;
@@ -51,6 +53,14 @@ internal static partial class PosixCalls
     /// <summary>posix_fadvise, which returns its error number.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     public static partial int FAdvise(SafeFileHandle file, long offset, long length, int advice);
+
+    /// <summary>madvise.</summary>
+    [LibraryImport("libc", EntryPoint = "madvise")]
+    public static partial int MAdvise(nint address, nuint length, int advice);
+
+    /// <summary>fcntl. Linux only, where a variadic integer is passed like any other.</summary>
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    public static partial int FControl(SafeFileHandle file, int command, int argument);
 
     /// <summary>rename, which POSIX does not allow to fail with EINTR.</summary>
     [LibraryImport("libc", EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

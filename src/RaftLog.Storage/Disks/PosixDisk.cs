@@ -27,6 +27,9 @@ public sealed class PosixDisk : IDisk
     /// <summary>The root's absolute path, for messages.</summary>
     public string Root => _root;
 
+    /// <summary>Whether <see cref="IDiskFile.WriteDirect"/> may use <c>O_DIRECT</c>, which needs Linux.</summary>
+    public bool AllowsDirectIo { get; init; }
+
     /// <inheritdoc/>
     public IDiskFile Open(string path, DiskOpenMode mode)
     {
@@ -42,7 +45,8 @@ public sealed class PosixDisk : IDisk
         SafeFileHandle OpenHandle() => File.OpenHandle(full, fileMode, access, Sharing);
         return new PosixDiskFile(
             WrapErrors(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle()),
-            full
+            full,
+            AllowsDirectIo && DirectWriter.IsSupported
         );
     }
 

@@ -3,8 +3,11 @@ using Microsoft.Win32.SafeHandles;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>A real file, accessed with pread, pwrite, pwritev and fdatasync, without user-space buffering.</summary>
-internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskFile
+internal sealed class PosixDiskFile(SafeFileHandle handle, string path, bool allowsDirectIo) : IDiskFile
 {
+    private volatile DirectWriter? _direct;
+    private int _readers;
+
     public long Length
     {
         get
@@ -22,8 +25,10 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
 
     public int Read(Span<byte> buffer, long position)
     {
+        Interlocked.Increment(ref _readers);
         try
         {
+            _direct?.PrepareRead();
             var total = 0;
             while (total < buffer.Length)
             {
@@ -39,12 +44,18 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
         {
             throw DiskErrors.Wrap(e, path);
         }
+        finally
+        {
+            Interlocked.Decrement(ref _readers);
+        }
     }
 
     public void Write(ReadOnlySpan<byte> bytes, long position)
     {
         try
         {
+            _direct?.PrepareChange(position);
+
             // RandomAccess.Write retries short writes until all bytes are written or an error occurs.
             RandomAccess.Write(handle, bytes, position);
         }
@@ -60,6 +71,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
             return;
         try
         {
+            _direct?.PrepareChange(position);
+
             // This overload also retries short writes, and splits lists longer than IOV_MAX.
             RandomAccess.Write(handle, pieces, position);
         }
@@ -69,10 +82,26 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
         }
     }
 
+    public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+    {
+        try
+        {
+            if (allowsDirectIo && (_direct ??= new DirectWriter(handle, IsBeingRead)).TryWrite(pieces, position))
+                return;
+        }
+        catch (Exception e) when (DiskErrors.IsDiskError(e))
+        {
+            throw DiskErrors.Wrap(e, path);
+        }
+
+        Write(pieces, position);
+    }
+
     public void SetLength(long length)
     {
         try
         {
+            _direct?.PrepareChange(position: null);
             RandomAccess.SetLength(handle, length);
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))
@@ -83,6 +112,8 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
 
     public void Allocate(long length)
     {
+        _direct?.PrepareChange(position: null);
+
         // NTFS allocates the blocks of an extended file.
         if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
             SetLength(length);
@@ -125,6 +156,11 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
             throw SyncFailed(path, DiskErrors.Wrap(e, path));
         }
     }
+
+    /// <summary>
+    /// The full fence ensures that a reader is either counted here or sees the new <see cref="DirectWriter"/>.
+    /// </summary>
+    private bool IsBeingRead() => Interlocked.Add(ref _readers, 0) > 0;
 
     /// <summary>
     /// Classifies every fsync error as non-retriable, because the disk's contents are unknown afterwards. With delayed

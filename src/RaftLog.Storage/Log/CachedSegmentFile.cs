@@ -83,6 +83,12 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
         lease.File.Write(pieces, position);
     }
 
+    public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+    {
+        using var lease = Acquire(writes: true);
+        lease.File.WriteDirect(pieces, position);
+    }
+
     public void SetLength(long length)
     {
         using var lease = Acquire(writes: true);

@@ -66,6 +66,13 @@ internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions optio
         _unsyncedBytes += entryBytes;
     }
 
+    /// <summary>See <see cref="IDiskFile.WriteDirect"/>. Not for a log whose writes are sliced.</summary>
+    public void WriteDirect(IDiskFile file, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, long entryBytes)
+    {
+        file.WriteDirect(pieces, position);
+        _unsyncedBytes += entryBytes;
+    }
+
     /// <summary>Records that no request waits for an fsync of the data written so far.</summary>
     public void RecordDurableInWal() => _unsyncedBytes = 0;
 

@@ -2,7 +2,8 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// Evicts the pages of large synced writes from the page cache, for a log that has no readers. The kernel reuses those
-/// pages for the next writes, and the rest of the cache is left to the logs that consumers read.
+/// pages for the next writes, and the rest of the cache is left to the logs that consumers read. Where direct I/O is
+/// possible, such writes leave no pages to evict.
 /// </summary>
 internal sealed class PageCacheTrimmer
 {
@@ -17,12 +18,15 @@ internal sealed class PageCacheTrimmer
     /// <summary>Thread-safe.</summary>
     internal bool IsEnabled { get; set; }
 
+    /// <summary>True if a write of this size would be evicted after its fsync, and so need not be cached.</summary>
+    internal bool Evicts(long bytes) => IsEnabled && bytes >= SyncedBytesMin;
+
     /// <summary>
     /// Called after an fsync that covered <paramref name="bytes"/> bytes before <paramref name="end"/>.
     /// </summary>
     internal void Synced(SharedFile file, long end, long bytes)
     {
-        if (!IsEnabled || bytes < SyncedBytesMin)
+        if (!Evicts(bytes))
             return;
         var from = Math.Max(0, end - bytes - OverlapBytes);
         file.File.DropCachedPages(from, end - from);

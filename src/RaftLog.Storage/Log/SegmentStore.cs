@@ -488,12 +488,21 @@ internal sealed class SegmentStore(
         var end = position + encoder.Bytes;
         if (end <= Active.FileBytes)
             return false;
-        var growth = (long)Math.Clamp(BitOperations.RoundUpToPowerOf2((ulong)end) / 2, GrowthBytesMin, GrowthBytesMax);
+
+        // A direct write only completes its last block: it takes long enough to pay for a new length.
+        var isDirect =
+            state.PageCache.Evicts(encoder.Bytes) && options.Current.SyncMode == SyncMode.Durable && !Pacer.IsSliced;
+        var growth = isDirect
+            ? IDiskFile.BlockBytes
+            : (long)Math.Clamp(BitOperations.RoundUpToPowerOf2((ulong)end) / 2, GrowthBytesMin, GrowthBytesMax);
         Active.FileBytes = (end + growth - 1) / growth * growth;
         encoder.AddPadding((int)(Active.FileBytes - end));
         try
         {
-            WriteEntries(encoder, position);
+            if (isDirect)
+                Pacer.WriteDirect(File.File, encoder.Pieces, position, encoder.Bytes);
+            else
+                WriteEntries(encoder, position);
             return true;
         }
         catch (DiskException exception) when (exception.Failure is DiskFailure.Full or DiskFailure.Resources)

@@ -31,7 +31,7 @@ public sealed class DiskErrorTests
 
         using var handle = File.OpenHandle("/dev/full", FileMode.Open, FileAccess.Write);
         var failure = Assert.ThrowsAny<IOException>(() =>
-            new PosixDiskFile(handle, "/dev/full").Write(new byte[10], 0)
+            new PosixDiskFile(handle, "/dev/full", allowsDirectIo: false).Write(new byte[10], 0)
         );
 
         // On some platforms .NET cannot pwrite to an unseekable device. The failure must still map to the errno.

@@ -21,7 +21,10 @@ internal sealed class WalFile : IDisposable
 
     internal const string TemporaryPath = WriteAheadLog.Path + AtomicFile.TemporarySuffix;
 
+    private static readonly byte[] Zeros = new byte[IDiskFile.BlockBytes];
+
     private readonly IDiskFile _file;
+    private readonly ReadOnlyMemory<byte>[] _pieces = new ReadOnlyMemory<byte>[2];
 
     // The copy to overwrite next. The other copy is known to be intact.
     private int _nextCopy;
@@ -45,14 +48,13 @@ internal sealed class WalFile : IDisposable
         try
         {
             using var draft = disk.Open(TemporaryPath, DiskOpenMode.OpenOrCreate);
-
-            // Small writes make the page cache use small folios, which are cheaper to write back.
-            var zeros = new byte[16 << 10];
+            var zeros = new byte[64 << 10];
             for (var position = 0L; position < RingPosition + capacity; position += zeros.Length)
                 draft.Write(zeros.AsSpan(0, (int)Math.Min(zeros.Length, RingPosition + capacity - position)), position);
             draft.Write(header.Encode(), 0);
             draft.Write(header.Encode(), BlockwiseRead.BlockBytes);
             draft.SyncData();
+            draft.DropCachedPages(0, RingPosition + capacity);
         }
         catch (DiskException)
         {
@@ -100,10 +102,10 @@ internal sealed class WalFile : IDisposable
     internal void Append(WalFrame frame)
     {
         var bytes = frame.Seal(End, Header.Salt);
-        var (position, count) = Locate(End, bytes.Length);
-        _file.Write(bytes[..count], position);
+        var count = Locate(End, bytes.Length).Count;
+        Write(bytes[..count], End);
         if (count < bytes.Length)
-            _file.Write(bytes[count..], RingPosition);
+            Write(bytes[count..], End + count);
         _file.SyncData();
         End += bytes.Length;
     }
@@ -130,6 +132,19 @@ internal sealed class WalFile : IDisposable
     }
 
     public void Dispose() => _file.Dispose();
+
+    /// <summary>
+    /// Writes bytes that do not wrap, and fills the rest of their last block with zeros as far as the ring is free.
+    /// Whole blocks can bypass the page cache, and need not be read first.
+    /// </summary>
+    private void Write(ReadOnlyMemory<byte> bytes, long lsn)
+    {
+        var position = Locate(lsn, bytes.Length).Position;
+        var end = position + bytes.Length;
+        var free = Math.Min(Header.Start - lsn - bytes.Length, RingPosition - end) + Header.Capacity;
+        (_pieces[0], _pieces[1]) = (bytes, Zeros.AsMemory(0, (int)Math.Min(IDiskFile.BytesToBlockEnd(end), free)));
+        _file.WriteDirect(_pieces, position);
+    }
 
     private static WalHeader? ReadHeader(IDisk disk, int copy)
     {

@@ -64,14 +64,14 @@ internal sealed class WalFrame
     internal void AddRevocation(WalSegment segment) => AddRecord(segment, position: 0, length: 0);
 
     /// <summary>Completes the header and returns the frame, which is valid until the next change.</summary>
-    internal ReadOnlySpan<byte> Seal(long lsn, uint salt)
+    internal ReadOnlyMemory<byte> Seal(long lsn, uint salt)
     {
         var frame = _bytes.AsSpan(0, Length);
         Magic.CopyTo(frame);
         BinaryPrimitives.WriteInt64LittleEndian(frame[8..], lsn);
         BinaryPrimitives.WriteInt32LittleEndian(frame[16..], Length);
         BinaryPrimitives.WriteUInt32LittleEndian(frame[4..], Crc32C.Append(salt, frame[8..]));
-        return frame;
+        return _bytes.AsMemory(0, Length);
     }
 
     internal void Clear() => Length = HeaderBytes;

@@ -75,6 +75,22 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void The_padding_of_a_frame_never_reaches_the_oldest_frame_of_a_full_ring()
+    {
+        // The second checkpoint stalls, so the ring wraps and fills up to a start in the middle of a block.
+        _node.Checkpoint();
+        _node.Append(_logs);
+        _node.Disk.Inject(new SimulatedFault(DiskOperation.SyncData, "t-0", Times: int.MaxValue));
+        for (var i = 0; i < 100; i++)
+            _node.Append([_logs[1]]);
+
+        var restarted = new WalNode(_node.DiskAfterPowerCut());
+
+        Assert.False(restarted.Wal.WasCorrupt);
+        Assert.Equal(_logs[0].Log.LastIndex, restarted.Open(0).Log.LastIndex);
+    }
+
+    [Fact]
     public void Truncated_entries_do_not_overwrite_their_replacements()
     {
         _logs[0].Log.TruncateFrom(new LogIndex(2));
