@@ -104,7 +104,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     /// <inheritdoc/>
     public void PartitionChanged(Partition partition, bool isOnlyWatcher)
     {
-        if (!isOnlyWatcher || _plan.Targets.Count > BorrowedPartitionsMax)
+        if (!isOnlyWatcher || _plan.Listed.Count > BorrowedPartitionsMax)
         {
             Signal(Changed);
         }
@@ -194,9 +194,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
 
         _hasWaitEnded |= (_seen & WaitEnded) != 0;
-        foreach (var target in _plan.Session?.ActivateWoken() ?? [])
+        foreach (var target in _plan.ActivateWoken())
         {
-            _plan.Targets.Add(target);
             if (_isParked)
                 target.Partition?.Watch(this);
         }
@@ -325,13 +324,13 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             retainedBytes = 0;
         if (_dependencies.Taps.AreOpen)
             ReportToTaps();
-        foreach (var target in _plan.Targets)
+        foreach (var target in _plan.Listed)
         {
             if (_plan.IsIncremental && !target.HasChanges)
                 continue;
             bytes += target.Bytes;
             retainedBytes += target.Batches?.RetainedBytes ?? 0;
-            if (_plan.Session is not null)
+            if (_plan.Session is not null && target.EmptyRow is null)
                 target.MarkSent();
             builder.Add(target);
         }
@@ -360,7 +359,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     /// </summary>
     private void Reauthorize()
     {
-        foreach (var target in _plan.Targets)
+        foreach (var target in _plan.Listed)
         {
             if (
                 target.Partition is { } partition

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.KafkaApi.Fetch;
 
@@ -18,6 +19,17 @@ internal readonly record struct FetchQuery(
 {
     /// <summary>The partition's key within a request or session.</summary>
     internal FetchKey Key => new(TopicName, TopicId, Partition);
+
+    internal static FetchQuery Of(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition) =>
+        new(
+            topic.Topic,
+            topic.TopicId,
+            partition.Partition,
+            partition.CurrentLeaderEpoch,
+            partition.FetchOffset,
+            partition.LastFetchedEpoch,
+            partition.PartitionMaxBytes
+        );
 }
 
 /// <summary>A partition as requests name it.</summary>

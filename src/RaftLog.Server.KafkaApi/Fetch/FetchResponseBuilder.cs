@@ -23,6 +23,9 @@ internal sealed class FetchResponseBuilder(
 {
     private const short LeaderHintsFromVersion = 16;
 
+    /// <summary>Shared by responses, and never changed.</summary>
+    private static readonly List<FetchResponse.AbortedTransaction> NoneAborted = [];
+
     private FetchResponse.FetchableTopicResponse? _topic;
     private List<(FetchResponse.PartitionData Row, RaftGroupId Group)>? _needLeaderHint;
 
@@ -38,7 +41,7 @@ internal sealed class FetchResponseBuilder(
     internal static FetchResponse Failed(FetchPlan plan, ErrorCode error)
     {
         var response = new FetchResponse { ErrorCode = error };
-        foreach (var target in plan.Targets)
+        foreach (var target in plan.Listed)
         {
             var topic = new FetchResponse.FetchableTopicResponse
             {
@@ -63,6 +66,12 @@ internal sealed class FetchResponseBuilder(
     /// <summary>Adds a partition and takes ownership of its batches.</summary>
     internal void Add(FetchTarget target)
     {
+        if (target.EmptyRow is { } unchanged && onlyStable == (unchanged.AbortedTransactions is not null))
+        {
+            TopicOf(target.Query).Partitions.Add(unchanged);
+            return;
+        }
+
         var row = new FetchResponse.PartitionData
         {
             PartitionIndex = target.Query.Partition,
@@ -74,6 +83,8 @@ internal sealed class FetchResponseBuilder(
             Fill(row, target);
         else
             Fail(row, target);
+        if (target.IsCaughtUp && row.Records.Length == 0)
+            target.EmptyRow = row;
         TopicOf(target.Query).Partitions.Add(row);
     }
 
@@ -134,6 +145,8 @@ internal sealed class FetchResponseBuilder(
     private static List<FetchResponse.AbortedTransaction> ListAborted(FetchTarget target)
     {
         var aborted = new PartitionRead(ReadStatus.Ok, target.Status, target.Batches).ListAborted();
+        if (aborted.Count == 0)
+            return NoneAborted;
         var rows = new List<FetchResponse.AbortedTransaction>(aborted.Count);
         for (var i = 0; i < aborted.Count; i++)
             rows.Add(

@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.KafkaApi.Fetch;
 
@@ -7,7 +8,8 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// Guarded by the cache's lock, except the targets, which are owned by the operation using the session.
 /// </summary>
 /// <param name="id">
-/// The session id, which is positive. It must be unguessable, because nothing ties a session to a connection.
+/// The session id, which must be unguessable, because nothing ties a session to a connection. 0 for a session of
+/// <see cref="ImplicitSessions"/>.
 /// </param>
 /// <param name="usesTopicIds">Whether its requests name topics by id.</param>
 internal sealed class FetchSession(int id, bool usesTopicIds)
@@ -28,7 +30,11 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     internal int NextEpoch { get; private set; } = 1;
 
     /// <summary>True while a request of the fetch session is in flight. Clients send one at a time.</summary>
-    internal bool IsInUse { get; set; }
+    internal bool IsInUse
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>The time of last use, on the broker's monotonic clock.</summary>
     internal long LastUsedTimestamp { get; set; }
@@ -42,18 +48,52 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     internal IReadOnlyList<FetchTarget> Targets => _targets;
 
     /// <summary>Adds a partition or updates its fetch parameters.</summary>
-    internal void Put(FetchQuery query)
+    internal FetchTarget Put(FetchQuery query)
     {
-        if (_byKey.TryGetValue(query.Key, out var target))
+        if (!_byKey.TryGetValue(query.Key, out var target))
+        {
+            target = new FetchTarget(query);
+            _byKey.Add(query.Key, target);
+            _targets.Add(target);
+        }
+        else if (target.Query != query)
         {
             Idle.Wake(target.Partition);
             target.Query = query;
-            return;
         }
 
-        target = new FetchTarget(query);
-        _byKey.Add(query.Key, target);
-        _targets.Add(target);
+        return target;
+    }
+
+    /// <summary>
+    /// Makes the partitions equal to those of a full fetch, and returns them in request order. Returns null if the
+    /// request names a partition twice.
+    /// </summary>
+    internal List<FetchTarget>? ReplaceAll(FetchRequest request, int partitions)
+    {
+        var requested = new List<FetchTarget>(partitions);
+        foreach (var topic in request.Topics)
+        {
+            foreach (var partition in topic.Partitions)
+            {
+                var target = Put(FetchQuery.Of(topic, partition));
+                if (IsIn(requested, target))
+                    return null;
+
+                // A full fetch reports the current offsets, and a change notification may still be on its way.
+                if (!target.ConfirmStillAtEnd())
+                    Idle.Wake(target.Partition);
+                target.RequestPosition = requested.Count;
+                requested.Add(target);
+            }
+        }
+
+        if (Count > requested.Count)
+            Forget([.. _byKey.Where(each => !IsIn(requested, each.Value)).Select(static each => each.Key)]);
+        return requested;
+
+        static bool IsIn(List<FetchTarget> targets, FetchTarget target) =>
+            target.RequestPosition < targets.Count && targets[target.RequestPosition] == target;
     }
 
     /// <summary>Adds the partitions that have stopped being idle to the targets, and returns them.</summary>

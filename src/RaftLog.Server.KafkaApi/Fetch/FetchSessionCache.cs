@@ -3,6 +3,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.KafkaApi.Fetch;
 
@@ -18,6 +19,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, FetchSession> _sessions = [];
+    private readonly ImplicitSessions _implicit = new(options.SessionPartitionsMax / ImplicitSessions.LimitDivisor);
     private int _partitions;
 
     /// <summary>Open sessions.</summary>
@@ -31,7 +33,10 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     }
 
     /// <summary>Resolves a request's partitions, taking its session into account.</summary>
-    internal FetchPlan Plan(FetchRequest request, short version)
+    /// <param name="request">The request.</param>
+    /// <param name="version">The request version.</param>
+    /// <param name="client">The connection, which may get an implicit session; null for none.</param>
+    internal FetchPlan Plan(FetchRequest request, short version, ClientIdentity? client = null)
     {
         var usesTopicIds = version >= 13;
         lock (_lock)
@@ -43,13 +48,12 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
             // last fetch is still waiting.
             if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old))
                 Remove(old);
-            if (request.SessionEpoch == FinalEpoch)
-                return FetchPlan.Full(TargetsOf(request), null);
-            var session = TryOpen(request, usesTopicIds);
-            return session is null
-                ? FetchPlan.Full(TargetsOf(request), null)
-                : FetchPlan.Full([.. session.Targets], session);
+            if (request.SessionEpoch == InitialEpoch && TryOpen(request, usesTopicIds) is { } session)
+                return FetchPlan.Full([.. session.Targets], session);
         }
+
+        return (client is null || HasOversizedName(request) ? null : _implicit.TryPlan(request, usesTopicIds, client))
+            ?? FetchPlan.Full(TargetsOf(request), null);
     }
 
     /// <summary>Releases a session after its request has completed.</summary>
@@ -57,10 +61,10 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     {
         lock (_lock)
         {
-            session.IsInUse = false;
             session.Idle.SetFetch(null);
             session.Rotate();
             session.LastUsedTimestamp = time.GetTimestamp();
+            session.IsInUse = false;
         }
     }
 
@@ -77,7 +81,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         foreach (var topic in request.Topics)
         {
             foreach (var partition in topic.Partitions)
-                session.Put(QueryOf(topic, partition));
+                session.Put(FetchQuery.Of(topic, partition));
         }
 
         _partitions += session.Count - before;
@@ -125,7 +129,7 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         foreach (var topic in request.Topics)
         {
             foreach (var partition in topic.Partitions)
-                session.Put(QueryOf(topic, partition));
+                session.Put(FetchQuery.Of(topic, partition));
         }
 
         _sessions.Add(id, session);
@@ -171,20 +175,9 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         {
             targets.EnsureCapacity(targets.Count + topic.Partitions.Count);
             foreach (var partition in topic.Partitions)
-                targets.Add(new FetchTarget(QueryOf(topic, partition)));
+                targets.Add(new FetchTarget(FetchQuery.Of(topic, partition)));
         }
 
         return targets;
     }
-
-    private static FetchQuery QueryOf(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition) =>
-        new(
-            topic.Topic,
-            topic.TopicId,
-            partition.Partition,
-            partition.CurrentLeaderEpoch,
-            partition.FetchOffset,
-            partition.LastFetchedEpoch,
-            partition.PartitionMaxBytes
-        );
 }

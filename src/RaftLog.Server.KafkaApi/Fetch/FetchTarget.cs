@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
 using RaftLog.Storage.Log;
 
@@ -19,6 +20,9 @@ internal sealed class FetchTarget(FetchQuery query)
 
     /// <summary>The fetch parameters.</summary>
     internal FetchQuery Query { get; set; } = query;
+
+    /// <summary>The index in <see cref="FetchPlan.Requested"/>.</summary>
+    internal int RequestPosition { get; set; }
 
     /// <summary>The topic's name when it is known, for metrics.</summary>
     internal string? KnownName { get; private set; }
@@ -50,6 +54,9 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>True if the local replica may serve this fetch although it is a follower.</summary>
     internal bool AllowsFollower { get; set; }
 
+    /// <summary>The row of the last response if the partition was caught up; null once it is read again.</summary>
+    internal FetchResponse.PartitionData? EmptyRow { get; set; }
+
     /// <summary>Record bytes found.</summary>
     internal long Bytes => Batches?.TotalBytes ?? 0;
 
@@ -73,6 +80,7 @@ internal sealed class FetchTarget(FetchQuery query)
         Error = error;
         Status = status;
         Diverging = null;
+        EmptyRow = null;
         _versionAtEnd = null;
     }
 
@@ -81,6 +89,18 @@ internal sealed class FetchTarget(FetchQuery query)
 
     /// <summary>True if another read pass would again find nothing.</summary>
     internal bool IsStillAtEnd => _versionAtEnd is { } version && version == Partition?.StatusVersion;
+
+    /// <summary>Like <see cref="IsStillAtEnd"/>, but also true if an equal status has been published since.</summary>
+    internal bool ConfirmStillAtEnd()
+    {
+        if (_versionAtEnd is null || Partition is not { } partition)
+            return false;
+        var version = partition.StatusVersion;
+        if (version != _versionAtEnd && partition.Status != Status)
+            return false;
+        _versionAtEnd = version;
+        return true;
+    }
 
     /// <summary>Stores the read result, which may have no batches.</summary>
     internal void SetResult(in PartitionStatus status, BatchLease? batches)

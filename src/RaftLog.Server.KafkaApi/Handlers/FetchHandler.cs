@@ -37,7 +37,7 @@ internal sealed class FetchHandler(
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, FetchRequest request)
     {
-        var plan = _sessions.Plan(request, context.Version);
+        var plan = _sessions.Plan(request, context.Version, context.Client);
         if (plan.Error != ErrorCode.None)
         {
             context.RecordError(plan.Error);
@@ -57,7 +57,7 @@ internal sealed class FetchHandler(
                 || operationDependencies.Taps.AreOpen
             )
                 session.Idle.WakeAll();
-            plan.Targets.AddRange(session.ActivateWoken());
+            plan.ActivateWoken();
         }
 
         Resolve(context, image, plan.Targets, replicaId >= 0);
