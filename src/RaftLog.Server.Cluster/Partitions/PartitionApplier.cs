@@ -426,7 +426,9 @@ internal sealed class PartitionApplier
             }
         }
 
-        Parallel.ForEach(wanted, row => TryOpen(row.Topic, row.Partition, () => Open(image, row.Topic, row.Partition)));
+        BlockingLoop.ForEach(wanted, row =>
+            TryOpen(row.Topic, row.Partition, () => Open(image, row.Topic, row.Partition))
+        );
     }
 
     private void OpenRestored(MetadataImage image)

@@ -56,7 +56,7 @@ internal sealed class WitnessApplier(
             }
         }
 
-        Parallel.ForEach(wanted, row => Open(row.Topic, row.Partition));
+        BlockingLoop.ForEach(wanted, row => Open(row.Topic, row.Partition));
     }
 
     /// <summary>Stops tracking a deleted topic's witnesses. The host deletes them with the topic's replicas.</summary>
