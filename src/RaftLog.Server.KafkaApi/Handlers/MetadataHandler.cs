@@ -35,6 +35,9 @@ internal sealed class MetadataHandler(
     /// </summary>
     private const int CreatedPartitionsMax = 1000;
 
+    /// <summary>A response with more partitions takes milliseconds, and is not built on the socket thread.</summary>
+    private const int InlinePartitionsMax = 2000;
+
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
@@ -42,9 +45,16 @@ internal sealed class MetadataHandler(
     {
         var rejections = new Dictionary<string, ErrorCode>(StringComparer.Ordinal);
         var missing = TopicsToCreate(context, request, rejections);
-        return missing.Count == 0
-            ? Task.FromResult(() => BuildResponse(context, request, rejections))
-            : CreateAsync(context, request, missing, rejections);
+        if (missing.Count > 0)
+            return CreateAsync(context, request, missing, rejections);
+        var build = () => BuildResponse(context, request, rejections);
+        return CountPartitions(context, request) > InlinePartitionsMax ? OnThreadPool(build) : Task.FromResult(build);
+
+        static async Task<Func<MetadataResponse>> OnThreadPool(Func<MetadataResponse> build)
+        {
+            await Task.Yield();
+            return build;
+        }
     }
 
     /// <inheritdoc/>
@@ -60,6 +70,23 @@ internal sealed class MetadataHandler(
         foreach (var topic in request.Topics ?? [])
             response.Topics.Add(Failed(context, topic.Name, topic.TopicId, error));
         return response;
+    }
+
+    private static bool AsksForAll(RequestContext context, MetadataRequest request) =>
+        request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
+
+    private int CountPartitions(RequestContext context, MetadataRequest request)
+    {
+        var image = cluster.Image;
+        var topics = AsksForAll(context, request) ? image.TopicsByName.Values : (request.Topics ?? []).Select(Find);
+
+        // Stop counting at the limit: a cluster may have tens of thousands of topics.
+        return topics.Take(InlinePartitionsMax + 1).Sum(static topic => topic?.Partitions.Length ?? 1);
+
+        TopicImage? Find(MetadataRequest.Topic requested) =>
+            image.TryGetTopic(requested.TopicId, out var topic) || image.TryGetTopic(requested.Name ?? "", out topic)
+                ? topic
+                : null;
     }
 
     private async Task<Func<MetadataResponse>> CreateAsync(
@@ -189,10 +216,9 @@ internal sealed class MetadataHandler(
     {
         var image = cluster.Image;
         var response = NewResponse(context, request, image);
-        var asksForAll = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
-        if (asksForAll)
+        if (AsksForAll(context, request))
             AddAll(context, request, image, response);
-        // request.Topics is not null here: a null list makes asksForAll true.
+        // request.Topics is not null here: a null list makes AsksForAll true.
         else
             foreach (var topic in request.Topics!)
                 response.Topics.Add(DescribeRequested(context, request, image, topic, rejections));
@@ -313,8 +339,10 @@ internal sealed class MetadataHandler(
                 ? AuthorizedOperations.OnTopic(authorizer, context, topic.Name)
                 : AuthorizedOperations.NotRequested,
         };
+        var lists = topic.Partitions.Length > SharedNodeLists.PartitionsMin ? new SharedNodeLists() : null;
+        response.Partitions.Capacity = topic.Partitions.Length;
         foreach (var partition in topic.Partitions)
-            response.Partitions.Add(Describe(context, image, topic, partition));
+            response.Partitions.Add(Describe(context, image, topic, partition, lists));
         return response;
     }
 
@@ -322,7 +350,8 @@ internal sealed class MetadataHandler(
         RequestContext context,
         MetadataImage image,
         TopicImage topic,
-        PartitionImage partition
+        PartitionImage partition,
+        SharedNodeLists? lists
     )
     {
         var view = PartitionView.Of(leadership, image, topic, partition, context.Client.Listener, context.Version);
@@ -332,9 +361,9 @@ internal sealed class MetadataHandler(
             PartitionIndex = partition.Index,
             LeaderId = view.LeaderId,
             LeaderEpoch = view.LeaderEpoch,
-            ReplicaNodes = view.Replicas,
-            IsrNodes = view.InSync,
-            OfflineReplicas = view.Offline,
+            ReplicaNodes = lists?.Share(view.Replicas) ?? view.Replicas,
+            IsrNodes = lists?.Share(view.InSync) ?? view.InSync,
+            OfflineReplicas = lists?.Share(view.Offline) ?? view.Offline,
         };
     }
 

@@ -24,6 +24,23 @@ public sealed class MetadataTests
     }
 
     [Fact]
+    public async Task A_response_that_is_built_on_the_thread_pool_is_complete_and_keeps_its_place()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("large", partitions: 2001);
+        await client.CreateTopicAsync("small");
+
+        await client.SendAsync(Named("large"), 9);
+        await client.SendAsync(Named("small"), 9);
+
+        var partitions = Assert.Single((await client.ReadAsync<MetadataResponse>()).Topics).Partitions;
+        Assert.Equal(Enumerable.Range(0, 2001), partitions.Select(static row => row.PartitionIndex));
+        Assert.All(partitions, static row => Assert.Equal((1, 0), (row.ReplicaNodes.Count, row.OfflineReplicas.Count)));
+        Assert.Equal(["small"], Names(await client.ReadAsync<MetadataResponse>()));
+    }
+
+    [Fact]
     public async Task Null_is_all_topics_and_empty_is_none_but_in_version_0_empty_is_all()
     {
         await using var broker = await TestBroker.StartAsync();
