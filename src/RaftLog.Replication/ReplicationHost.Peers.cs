@@ -114,8 +114,10 @@ public sealed partial class ReplicationHost
         try
         {
             _environment.Transport.FlushLingering();
-            _liveness.Tick(_services.Awake.Count);
-            _services.Awake.Tick();
+            _liveness.Tick(_services.Awake.Count + _services.FirstElections.WaitingCount);
+            _services.Awake.Tick(_environment.Time, _liveness.IsAnyPeerBacklogged);
+            using (SendBatch.Begin())
+                _services.FirstElections.Tick();
             if (_drains.Length > 0)
                 CompleteDrains();
         }

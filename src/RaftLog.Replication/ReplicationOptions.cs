@@ -118,6 +118,9 @@ public sealed record ReplicationOptions
     /// <summary>Each multiple of this many replicas lengthens a broker's timeouts (ADR 0010).</summary>
     internal int ReplicasPerTimeout { get; init; } = 4000;
 
+    /// <summary>The number of new groups that may hold their first election at once (ADR 0010).</summary>
+    internal int FirstElectionsMax { get; init; } = 500;
+
     /// <summary>Adjusts the Raft core's options, for simulations with small windows.</summary>
     internal Func<RaftOptions, RaftOptions> TuneRaft { get; init; } = static options => options;
 

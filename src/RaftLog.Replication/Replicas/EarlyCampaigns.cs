@@ -7,20 +7,39 @@ namespace RaftLog.Replication.Replicas;
 /// Starts elections before the election timeout when the group is known to be leaderless: it is new, or the leader's
 /// broker is down. Used only on the pump unless noted.
 /// </summary>
-internal sealed class EarlyCampaigns(RaftReplica replica)
+internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue queue)
 {
     private readonly RaftNode _node = replica.Node;
     private int _firstElectionTicks = -1;
     private int _firstElectionBackoff = 1;
+    private bool _isQueued;
+    private volatile bool _isFirstElectionOver;
 
-    /// <summary>Campaigns immediately for a sole voter or the first replica of a new group.</summary>
+    /// <summary>
+    /// True while a new replica waits in the <see cref="FirstElectionQueue"/>, and gets no ticks. An election that
+    /// another replica starts ends the wait.
+    /// </summary>
+    internal bool AwaitsAdmission => _isQueued && _node.Term == Term.Zero;
+
+    /// <summary>True once the group has committed an entry or the replica has stopped. Thread-safe.</summary>
+    internal bool IsFirstElectionOver => _isFirstElectionOver;
+
+    /// <summary>Campaigns for a sole voter, and for the first replica of a new group once it is admitted.</summary>
     internal void Started(bool isInitialCandidate)
     {
         if (isInitialCandidate)
             _firstElectionTicks = 0;
-        if (isInitialCandidate || _node.IsLoneVoter())
+        var isLoneVoter = _node.IsLoneVoter();
+        var isNewPartition = _node.Term == Term.Zero && replica.Id != RaftGroupId.ClusterMetadata;
+        _isQueued = isNewPartition && !isLoneVoter && !queue.TryEnter(this);
+        if (isLoneVoter || (isInitialCandidate && !_isQueued))
             _node.Campaign();
     }
+
+    /// <summary>Ends the wait in the <see cref="FirstElectionQueue"/>. Thread-safe.</summary>
+    internal void Admit() => replica.Post(new AdmitOperation(this));
+
+    internal void EndFirstElection() => _isFirstElectionOver = true;
 
     /// <summary>
     /// Retries a new group's first campaign, because vote requests are dropped until the other brokers open their
@@ -74,6 +93,18 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
         var turn = survivors == 0 ? 0 : (int)((rank + hash) % (uint)survivors);
         var start = (int)((hash >> 16) % (uint)replica.Settings.CampaignSpreadTicks);
         return start + (turn * replica.Settings.CampaignTurnTicks);
+    }
+
+    private sealed class AdmitOperation(EarlyCampaigns campaigns) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica)
+        {
+            if (campaigns.AwaitsAdmission && campaigns._firstElectionTicks >= 0)
+                replica.Node.Campaign();
+            campaigns._isQueued = false;
+        }
+
+        internal override void Abandon(RaftReplica replica) { }
     }
 
     private sealed class BrokerLostOperation(EarlyCampaigns campaigns, NodeId broker) : ReplicaOperation

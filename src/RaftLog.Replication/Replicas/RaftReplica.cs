@@ -61,7 +61,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _linger = new AppendLinger(Node, listener, services.Linger);
         Members = new RaftMembers(this, services.Liveness);
         Handover = new LeadershipHandover(this, services);
-        Campaigns = new EarlyCampaigns(this);
+        Campaigns = new EarlyCampaigns(this, services.FirstElections);
         Quiescence = new QuiescenceProtocol(this, services);
         Commands = new ReplicatedCommands(this, _log);
         Reads = new ConfirmedReads(this, _log);
@@ -310,6 +310,7 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         _log.Commit(index);
         _linger.Committed(index);
+        Campaigns.EndFirstElection();
         _listener.Committed(index);
         Commands.Complete();
         Reads.Complete();
@@ -328,6 +329,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Commands.Fail(health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
         Reads.Fail();
         Handover.EndIfFinished();
+        Campaigns.EndFirstElection();
         _shipping.Drop();
         Repair.Stopped();
         _listener.Stopped();
@@ -565,6 +567,7 @@ internal sealed partial class RaftReplica : ILogObserver
         var needs =
             Health < ReplicaHealth.Failed
             && !Node.IsAsleep
+            && !Campaigns.AwaitsAdmission
             && (!Node.IsLeader || _isLeaderWithPeers || _listener.NeedsTicks);
         if (needs == _needsTicks)
             return;

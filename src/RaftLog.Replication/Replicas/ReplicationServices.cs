@@ -70,6 +70,11 @@ internal sealed class ReplicationServices(ReplicationOptions options)
         set => Volatile.Write(ref _catchUpBytesPerTick, value);
     }
 
+    /// <summary>The open logs with <c>quorum-memory</c>, which need ticks for their background fsyncs. A set.</summary>
+    internal ConcurrentDictionary<PartitionLog, bool> MemoryModeLogs { get; } = new();
+
+    internal FirstElectionQueue FirstElections { get; } = new(options);
+
     internal DeferredListPool DeferredLists { get; } = new();
 
     /// <summary>Receives events for metrics.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Tests.Brokers;
@@ -60,6 +61,50 @@ public sealed class CreationTests
         cluster.Settle();
 
         Assert.Null(cluster.Leader());
+    }
+
+    [Fact]
+    public void New_groups_beyond_the_limit_are_silent_until_earlier_elections_end()
+    {
+        using var cluster = new ReplicationTestCluster(options: new ReplicationOptions { FirstElectionsMax = 2 });
+        cluster.Run(300);
+
+        for (var p = 0; p < 12; p++)
+            cluster.Open(p, nodes: [1 + (p % 3), 1 + ((p + 1) % 3), 1 + ((p + 2) % 3)]);
+
+        Assert.All(cluster.Nodes, static node => Assert.Equal(2, node.Host!.AwakeCount));
+        cluster.RunUntil(() => Enumerable.Range(0, 12).All(p => cluster.Leader(p) is not null), 2000, "leaders of all");
+        Assert.All(Enumerable.Range(0, 12), p => Assert.Equal(1 + (p % 3), cluster.Leader(p)!.Id.Value));
+    }
+
+    [Fact]
+    public void A_new_group_without_a_quorum_does_not_block_later_groups()
+    {
+        using var cluster = new ReplicationTestCluster(options: new ReplicationOptions { FirstElectionsMax = 1 });
+        foreach (var node in cluster.Nodes)
+            node.Open(node.Id.Value, [.. cluster.Nodes.Select(static each => each.Member)], new PartitionSettings());
+
+        cluster.Open();
+        cluster.Run(1000);
+        Assert.Null(cluster.Leader());
+
+        cluster.RunUntil(() => cluster.Leader() is not null, 2000, "a leader");
+    }
+
+    [Fact]
+    public void A_waiting_replica_follows_a_leader_that_other_brokers_elected_and_replaces_it()
+    {
+        using var cluster = new ReplicationTestCluster(options: new ReplicationOptions { FirstElectionsMax = 1 });
+        Member[] voters = [.. cluster.Nodes.Select(static each => each.Member)];
+        for (var p = 1; p <= 20; p++)
+            cluster[2 + (p % 2)].Open(p, voters, new PartitionSettings());
+
+        cluster.Open();
+        cluster.RunUntil(() => cluster.Leader() is not null, 300, "a leader");
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        cluster[1].Kill();
+
+        cluster.RunUntil(() => cluster.Leader() is not null, 2000, "another leader");
     }
 
     [Fact]
