@@ -16,6 +16,9 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     /// </summary>
     private static readonly TimeSpan FullDiskRetentionInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Each multiple of this many partitions adds a round between the checks that can wait.</summary>
+    private const int PartitionsPerRound = 5000;
+
     private readonly ReplicationHost _host;
     private readonly ReplicationEnvironment _environment;
     private readonly ReplicationServices _services;
@@ -27,6 +30,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     private long _lastRetention;
     private long _lastCheckpoint;
     private int _isRunning;
+    private int _roundsSinceScan;
 
     internal MaintenanceScheduler(
         ReplicationHost host,
@@ -99,15 +103,16 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     {
         lock (_round)
         {
-            CheckDiskSpace();
+            var scansPartitions = ++_roundsSinceScan > _host.PartitionCount / PartitionsPerRound;
+            CheckDiskSpace(scansPartitions);
             CheckClock();
+            if (scansPartitions)
+                ScanPartitions();
             TickLogs(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
             _environment.Wal?.Maintain();
-            _host.CountProducers();
             WriteCheckpointWhenDue();
             _host.ScheduleDueReopens();
             _host.RetryDeletions();
-            _host.Cleaner.RunMaintenance();
             TickTiering();
             var sinceRetention = _services.Calendar.GetElapsedTime(_lastRetention);
             if (
@@ -123,8 +128,15 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     /// <summary>Triggers background fsyncs of entries acknowledged from memory.</summary>
     private void TickLogs(long nowMs)
     {
-        foreach (var partition in _host.Partitions)
-            partition.Replica.Store.Tick(nowMs);
+        foreach (var (log, _) in _services.MemoryModeLogs)
+            log.Tick(nowMs);
+    }
+
+    private void ScanPartitions()
+    {
+        _roundsSinceScan = 0;
+        _host.CountProducers();
+        _host.Cleaner.RunMaintenance();
     }
 
     private void TickTiering()
@@ -168,7 +180,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         }
     }
 
-    private void CheckDiskSpace()
+    private void CheckDiskSpace(bool retriesWrites)
     {
         DiskSpace space;
         try
@@ -199,7 +211,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
 
         // Retry even while produces are rejected: a stalled follower must catch up before it can apply the trim that
         // frees more space.
-        if (space.Free >= freeMin / 4)
+        if (retriesWrites && space.Free >= freeMin / 4)
             _host.RetryAfterDiskFull();
     }
 

@@ -122,6 +122,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>The open partitions, in no particular order.</summary>
     public IEnumerable<Partition> Partitions => _partitions.Select(p => p.Value);
 
+    internal int PartitionCount => _partitions.Count;
+
     /// <summary>The replicas of internal state machines.</summary>
     public IEnumerable<StateMachineReplica> StateMachineReplicas => _stateMachineReplicas.Select(g => g.Value);
 

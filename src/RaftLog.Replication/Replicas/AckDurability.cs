@@ -9,7 +9,7 @@ namespace RaftLog.Replication.Replicas;
 /// journal's memory-durability flag makes the replica suspect. The flag must therefore be durable before the first
 /// acknowledgement from memory, and stay set until all such entries are fsynced.
 /// </summary>
-internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardState)
+internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardState, ReplicationServices services)
 {
     private readonly PartitionLog _log = replica.Store;
 
@@ -38,8 +38,18 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardSta
             (hardState.AcksFromMemory, _memoryEnd) = (false, null);
     }
 
+    /// <summary>Starts or ends the ticks that trigger the log's background fsyncs; pump only.</summary>
+    internal void SetLogTicks(bool areNeeded)
+    {
+        if (areNeeded)
+            services.MemoryModeLogs.TryAdd(_log, true);
+        else
+            services.MemoryModeLogs.TryRemove(_log, out _);
+    }
+
     private void Apply(LogOptions options, bool acksFromMemory)
     {
+        SetLogTicks(acksFromMemory);
         if (acksFromMemory && (!hardState.AcksFromMemory || _pendingOptions is not null))
         {
             (hardState.AcksFromMemory, _memoryEnd, _pendingOptions) = (true, null, options);

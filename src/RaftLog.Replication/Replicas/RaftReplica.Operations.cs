@@ -13,6 +13,7 @@ internal sealed partial class RaftReplica
         internal override void Execute(RaftReplica replica)
         {
             replica._hardState.Started();
+            replica.Durability.SetLogTicks(replica.Store.Options.SyncMode == SyncMode.Memory);
             replica.Corruption.Started();
             replica.MissedCompaction.Report();
             replica.Campaigns.Started(isInitialCandidate);

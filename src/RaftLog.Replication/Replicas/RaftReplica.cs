@@ -66,7 +66,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Commands = new ReplicatedCommands(this, _log);
         Reads = new ConfirmedReads(this, _log);
         _hardState = new HardStateWriter(this, recovered, services.Journal);
-        Durability = new AckDurability(this, _hardState);
+        Durability = new AckDurability(this, _hardState, services);
         (Replay, Repair) = (recovered.Replay, new RangeRepair(this, services));
         Corruption = new CorruptionRepair(this, services, recovered);
         Divergence = new DivergedLogGuard(this, services.Logger);
@@ -325,6 +325,8 @@ internal sealed partial class RaftReplica : ILogObserver
         if (savesState && Health < ReplicaHealth.Failed)
             LastState = _log.TakeDueState(isEnd: true);
         Health = health;
+        if (health == ReplicaHealth.Closed)
+            Durability.SetLogTicks(false);
         _entries.LeaderTerm = Term.None;
         Commands.Fail(health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
         Reads.Fail();

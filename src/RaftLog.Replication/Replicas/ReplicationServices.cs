@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
