@@ -69,6 +69,11 @@ public sealed class RaftNode
     /// <summary>The leader of <see cref="Term"/>, or <see cref="NodeId.None"/> if unknown.</summary>
     public NodeId LeaderId => _state.Leader.Node;
 
+    /// <summary>
+    /// The ticks after which a follower campaigns unless its leader sends a message; 0 without a leader to follow.
+    /// </summary>
+    public long TicksUntilElection => IsLeader || LeaderId.IsNone ? 0 : _state.ElectionDeadline - _state.Now;
+
     /// <summary>The highest index known to be committed (inclusive).</summary>
     public LogIndex CommitIndex => _state.CommitIndex;
 

@@ -30,6 +30,7 @@ internal sealed partial class RaftReplica : ILogObserver
     private readonly SnapshotInstallation _installation;
     private readonly ElectionReporter _elections;
     private readonly AppendLinger _linger;
+    private readonly FollowerTicks _followerTicks;
     private readonly TickOperation _tick = new();
     private readonly BorrowedPayloads _borrowed = new();
     private long _nodeGeneration;
@@ -59,6 +60,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _installation = new SnapshotInstallation(this, services, recovered.Incoming, _log);
         _elections = new ElectionReporter(this, services);
         _linger = new AppendLinger(Node, listener, services.Linger);
+        _followerTicks = new FollowerTicks(this);
         Members = new RaftMembers(this, services.Liveness);
         Handover = new LeadershipHandover(this, services);
         Campaigns = new EarlyCampaigns(this, services.FirstElections);
@@ -204,8 +206,12 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <param name="isInitialCandidate">True for the first replica of a new group, which campaigns at once.</param>
     internal void Start(bool isInitialCandidate = false) => Post(new StartOperation(isInitialCandidate));
 
-    /// <summary>Posts a tick, unless one is already queued. Thread-safe.</summary>
-    internal void Tick() => _tick.PostTo(this);
+    /// <summary>Posts a tick, unless it can wait or one is already queued. Thread-safe.</summary>
+    internal void Tick()
+    {
+        if (!_followerTicks.TryPostpone())
+            _tick.PostTo(this);
+    }
 
     /// <summary>
     /// Posts a peer's message, taking ownership of one reference to each entry's payload and to
@@ -379,7 +385,11 @@ internal sealed partial class RaftReplica : ILogObserver
         try
         {
             if (Health < ReplicaHealth.Failed)
+            {
                 Node.Willingness = Handover.Willingness;
+                _followerTicks.RoundBegan();
+            }
+
             while ((running = next) is not null)
             {
                 next = running.Next;
@@ -400,6 +410,7 @@ internal sealed partial class RaftReplica : ILogObserver
                 Quiescence.RoundEnded();
                 Repair.RoundEnded();
                 Corruption.RoundEnded();
+                _followerTicks.RoundEnded();
             }
         }
         catch (WitnessOvertakenException e)
@@ -435,6 +446,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Corruption.Ticked();
         ProcessReady();
         Quiescence.TickEnded();
+        _followerTicks.TickEnded();
     }
 
     private void ProcessReady()
