@@ -158,6 +158,13 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
             link.Urgent.Current?.Sender.FlushLingering();
     }
 
+    /// <inheritdoc/>
+    public bool IsBacklogged(NodeId peer) =>
+        Links.TryGetValue(peer.Value, out var link) && link.Urgent.Current is { IsPongOverdue: true };
+
+    /// <inheritdoc/>
+    public void ExtendReadTimeout(TimeSpan timeout) => _context.ReadTimeout = timeout;
+
     private void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries, bool lingers)
     {
         Invariant.Check(message.From == _context.Options.SelfId);

@@ -125,9 +125,6 @@ public sealed record PeerTransportOptions
     /// <summary>The buffer pool for received entries.</summary>
     public required PayloadPool Payloads { get; init; }
 
-    /// <summary><see cref="SilenceMax"/> in ping intervals.</summary>
-    internal int IdleTicksMax => Math.Max(1, (int)(SilenceMax / PingInterval));
-
     /// <summary>Checks that the options are in range and consistent.</summary>
     /// <exception cref="ArgumentException">A value is out of range.</exception>
     internal void Validate()

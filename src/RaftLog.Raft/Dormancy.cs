@@ -179,14 +179,14 @@ public sealed class Dormancy
             ProbeLedTowards(peer);
         if (digest == peer.Expected)
         {
-            peer.Mismatches = 0;
+            (peer.Mismatches, peer.LastWoken) = (0, null);
         }
         else if (++peer.Mismatches >= (long)_options.MismatchesMax * TimeoutFactor)
         {
             // The digests differ, so a group has woken, or never quiesced, on one of the two brokers. Quiescing takes a
             // round trip, so the first few mismatches are ignored.
             peer.Mismatches = 0;
-            WakeFollowersOf(peer, SleepWakeCause.DigestDiffers);
+            WakeNextFollowersOf(peer);
         }
     }
 
@@ -229,9 +229,25 @@ public sealed class Dormancy
         return _peers[node.Value] = new Peer();
     }
 
-    private void WakeFollowersOf(Peer peer, SleepWakeCause cause)
+    private void WakeFollowersOf(Peer peer, SleepWakeCause cause) => WakeFollowers([.. peer.TiedTo], cause);
+
+    /// <summary>
+    /// Searches for the cause of a mismatch in growing steps. On an overloaded broker the cause is usually a late
+    /// message, and waking every follower would delay the next messages even more.
+    /// </summary>
+    private void WakeNextFollowersOf(Peer peer)
     {
-        RaftGroupId[] groups = [.. peer.TiedTo];
+        var (count, skipped) = peer.LastWoken is var (last, lastCount)
+            ? (2L * lastCount, peer.TiedTo.TakeWhile(group => GroupOrder.Instance.Compare(group, last) <= 0).Count())
+            : (_options.MismatchWakes, 0);
+        var step = (int)Math.Min(count, int.MaxValue);
+        RaftGroupId[] groups = [.. peer.TiedTo.Skip(skipped).Concat(peer.TiedTo.Take(skipped)).Take(step)];
+        peer.LastWoken = groups.Length == 0 ? null : (groups[^1], step);
+        WakeFollowers(groups, SleepWakeCause.DigestDiffers);
+    }
+
+    private void WakeFollowers(RaftGroupId[] groups, SleepWakeCause cause)
+    {
         foreach (var group in groups)
         {
             Forget(group);
@@ -267,6 +283,9 @@ public sealed class Dormancy
         public long LastHeartbeatAt { get; set; }
 
         public int Mismatches { get; set; }
+
+        /// <summary>The last step of the search for the current mismatch; null while the digests match.</summary>
+        public (RaftGroupId Group, int Count)? LastWoken { get; set; }
     }
 
     private sealed class GroupOrder : IComparer<RaftGroupId>

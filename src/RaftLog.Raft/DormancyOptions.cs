@@ -16,6 +16,12 @@ public sealed record DormancyOptions
     /// <summary>The number of consecutive digest mismatches that wakes the affected groups; at least 1.</summary>
     public int MismatchesMax { get; init; } = 3;
 
+    /// <summary>
+    /// The number of followers that a persistent digest mismatch wakes at first; at least 1. Each time the mismatch
+    /// persists again, twice as many of the next followers wake.
+    /// </summary>
+    public int MismatchWakes { get; init; } = int.MaxValue;
+
     /// <summary>Validates the options.</summary>
     /// <exception cref="ArgumentException">A value is out of range; the message gives the limit.</exception>
     public void Validate()
@@ -26,5 +32,7 @@ public sealed record DormancyOptions
             throw new ArgumentException("0 to 1,000,000 ticks.", nameof(JitterTicks));
         if (MismatchesMax < 1)
             throw new ArgumentException("The value must be at least 1.", nameof(MismatchesMax));
+        if (MismatchWakes < 1)
+            throw new ArgumentException("The value must be at least 1.", nameof(MismatchWakes));
     }
 }

@@ -142,6 +142,25 @@ public class LinkTests
     }
 
     [Fact]
+    public async Task An_extended_read_timeout_replaces_the_configured_one()
+    {
+        await using var a = await TestPeer.StartAsync(1, configure: static options =>
+            Quick(options) with
+            {
+                SilenceMax = TimeSpan.FromMilliseconds(500),
+            }
+        );
+        await using var b = await TestPeer.StartAsync(2, configure: Quick);
+        await using var proxy = new FaultProxy(b.Address);
+        a.Transport.ExtendReadTimeout(TimeSpan.FromSeconds(1));
+        a.Introduce(b, proxy.Address);
+        await a.UntilConnectedAsync();
+
+        proxy.Swallow();
+        await a.LoggedAsync(LogLevel.Warning, "no data received for 1000 ms");
+    }
+
+    [Fact]
     public async Task A_restarted_peer_is_known_by_its_new_incarnation()
     {
         await using var a = await TestPeer.StartAsync(1, configure: Quick);

@@ -146,6 +146,26 @@ public class DormancyTests
     }
 
     [Fact]
+    public void A_mismatch_wakes_the_followers_in_doubling_steps_until_the_digests_match()
+    {
+        var dormancy = Following(5, new DormancyOptions { MismatchWakes = 1, MismatchesMax = 1 });
+
+        Assert.Equal([0], WakeAndQuiesce(Digest(4)));
+        Assert.Equal([1, 2], WakeAndQuiesce(Digest(4)));
+        Assert.Equal([3, 4, 0, 1], WakeAndQuiesce(Digest(4)));
+        Assert.Empty(WakeAndQuiesce(Digest(5)));
+        Assert.Equal([0], WakeAndQuiesce(Digest(4)));
+
+        List<int> WakeAndQuiesce(SleepDigest digest)
+        {
+            dormancy.Heard(Leader, First, digest);
+            var woken = dormancy.TakeWakes().Select(static wake => wake.Group.Partition).ToList();
+            woken.ForEach(group => dormancy.FollowerSleeps(Leader, First, Tie(group)));
+            return woken;
+        }
+    }
+
+    [Fact]
     public void A_digest_tells_terms_and_last_indexes_apart()
     {
         var tie = Tie(1);
@@ -238,9 +258,9 @@ public class DormancyTests
         return digest;
     }
 
-    private static Dormancy Following(int groups)
+    private static Dormancy Following(int groups, DormancyOptions? options = null)
     {
-        var dormancy = new Dormancy(new DormancyOptions(), new SeededRandom(1));
+        var dormancy = new Dormancy(options ?? new DormancyOptions(), new SeededRandom(1));
         dormancy.Heard(Leader, First, default);
         for (var group = 0; group < groups; group++)
             Assert.True(dormancy.FollowerSleeps(Leader, First, Tie(group)));

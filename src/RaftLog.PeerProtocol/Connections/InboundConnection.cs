@@ -110,8 +110,8 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     /// </summary>
     internal void Tick()
     {
-        if (_liveness.TickAndCheckTimeout(_context.Options.IdleTicksMax))
-            Close($"read timeout: no data received for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
+        if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax))
+            Close($"read timeout: no data received for {_context.ReadTimeout.TotalMilliseconds:F0} ms");
     }
 
     /// <summary>

@@ -78,6 +78,11 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     /// <summary>The reason for closing; null if the connection is open or was retired.</summary>
     internal string? Reason => _isRetiring ? null : _reason;
 
+    /// <summary>True if the timed ping has had no pong for half a ping interval.</summary>
+    internal bool IsPongOverdue =>
+        Volatile.Read(ref _timedPing) != 0
+        && _context.Options.Time.GetElapsedTime(_timedPingAt) > _context.Options.PingInterval / 2;
+
     /// <summary>Reads frames until the connection closes.</summary>
     internal async Task RunAsync()
     {
@@ -121,9 +126,9 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     /// <summary>Called once per ping interval. Checks the peer's liveness and sends a ping.</summary>
     internal void Tick()
     {
-        if (_liveness.TickAndCheckTimeout(_context.Options.IdleTicksMax))
+        if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax))
         {
-            Close($"read timeout: no data received for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
+            Close($"read timeout: no data received for {_context.ReadTimeout.TotalMilliseconds:F0} ms");
             return;
         }
 
@@ -177,7 +182,9 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     {
         if (Sender.TryTakePong(number))
             return;
-        if (number == Volatile.Read(ref _timedPing))
+
+        // A later ping's pong also ends the wait, because a full queue may have dropped the timed ping.
+        if (Volatile.Read(ref _timedPing) is > 0 and var timed && number >= timed)
         {
             Volatile.Write(ref _counters.RoundTripTicks, _context.Options.Time.GetElapsedTime(_timedPingAt).Ticks);
             Volatile.Write(ref _timedPing, 0);

@@ -8,6 +8,7 @@ namespace RaftLog.PeerProtocol.Connections;
 internal sealed class TransportContext
 {
     private string? _clusterId;
+    private long _readTimeoutTicks;
 
     internal TransportContext(
         PeerTransportOptions options,
@@ -43,6 +44,18 @@ internal sealed class TransportContext
         get => Volatile.Read(ref _clusterId);
         set => Volatile.Write(ref _clusterId, value);
     }
+
+    /// <summary>
+    /// The silence after which a connection is closed; at least <see cref="PeerTransportOptions.SilenceMax"/>.
+    /// </summary>
+    internal TimeSpan ReadTimeout
+    {
+        get => new(Math.Max(Options.SilenceMax.Ticks, Volatile.Read(ref _readTimeoutTicks)));
+        set => Volatile.Write(ref _readTimeoutTicks, value.Ticks);
+    }
+
+    /// <summary><see cref="ReadTimeout"/> in ping intervals.</summary>
+    internal int IdleTicksMax => Math.Max(1, (int)(ReadTimeout / Options.PingInterval));
 
     /// <summary>Test hook, called when a lane connects, disconnects or measures a round trip.</summary>
     internal Action? LanesChanged { get; set; }

@@ -17,25 +17,32 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     private readonly Lock _gate = new();
     private readonly List<RaftReplica> _groups = [];
     private RaftReplica[] _ticked = [];
-    private int _skippedTicks;
+    private (int Next, int Count) _pass;
+    private int _ticksInPass;
+    private volatile int _lastStride;
     private volatile RaftReplica? _metadata;
 
     /// <summary>True if so many groups are awake that idle groups should quiesce without delay.</summary>
     internal bool IsCrowded => Count > options.AwakeGroupsPerTick;
 
+    /// <summary>The number of broker ticks per tick of a group, as of the last pass.</summary>
+    internal int TickStride => Math.Max(_lastStride, StrideMin);
+
     /// <summary>
-    /// The number of broker ticks per tick of a group. Slowing the groups' timers bounds their CPU time. Heartbeats
-    /// stay frequent enough for followers on a broker whose timers run at full speed, unless so many groups are awake
-    /// that their messages would arrive faster than the peers can handle them.
+    /// Slowing the groups' timers saves CPU time. At this stride, heartbeats stay frequent enough for followers on a
+    /// broker whose timers run at full speed.
     /// </summary>
-    internal int TickStride =>
-        Math.Max(
-            Count / options.ReplicasPerTimeout,
-            Math.Min(
-                1 + (Count / options.AwakeGroupsPerTick),
-                Math.Clamp(options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2), 1, TickStrideMax)
-            )
+    private int StrideMin =>
+        Math.Min(
+            1 + (Count / options.AwakeGroupsPerTick),
+            Math.Clamp(options.ElectionTimeoutTicks / (options.HeartbeatTicks + 2), 1, TickStrideMax)
         );
+
+    /// <summary>
+    /// A crowded broker spends at most this long on each tick, and spreads a pass over several ticks. Otherwise the
+    /// groups' messages would arrive faster than the peers can handle them, and no group could quiesce.
+    /// </summary>
+    private TimeSpan TimePerTickMax => options.TickInterval / 5;
 
     internal int Count
     {
@@ -76,26 +83,44 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
         }
     }
 
-    /// <summary>Ticks the replicas if they are due. Called on each broker tick, by one thread at a time.</summary>
-    internal void Tick()
+    /// <summary>
+    /// Continues the current pass over the replicas, or begins the next pass if it is due. Called on each broker tick,
+    /// by one thread at a time.
+    /// </summary>
+    /// <param name="time">Measures the time that the ticks take.</param>
+    /// <param name="isAnyPeerBacklogged">Returns true while a peer is behind with this broker's messages.</param>
+    internal void Tick(TimeProvider time, Func<bool> isAnyPeerBacklogged)
     {
-        if (++_skippedTicks < TickStride)
-        {
-            // Every partition may depend on the controller, so its failover is never slowed.
-            _metadata?.Tick();
+        // Every partition may depend on the controller, so its failover is never slowed.
+        var metadata = _metadata;
+        metadata?.Tick();
+        _ticksInPass++;
+        if (_pass.Next == _pass.Count && _ticksInPass >= StrideMin)
+            (_lastStride, _ticksInPass, _pass) = (_ticksInPass, 0, (0, CopyTo(ref _ticked)));
+
+        // More heartbeats would lengthen the backlog, and would cancel offers to quiesce before their responses arrive.
+        // The pass still advances once per election timeout, so that one peer cannot stop the groups of the others.
+        var mayPause = _pass.Count > options.ReplicasPerTimeout && _ticksInPass % options.ElectionTimeoutTicks != 0;
+        if (mayPause && isAnyPeerBacklogged())
             return;
-        }
-
-        _skippedTicks = 0;
-        var count = CopyTo(ref _ticked);
-        for (var first = 0; first < count; first += TicksPerSendBatch)
+        var began = time.GetTimestamp();
+        while (_pass.Next < _pass.Count)
         {
-            using var batch = SendBatch.Begin();
-            foreach (var replica in _ticked.AsSpan(first, Math.Min(TicksPerSendBatch, count - first)))
-                replica.Tick();
-        }
+            var replicas = _ticked.AsSpan(_pass.Next, Math.Min(TicksPerSendBatch, _pass.Count - _pass.Next));
+            _pass.Next += replicas.Length;
+            using (SendBatch.Begin())
+            {
+                foreach (var replica in replicas)
+                {
+                    if (replica != metadata)
+                        replica.Tick();
+                }
+            }
 
-        Array.Clear(_ticked, 0, count);
+            replicas.Clear();
+            if (_pass.Count > options.AwakeGroupsPerTick && time.GetElapsedTime(began) >= TimePerTickMax)
+                return;
+        }
     }
 
     private void Add(RaftReplica replica)

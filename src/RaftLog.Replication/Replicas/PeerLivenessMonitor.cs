@@ -35,7 +35,12 @@ internal sealed class PeerLivenessMonitor
         _transport = transport;
         _options = options;
         _dormancy = new Dormancy(
-            new DormancyOptions { LapseTicks = options.ElectionTimeoutTicks, JitterTicks = 0 },
+            new DormancyOptions
+            {
+                LapseTicks = options.ElectionTimeoutTicks,
+                JitterTicks = 0,
+                MismatchWakes = options.AwakeGroupsPerTick,
+            },
             random
         );
     }
@@ -76,6 +81,9 @@ internal sealed class PeerLivenessMonitor
     internal bool IsStable(NodeId broker) =>
         IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
 
+    /// <summary>True if a live peer has a backlog of this broker's messages.</summary>
+    internal bool IsAnyPeerBacklogged() => Array.Exists(Volatile.Read(ref _alive), _transport.IsBacklogged);
+
     /// <summary>Sets the brokers to exchange heartbeats with: all other brokers.</summary>
     internal void SetPeers(IEnumerable<NodeId> peers)
     {
@@ -91,7 +99,7 @@ internal sealed class PeerLivenessMonitor
     }
 
     /// <summary>Sends due heartbeats and detects timeouts. Called on each broker tick.</summary>
-    internal void Tick(int awakeReplicas)
+    internal void Tick(int unquiescedReplicas)
     {
         if (!IsWatching)
             return;
@@ -101,7 +109,8 @@ internal sealed class PeerLivenessMonitor
         lock (_gate)
         {
             Volatile.Write(ref _now, _now + 1);
-            _dormancy.TimeoutFactor = 1 + ((awakeReplicas + _dormancy.SleepingCount) / _options.ReplicasPerTimeout);
+            _dormancy.TimeoutFactor =
+                1 + ((unquiescedReplicas + _dormancy.SleepingCount) / _options.ReplicasPerTimeout);
             _dormancy.Tick();
             ExpireDisconnected();
             changed = RefreshAlive(ref lost);
@@ -109,6 +118,8 @@ internal sealed class PeerLivenessMonitor
             GatherHeartbeats();
         }
 
+        var factor = _dormancy.TimeoutFactor;
+        _transport.ExtendReadTimeout(factor > 1 ? factor * _options.ElectionTimeout : TimeSpan.Zero);
         foreach (var (to, digest) in _heartbeats)
             _transport.SendHeartbeat(to, digest);
         Notify(wakes, lost, changed);

@@ -125,6 +125,12 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void FlushLingering() => _transport?.FlushLingering();
 
     /// <inheritdoc/>
+    public bool IsBacklogged(NodeId peer) => _transport?.IsBacklogged(peer) == true;
+
+    /// <inheritdoc/>
+    public void ExtendReadTimeout(TimeSpan timeout) => _transport?.ExtendReadTimeout(timeout);
+
+    /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, SleepDigest digest) => _transport?.SendHeartbeat(to, digest);
 
     /// <inheritdoc/>

@@ -344,6 +344,7 @@ public sealed class QuiescenceTests
         cluster.Run(1000);
 
         Assert.Equal(0, cluster[2].Host!.AwakeCount);
+        Assert.Equal(2 * cluster.Options.ElectionTimeout, cluster[2].ReadTimeout);
         cluster.RunUntil(() => Partitions(4).All(p => cluster.Leader(p) is not null), 1000, "new leaders");
     }
 

@@ -36,6 +36,9 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
 
     internal ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
+    /// <summary>The read timeout that the host last asked its transport for.</summary>
+    internal TimeSpan ReadTimeout { get; private set; }
+
     internal bool IsUp => Host is not null;
 
     /// <summary>
@@ -234,6 +237,8 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
             else
                 Send(group, append, entries);
         }
+
+        public void ExtendReadTimeout(TimeSpan timeout) => node.ReadTimeout = timeout;
 
         public void FlushLingering() => FlushLingering(static _ => true);
 
