@@ -8,18 +8,28 @@ namespace RaftLog.Chaos;
 /// </summary>
 internal static class Polling
 {
+    private const int PausePerCheckTime = 3;
+
     /// <summary>Limits the load that polling puts on the brokers.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     /// <summary>Polls until the condition holds. Returns false after <paramref name="atMost"/>.</summary>
     internal static bool Until(Func<bool> isSo, TimeSpan atMost)
     {
         var clock = Stopwatch.StartNew();
-        while (!isSo())
+        for (var began = TimeSpan.Zero; !isSo(); began = clock.Elapsed)
         {
             if (clock.Elapsed > atMost)
                 return false;
-            Thread.Sleep(PollInterval);
+
+            // An expensive check, such as the metadata of 50,000 partitions, must leave the CPUs to the brokers.
+            var pause = Math.Clamp(
+                PausePerCheckTime * (clock.Elapsed - began).Ticks,
+                PollInterval.Ticks,
+                PauseMax.Ticks
+            );
+            Thread.Sleep(TimeSpan.FromTicks(pause));
         }
 
         return true;

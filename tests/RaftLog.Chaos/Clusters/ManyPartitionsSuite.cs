@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Confluent.Kafka;
 using RaftLog.Chaos.Replicas;
 
 namespace RaftLog.Chaos.Clusters;
@@ -30,7 +29,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         await cluster.StartAllAsync();
         Console.WriteLine($"  fdatasync of 4 KiB before: {Quantiles.Of(DiskControl.Measure(cluster.Work))}");
         using var view = new ClusterView(cluster.Bootstrap, requestMsMax: (int)WaitMax.TotalMilliseconds);
-        using var producer = Producer(cluster.Bootstrap);
+        await using var producer = new EveryPartitionProducer(cluster.Bootstrap, Topic, partitions, WaitMax);
 
         var clock = Stopwatch.StartNew();
         var count = Math.Min(partitions, PartitionsPerRequestMax);
@@ -43,7 +42,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         }
 
         var created = clock.Elapsed;
-        await ProduceToAllAsync(producer);
+        await producer.ProduceAsync();
         Judge("created and led", clock.Elapsed, 4, Text($"created in {created.TotalSeconds:F2} s"));
         if (!view.WaitUntilWhole(Topic, 3, WaitMax))
             throw new TimeoutException($"Not whole: {view.Describe(Topic)}");
@@ -76,7 +75,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         );
     }
 
-    private async Task LoseOneAsync(ChaosCluster cluster, ClusterView view, IProducer<Null, string> producer)
+    private async Task LoseOneAsync(ChaosCluster cluster, ClusterView view, EveryPartitionProducer producer)
     {
         var victim =
             (view.Leaders(Topic) ?? throw new InvalidOperationException("No metadata."))
@@ -87,7 +86,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         var led = view.Leaders(Topic)!.Count(l => l.Value == victim + 1); // a metadata request just succeeded
         var clock = Stopwatch.StartNew();
         cluster.Kill(victim);
-        await ProduceToAllAsync(producer);
+        await producer.ProduceAsync();
         Judge("led again after kill -9 of one broker", clock.Elapsed, 4, $"it led {led}");
 
         clock.Restart();
@@ -117,33 +116,6 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
             time.TotalSeconds <= seconds * slack,
             Text($"{time.TotalSeconds:F2} s, {detail}")
         );
-
-    private async Task ProduceToAllAsync(IProducer<Null, string> producer) =>
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, partitions)
-                .Select(p =>
-                    producer.ProduceAsync(
-                        new TopicPartition(Topic, p),
-                        new Message<Null, string> { Value = Text($"{p}") }
-                    )
-                )
-        );
-
-    private static IProducer<Null, string> Producer(string bootstrap) => new ProducerBuilder<Null, string>(
-            new ProducerConfig
-            {
-                BootstrapServers = bootstrap,
-                Acks = Acks.All,
-                LingerMs = 0,
-                ReconnectBackoffMs = 10,
-                ReconnectBackoffMaxMs = 100,
-                RetryBackoffMs = 20,
-                RetryBackoffMaxMs = 100,
-                TopicMetadataRefreshFastIntervalMs = 100,
-                MessageTimeoutMs = (int)WaitMax.TotalMilliseconds,
-            }
-        ).SetLogHandler((_, _) => { }).Build();
 
     private static double CpuSeconds(int process)
     {
