@@ -120,6 +120,12 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
                 workload,
                 round
             ),
+            _ when workload.Driver == Driver.FailoverRead => await FailoverReadRun.RunAsync(
+                await GetOrStartAsync(spec),
+                spec,
+                workload,
+                round
+            ),
             _ => await LoadRun.RunAsync(await GetOrStartAsync(spec), spec, workload, round, paths.Work, profiles),
         };
     }

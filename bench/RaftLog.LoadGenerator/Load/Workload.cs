@@ -20,6 +20,9 @@ internal enum Driver
     /// <summary>Like <see cref="OpenLoop"/>, with batching, while one broker is killed.</summary>
     Failover,
 
+    /// <summary>Reads existing records once, after one broker has been killed.</summary>
+    FailoverRead,
+
     /// <summary>Prebuilt batches over plain sockets, at maximum throughput.</summary>
     Raw,
 
@@ -109,6 +112,7 @@ internal sealed record Workload
                 Driver.RateSearch =>
                     $"{size} unbatched, {partitions}, {producers}, highest rate with p99 under {RateSearch.P99MsMax} ms",
                 Driver.Failover => $"{size} at {RatePerSecond}/s, {partitions}, end to end, kill -9 of one broker",
+                Driver.FailoverRead => $"{size}, {partitions}, read once after kill -9 of one broker, raw",
                 Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}",
                 Driver.OneInFlight => $"{size}, one in flight, raw",
                 Driver.Transactions =>
