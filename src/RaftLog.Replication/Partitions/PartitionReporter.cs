@@ -81,7 +81,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
             return;
         _isDue = false;
         _hasUnhealthyWitness = FindsUnhealthyWitness();
-        var inSync = ListInSync();
+        var inSync = _report is { } before && IsStillInSync(before.InSync) ? before.InSync : ListInSync();
         Volatile.Write(ref _inSyncCount, inSync.Length);
         if (
             _report is { } last
@@ -128,6 +128,19 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         }
 
         return count;
+    }
+
+    /// <summary>Compares the ISR with an earlier one without allocating, because every tick does this.</summary>
+    private bool IsStillInSync(ImmutableArray<NodeId> earlier)
+    {
+        var count = 0;
+        foreach (ref readonly var peer in replica.Members.CopyProgress())
+        {
+            if (replica.Members.IsInSync(peer) && (count == earlier.Length || earlier[count++] != peer.Member.Node))
+                return false;
+        }
+
+        return count == earlier.Length;
     }
 
     private ImmutableArray<NodeId> ListInSync()

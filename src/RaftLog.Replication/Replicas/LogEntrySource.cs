@@ -11,6 +11,10 @@ namespace RaftLog.Replication.Replicas;
 /// <param name="onCorruption">Receives any corruption found. Called on any thread.</param>
 internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onCorruption) : IEntrySource
 {
+    /// <summary>Every append to a follower reads from memory, so each thread reuses one lease.</summary>
+    [ThreadStatic]
+    private static EntryLease? LeaseOfThread;
+
     private int _leaderTerm = Term.None.Value;
 
     /// <summary>
@@ -25,7 +29,7 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
 
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
-        using var lease = new EntryLease();
+        using var lease = LeaseOfThread ??= new EntryLease();
         if (log.TryReadTailEntries(from, last, bytesMax, lease) != LogReadStatus.Hit)
             return false;
         ShareEntries(lease, entries);

@@ -148,8 +148,12 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     internal void AuditOnResponse(RequestContext context, IWireMessage request)
     {
         if (AuditedChanges.IsAudited(request))
-            context.Completed = response => OnResponse(context, request, response);
+            context.Completed = CallbackFor(context, request);
     }
+
+    // A separate method, so that requests that are not audited allocate no closure.
+    private Action<IWireMessage?> CallbackFor(RequestContext context, IWireMessage request) =>
+        response => OnResponse(context, request, response);
 
     private void OnResponse(RequestContext context, IWireMessage request, IWireMessage? response)
     {

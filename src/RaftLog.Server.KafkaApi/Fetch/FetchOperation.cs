@@ -318,7 +318,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             _dependencies.Metrics,
             _context.Client.Listener,
             _context.Version,
-            _onlyStable
+            _onlyStable,
+            expectedRows: _plan.IsIncremental ? 0 : _plan.Listed.Count
         );
         long bytes = 0,
             retainedBytes = 0;

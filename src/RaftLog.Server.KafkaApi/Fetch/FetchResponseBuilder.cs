@@ -13,12 +13,14 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// <param name="listener">The listener the request came in on.</param>
 /// <param name="version">The request version.</param>
 /// <param name="onlyStable">True for read_committed.</param>
+/// <param name="expectedRows">The number of partitions that the response will list, if known; otherwise 0.</param>
 internal sealed class FetchResponseBuilder(
     Leadership leadership,
     IRequestMetrics metrics,
     string listener,
     short version,
-    bool onlyStable
+    bool onlyStable,
+    int expectedRows
 )
 {
     private const short LeaderHintsFromVersion = 16;
@@ -194,6 +196,10 @@ internal sealed class FetchResponseBuilder(
         if (_topic is not null && _topic.TopicId == query.TopicId && _topic.Topic == query.TopicName)
             return _topic;
         _topic = new FetchResponse.FetchableTopicResponse { Topic = query.TopicName, TopicId = query.TopicId };
+
+        // Most consumers read one topic.
+        if (Response.Responses.Count == 0)
+            _topic.Partitions.Capacity = expectedRows;
         Response.Responses.Add(_topic);
         return _topic;
     }

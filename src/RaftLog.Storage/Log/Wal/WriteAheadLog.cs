@@ -162,10 +162,10 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     {
         lock (_gate)
         {
-            if (
-                _file is not { } file
-                || frame.Length + segments.Sum(static segment => segment.RevocationBytes) > FreeBytes
-            )
+            long bytes = frame.Length;
+            foreach (var segment in segments)
+                bytes += segment.RevocationBytes;
+            if (_file is not { } file || bytes > FreeBytes)
                 return false;
 
             // Track the segments first, because even a frame whose fsync fails may reach the disk.

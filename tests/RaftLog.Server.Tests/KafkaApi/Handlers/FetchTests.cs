@@ -323,7 +323,8 @@ public sealed class FetchTests
             broker.Handlers.Metrics,
             TestClusterMetadata.Listener,
             11,
-            onlyStable: false
+            onlyStable: false,
+            expectedRows: 1
         );
         response.Add(target);
         var row = response.Response.Only();
