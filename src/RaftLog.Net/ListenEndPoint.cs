@@ -40,6 +40,9 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     /// <summary>The bound on accepted connections; null for none. Set before the server starts.</summary>
     public ConnectionSlots? Slots { get; set; }
 
+    /// <summary>True to accept <see cref="OnDemandConnection"/>s. Set before the server starts.</summary>
+    public bool ReadsOnDemand { get; set; }
+
     /// <summary>True for <see cref="Localhost"/>.</summary>
     public bool IsLocalhost => _addresses.Length > 1;
 

@@ -14,8 +14,12 @@ namespace RaftLog.Net;
 /// </summary>
 /// <param name="options">Creates the transport options that the host has configured.</param>
 /// <param name="loggers">The logger factory for connections.</param>
-public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions> options, ILoggerFactory loggers)
-    : IConnectionListenerFactory
+/// <param name="blocks">The memory of connections that read on demand.</param>
+public sealed class SocketListenerFactory(
+    IOptionsFactory<SocketTransportOptions> options,
+    ILoggerFactory loggers,
+    SocketBlockPool? blocks = null
+) : IConnectionListenerFactory
 {
     /// <summary>The number of connections per listener that hold a block while idle: 16 MiB in total.</summary>
     public const int EagerMax = 256;
@@ -29,9 +33,16 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         if (endpoint is not ListenEndPoint own)
             return await ListenAsync(endpoint, null, null, cancellationToken);
         var listeners = new List<IConnectionListener>();
-        // LocalEndPoint is not null: Take returns only bound sockets.
         foreach (var socket in own.Take())
-            listeners.Add(await ListenAsync(socket.LocalEndPoint!, socket, own.Slots, cancellationToken));
+        {
+            // LocalEndPoint is not null: Take returns only bound sockets.
+            listeners.Add(
+                own.ReadsOnDemand
+                    ? new OnDemandListener(socket, blocks ?? new SocketBlockPool(), own.Slots)
+                    : await ListenAsync(socket.LocalEndPoint!, socket, own.Slots, cancellationToken)
+            );
+        }
+
         return listeners.Count == 1 ? listeners[0] : new JoinedListener(listeners);
     }
 

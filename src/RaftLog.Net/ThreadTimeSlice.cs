@@ -13,7 +13,7 @@ public sealed class ThreadTimeSlice
     private const long BytesMin = 64 << 10;
 
     /// <summary>
-    /// The delay that lets the pipe's receive loop drain the socket or fill the pipe, and so release its thread.
+    /// The delay that lets Kestrel's receive loop drain the socket or fill the pipe, and so release its thread.
     /// </summary>
     private static readonly TimeSpan YieldDelay = TimeSpan.FromMilliseconds(1);
 
@@ -26,6 +26,10 @@ public sealed class ThreadTimeSlice
 
     private long _since;
     private long _bytes;
+    private bool _isRunning;
+
+    /// <summary>Starts a new slice, because the connection is about to release its thread and wait for data.</summary>
+    public void Restart() => _isRunning = false;
 
     /// <summary>
     /// Records processed bytes, and yields if this thread has served no other connection for 50 ms (2 ms on a
@@ -35,9 +39,9 @@ public sealed class ThreadTimeSlice
     /// <param name="bytes">The number of bytes processed; at least 0.</param>
     public ValueTask YieldIfDueAsync(long bytes)
     {
-        if (_last != this)
+        if (_last != this || !_isRunning)
         {
-            (_last, _since, _bytes) = (this, Stopwatch.GetTimestamp(), bytes);
+            (_last, _isRunning, _since, _bytes) = (this, true, Stopwatch.GetTimestamp(), bytes);
             return default;
         }
 

@@ -106,7 +106,9 @@ internal sealed class LayerReplica : IAsyncDisposable
         builder
             .WebHost.UseSocketTransport()
             .ConfigureKestrel(kestrel =>
-                kestrel.Listen(IPAddress.Loopback, port, listen => listen.Run(connection => serve!(connection)))
+                kestrel.Listen(new ListenEndPoint(IPAddress.Loopback, port) { ReadsOnDemand = true }, listen =>
+                    listen.Run(connection => serve!(connection))
+                )
             );
         var replica = new LayerReplica(node, root, builder.Build(), handler =>
         {

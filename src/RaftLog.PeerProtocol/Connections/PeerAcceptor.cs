@@ -82,8 +82,9 @@ internal sealed class PeerAcceptor(
                 Interlocked.Decrement(ref _pending);
             }
 
+            var source = secured ?? (transport as OnDemandConnection)?.Stream;
             if (result is not null)
-                await ServeAsync(transport, result, input, output, liveness);
+                await ServeAsync(transport, result, new PeerInput(input, source), output, liveness);
             else
                 await transport.Transport.Output.CompleteAsync();
         }
@@ -182,7 +183,7 @@ internal sealed class PeerAcceptor(
     private async Task ServeAsync(
         ConnectionContext transport,
         HandshakeResult result,
-        PipeReader input,
+        PeerInput input,
         IPeerOutput output,
         Liveness liveness
     )

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Writes to a Kestrel connection's pipe. The flush waits while the peer is not reading.</summary>
+/// <summary>Writes to an accepted connection's pipe. The flush waits while the peer is not reading.</summary>
 /// <param name="pipe">The connection's output.</param>
 /// <param name="liveness">Notified when a large write completes.</param>
 internal sealed class PipeOutput(PipeWriter pipe, Liveness liveness) : IPeerOutput

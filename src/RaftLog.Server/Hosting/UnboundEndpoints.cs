@@ -89,6 +89,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             logger
         );
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
+        _peerAddress?.EndPoint.ReadsOnDemand = true;
         _sasl = [.. options.Listeners.Select((listener, i) => SaslListenerSettings.Of(listener, i, time, logger))];
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));

@@ -19,8 +19,8 @@ public class FrameReceiverTests
                 (frames, arrivals) =>
                 {
                     var pool = new PayloadPool();
-                    var sent = frames.SelectMany(static frame => frame).Select(Content).ToList();
-                    var stream = frames.SelectMany(frame => Append(pool, frame)).ToArray();
+                    var sent = frames.SelectMany(static frame => frame).Select(Frames.Content).ToList();
+                    var stream = frames.SelectMany(frame => Frames.OfEntries(pool, frame)).ToArray();
                     var sink = new RecordingSink();
 
                     Assert.Equal(
@@ -46,7 +46,7 @@ public class FrameReceiverTests
     public void A_large_frame_that_was_corrupt_is_rejected_and_leaves_nothing_behind()
     {
         var pool = new PayloadPool();
-        var stream = Append(pool, [200_000]);
+        var stream = Frames.OfEntries(pool, [200_000]);
         stream[^1000] ^= 1;
         var sink = new RecordingSink();
         var receiver = new FrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, BodyBytesMax, pool);
@@ -74,30 +74,5 @@ public class FrameReceiverTests
 
         Assert.False(receiver.IsWithinFrame);
         return taken;
-    }
-
-    private static byte[] Append(PayloadPool pool, int[] payloadBytes)
-    {
-        var entries = payloadBytes.Select(
-            (length, i) =>
-                new LogEntry
-                {
-                    Kind = EntryKind.Data,
-                    Index = new LogIndex(i + 1),
-                    Term = new Term(1),
-                    BaseOffset = new Offset(i),
-                    IndexSpan = 1,
-                    Payload = pool.Copy(Content(length)),
-                }
-        );
-        return Frames.OfAppend(Frames.Group, Frames.Message(RaftMessageKind.AppendEntries, term: 1), [.. entries]);
-    }
-
-    private static byte[] Content(int length)
-    {
-        var content = new byte[length];
-        for (var i = 0; i < length; i++)
-            content[i] = (byte)((i * 31) + (i >> 8) + length);
-        return content;
     }
 }

@@ -55,6 +55,32 @@ internal static class Frames
             buffer.Count++;
         });
 
+    /// <summary>An AppendEntries frame with one entry of each length; see <see cref="Content"/>.</summary>
+    internal static byte[] OfEntries(PayloadPool pool, int[] payloadBytes)
+    {
+        var entries = payloadBytes.Select(
+            (length, i) =>
+                new LogEntry
+                {
+                    Kind = EntryKind.Data,
+                    Index = new LogIndex(i + 1),
+                    Term = new Term(1),
+                    BaseOffset = new Offset(i),
+                    IndexSpan = 1,
+                    Payload = pool.Copy(Content(length)),
+                }
+        );
+        return OfAppend(Group, Message(RaftMessageKind.AppendEntries, term: 1), [.. entries]);
+    }
+
+    internal static byte[] Content(int length)
+    {
+        var content = new byte[length];
+        for (var i = 0; i < length; i++)
+            content[i] = (byte)((i * 31) + (i >> 8) + length);
+        return content;
+    }
+
     /// <summary>Wraps a body in a frame with valid checksums.</summary>
     internal static byte[] Wrap(FrameType type, ReadOnlySpan<byte> body, FrameFlags flags = FrameFlags.None)
     {

@@ -31,7 +31,9 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         builder
             .WebHost.UseSocketTransport()
             .ConfigureKestrel(kestrel =>
-                kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Run(handler.OnConnectedAsync))
+                kestrel.Listen(new ListenEndPoint(IPAddress.Loopback, 0) { ReadsOnDemand = true }, listen =>
+                    listen.Run(handler.OnConnectedAsync)
+                )
             );
         _server = builder.Build();
     }
