@@ -51,6 +51,9 @@ internal sealed class ChaosCluster : IDisposable
     /// </summary>
     internal int Seeds { get; init; }
 
+    /// <summary>True if the brokers connect to each other directly, so that the mesh has no effect.</summary>
+    internal bool BypassesMesh { get; init; }
+
     /// <summary>Additional per-broker settings.</summary>
     internal Func<int, IEnumerable<string>> OwnSettings { get; set; } = static _ => [];
 
@@ -199,9 +202,10 @@ internal sealed class ChaosCluster : IDisposable
         ];
         if (Count == 1)
             return own.Concat(_settings);
+        var ports = BypassesMesh ? _peerPorts : _fronts;
         var seeds = string.Join(
             ',',
-            _fronts.Take(Seeds).Select((p, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}@127.0.0.1:{p}"))
+            ports.Take(Seeds).Select((p, i) => string.Create(CultureInfo.InvariantCulture, $"{i + 1}@127.0.0.1:{p}"))
         );
         return
         [
@@ -214,7 +218,7 @@ internal sealed class ChaosCluster : IDisposable
                 [
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"cluster.listener.advertised=127.0.0.1:{_fronts[broker]}"
+                        $"cluster.listener.advertised=127.0.0.1:{ports[broker]}"
                     ),
                 ],
             .. _settings,

@@ -8,9 +8,9 @@ internal sealed class EveryPartitionProducer : IAsyncDisposable
 {
     /// <summary>
     /// librdkafka sends one request per partition, and its cost per request grows with the number of partitions. With
-    /// more partitions it would be the bottleneck, so the .NET client takes over.
+    /// 10,000 partitions it needs as much CPU time as the brokers, so the .NET client takes over.
     /// </summary>
-    private const int LibrdkafkaPartitionsMax = 10_000;
+    private const int LibrdkafkaPartitionsMax = 1000;
 
     private readonly int _partitions;
     private readonly Func<int, Task> _produce;

@@ -25,7 +25,8 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
 
     internal async Task RunAsync()
     {
-        using var cluster = new ChaosCluster(broker, 3, "logging.level=info");
+        // For each connection attempt, the mesh would scan the brokers' thousands of file descriptors.
+        using var cluster = new ChaosCluster(broker, 3, "logging.level=info") { BypassesMesh = true };
         await cluster.StartAllAsync();
         Console.WriteLine($"  fdatasync of 4 KiB before: {Quantiles.Of(DiskControl.Measure(cluster.Work))}");
         using var view = new ClusterView(cluster.Bootstrap, requestMsMax: (int)WaitMax.TotalMilliseconds);
