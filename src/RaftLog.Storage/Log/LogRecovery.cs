@@ -43,6 +43,9 @@ internal sealed class LogRecovery(
     private bool _hasDiscardedTail;
     private long _bytesTruncated;
 
+    /// <summary>The folder's files once resets and swaps are complete. Later steps may have deleted some.</summary>
+    private IReadOnlyList<string> _names = [];
+
     /// <summary>
     /// True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.
     /// </summary>
@@ -82,6 +85,7 @@ internal sealed class LogRecovery(
         try
         {
             files.RevokeWalRecords();
+            _names = Disk.ListFiles(files.Directory);
             if (
                 FinishReset()
                 && ListSegments()
@@ -165,7 +169,7 @@ internal sealed class LogRecovery(
     /// <summary>Completes an interrupted reset, regardless of the other files in the folder.</summary>
     private bool FinishReset()
     {
-        foreach (var name in Disk.ListFiles(files.Directory))
+        foreach (var name in _names)
         {
             if (!SegmentNames.TryParse(name, SegmentNames.ResetSuffix, out var first))
                 continue;
@@ -173,6 +177,7 @@ internal sealed class LogRecovery(
             if (ReadSnapshot(path, first, out var problem) is not { } snapshot)
                 return FailCorrupt(CorruptionKind.BadSnapshot, path, 0, first, problem);
             LogReset.Finish(files, group, snapshot, createdTimeMs: 0);
+            _names = Disk.ListFiles(files.Directory);
             break;
         }
 
@@ -184,9 +189,14 @@ internal sealed class LogRecovery(
     /// </summary>
     private bool ListSegments()
     {
-        _corruption = SegmentSwap.Recover(files, group);
+        if (_names.Any(static name => name.EndsWith(SegmentNames.SwapSuffix, StringComparison.Ordinal)))
+        {
+            _corruption = SegmentSwap.Recover(files, group);
+            _names = Disk.ListFiles(files.Directory);
+        }
+
         var sideFiles = new List<string>();
-        foreach (var name in Disk.ListFiles(files.Directory))
+        foreach (var name in _names)
         {
             if (SegmentNames.TryParse(name, SegmentNames.LogSuffix, out var first))
                 _segments.Add(NewSegment(first));
@@ -558,22 +568,7 @@ internal sealed class LogRecovery(
     /// <summary>Deletes temporary and orphaned files left by a crash.</summary>
     private void DeleteOrphanFiles()
     {
-        var deleted = false;
-        foreach (var name in Disk.ListFiles(files.Directory))
-        {
-            var stem =
-                SegmentNames.TryParse(name, SegmentNames.SnapshotSuffix, out var first)
-                || SegmentNames.TryParse(name, SegmentNames.IndexSuffix, out first)
-                || SegmentNames.TryParse(name, SegmentNames.TimeIndexSuffix, out first)
-                || SegmentNames.TryParse(name, SegmentNames.LogSuffix + FailedSync.Suffix, out first);
-            var isStray = stem
-                ? !_segments.Exists(segment => segment.FirstIndex == first)
-                : name.EndsWith(SegmentNames.TemporarySuffix, StringComparison.Ordinal);
-            if (!isStray)
-                continue;
-            Disk.DeleteFile($"{files.Directory}/{name}");
-            deleted = true;
-        }
+        var deleted = OrphanFiles.Delete(files, _names, _segments);
 
         // The process may have crashed between creating a file and syncing the folder. The checkpoint proves that its
         // segment's name is durable, so after a clean shutdown thousands of logs open without an fsync.
