@@ -13,7 +13,7 @@ namespace RaftLog.Storage.Log;
 /// changes). Owned by the writer; state for readers is published under the log's lock.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "SegmentFiles owns the active file; this only writes to it.")]
-internal sealed class SegmentStore(
+internal sealed partial class SegmentStore(
     LogState state,
     SegmentFiles files,
     RaftGroupId group,
@@ -30,9 +30,6 @@ internal sealed class SegmentStore(
     private readonly PayloadPool _pool = services.Pool;
     private SegmentContent? _content;
     private SharedFile? _file;
-
-    /// <summary>The start of the deleted segment that followed the active segment.</summary>
-    private SparseRow _afterActive;
 
     /// <summary>The new segment of an unfinished roll.</summary>
     private Segment? _unfinished;
@@ -191,7 +188,13 @@ internal sealed class SegmentStore(
 
     /// <summary>Captures the state that a background fsync starting now will cover.</summary>
     public SyncPoint TakeSyncPoint(long unsyncedBytes, bool writesIndex) =>
-        new(File, Active, CurrentCheckpoint(), unsyncedBytes, writesIndex ? Encode(Active, Content) : null);
+        new(
+            File,
+            Active,
+            CurrentCheckpoint(),
+            unsyncedBytes,
+            writesIndex ? SegmentIndexFiles.Encode(Active, Content) : null
+        );
 
     /// <summary>Runs a background fsync. Only appends may change the files meanwhile.</summary>
     /// <exception cref="StorageFailedException">The fsync failed, which is always permanent.</exception>
@@ -200,7 +203,7 @@ internal sealed class SegmentStore(
         SyncFile(point.File.File, files.LogPath(point.Segment));
         state.PageCache.Synced(point.File, point.Checkpoint.Position, point.Bytes);
         if (point.Index is { } index)
-            TryWriteIndex(point.Segment, index, durably: true);
+            files.TryWriteIndex(point.Segment, index, durably: true);
     }
 
     /// <summary>Publishes how far the log is durable, for the node's checkpoint.</summary>
@@ -222,7 +225,7 @@ internal sealed class SegmentStore(
     public void Roll(RollOperation roll)
     {
         var sealing = Active;
-        TryWriteIndex(sealing, Encode(sealing, Content), durably: sealing.HasLostHeader);
+        files.TryWriteIndex(sealing, SegmentIndexFiles.Encode(sealing, Content), durably: sealing.HasLostHeader);
         _unfinished = roll.Next;
         if (roll.Snapshot is { } snapshot)
             WholeFile.Replace(
@@ -255,93 +258,6 @@ internal sealed class SegmentStore(
             sealing.Index = null;
             sealing.CopyTimestamps(content);
             sealing.LogicalBytes = content.Bytes;
-        }
-
-        RecordSynced();
-    }
-
-    /// <summary>
-    /// Durably removes the entries at and after an index, before any replacement entries are written.
-    /// </summary>
-    public void Truncate(TruncateOperation truncate)
-    {
-        InvalidateCheckpoint(truncate.From - 1);
-        while (Active.FirstIndex > truncate.From)
-            DeleteLastSegment();
-        var active = Active;
-        Invariant.Check(active == truncate.Active);
-        if (_file is null)
-            Reopen(active, truncate);
-        var content = new TruncationScan(files, _pool, options.Current).Of(
-            active,
-            File.File,
-            Content,
-            truncate.From,
-            truncate.EndOffset
-        );
-        if (content.EndOffset != truncate.EndOffset || content.LastIndex >= truncate.From)
-        {
-            throw new LogCorruptException(
-                new LogCorruption(
-                    CorruptionKind.BadEntry,
-                    files.LogPath(active),
-                    content.Bytes,
-                    truncate.From,
-                    $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"
-                )
-            );
-        }
-
-        var firstTimestampMs = SegmentScan.FirstTimestamp(File.File, active, content.Bytes);
-
-        // Publish the new length before truncating. A reader would otherwise mistake the shorter file for corruption.
-        lock (state.Gate)
-        {
-            (active.Index, active.WrittenBytes) = (content.Index, content.Bytes);
-            state.Rewrites++;
-        }
-
-        if (content.MayHaveHole || active.HasLostHeader)
-            PersistIndexForHole(active, content);
-        else
-            DeleteIndexDurably(active);
-        File.File.SetLength(content.Bytes);
-        active.FileBytes = content.Bytes;
-        SyncFile(File.File, files.LogPath(active));
-        lock (state.Gate)
-        {
-            _content = content;
-            state.Rebuilt.RemoveAll(rebuilt => rebuilt.Segment == active);
-            active.FirstTimestampMs = firstTimestampMs;
-            AddPending(active, content);
-            WrittenIndex = SyncedIndex = content.LastIndex;
-        }
-
-        RecordSynced();
-    }
-
-    /// <summary>Discards every segment and restarts the log after a snapshot.</summary>
-    public void Reset(ResetOperation reset)
-    {
-        InvalidateCheckpoint(LogIndex.Zero);
-        files.SetActive(null);
-        (_file, _content) = (null, null);
-        foreach (var segment in _created)
-            files.Forget(segment);
-        _created.Clear();
-        var createdTimeMs = reset.Next.CreatedTimeMs;
-        files.CreateDirectory();
-        var path = files.PathOf(reset.Next.FirstIndex, SegmentNames.ResetSuffix);
-        WholeFile.Replace(Disk, path, reset.Snapshot.Encode(group), sync: true);
-        Disk.SyncDirectory(files.Directory);
-        LogReset.Finish(files, group, reset.Snapshot, createdTimeMs);
-        reset.Next.HasSnapshot = reset.Snapshot.LastIndex > LogIndex.Zero;
-        Open(reset.Next, LogReset.HeaderOf(group, reset.Snapshot, createdTimeMs).ChainSeed);
-        lock (state.Gate)
-        {
-            WrittenIndex = SyncedIndex = reset.Snapshot.LastIndex;
-            if (state.Segments[0] == reset.Next)
-                state.DiskEnd = reset.Next.FirstIndex;
         }
 
         RecordSynced();
@@ -388,7 +304,7 @@ internal sealed class SegmentStore(
         SegmentSwap.Execute(files, segment.FirstIndex, content.LastIndex + 1);
         _swapped = null;
         files.SetSwapping(null);
-        if (!TryWriteIndex(segment, Encode(segment, content), durably: false))
+        if (!files.TryWriteIndex(segment, SegmentIndexFiles.Encode(segment, content), durably: false))
             return;
         lock (state.Gate)
             segment.Index = null;
@@ -446,7 +362,7 @@ internal sealed class SegmentStore(
     public void WriteActiveIndex()
     {
         Invariant.Check(SyncedIndex == WrittenIndex);
-        TryWriteIndex(Active, Encode(Active, Content), durably: true);
+        files.TryWriteIndex(Active, SegmentIndexFiles.Encode(Active, Content), durably: true);
     }
 
     /// <summary>Writes the indexes that readers have rebuilt.</summary>
@@ -466,7 +382,7 @@ internal sealed class SegmentStore(
             if (
                 !_created.Contains(segment)
                 || segment == Active
-                || !TryWriteIndex(segment, Encode(segment, content), durably: true)
+                || !files.TryWriteIndex(segment, SegmentIndexFiles.Encode(segment, content), durably: true)
             )
                 continue;
             lock (state.Gate)
@@ -490,8 +406,7 @@ internal sealed class SegmentStore(
             return false;
 
         // A direct write only completes its last block: it takes long enough to pay for a new length.
-        var isDirect =
-            state.PageCache.Evicts(encoder.Bytes) && options.Current.SyncMode == SyncMode.Durable && !Pacer.IsSliced;
+        var isDirect = BypassesPageCache(encoder.Bytes);
         var growth = isDirect
             ? IDiskFile.BlockBytes
             : (long)Math.Clamp(BitOperations.RoundUpToPowerOf2((ulong)end) / 2, GrowthBytesMin, GrowthBytesMax);
@@ -511,6 +426,10 @@ internal sealed class SegmentStore(
             return false;
         }
     }
+
+    /// <summary>True if a write of this size is fsynced at once, and would then be evicted (ADR 0038).</summary>
+    private bool BypassesPageCache(long bytes) =>
+        state.PageCache.Evicts(bytes) && options.Current.SyncMode == SyncMode.Durable && !Pacer.IsSliced;
 
     private void WriteEntries(EntryEncoder encoder, long position) =>
         Pacer.Write(File.File, encoder.Pieces, position, encoder.Bytes);
@@ -544,45 +463,6 @@ internal sealed class SegmentStore(
         );
     }
 
-    /// <summary>
-    /// Invalidates the node's checkpoint, so that recovery after a crash does not expect the entries that are about to
-    /// be dropped.
-    /// </summary>
-    private void InvalidateCheckpoint(LogIndex newLastIndex)
-    {
-        lock (state.Gate)
-            state.Synced = null;
-        services.Checkpoint?.Forget(group, newLastIndex);
-    }
-
-    private static EncodedIndex Encode(Segment segment, SegmentContent content) =>
-        new(
-            TimeIndexFile.Encode(segment.FirstIndex, segment.ChainSeed, content.Index.TimeRows),
-            content.ToIndexFile(segment).Encode()
-        );
-
-    private bool TryWriteIndex(Segment segment, EncodedIndex index, bool durably)
-    {
-        try
-        {
-            WriteIndex(segment, index, durably);
-            return true;
-        }
-        catch (DiskException exception) when (exception.Failure is DiskFailure.Full or DiskFailure.Resources)
-        {
-            return false;
-        }
-    }
-
-    private void WriteIndex(Segment segment, EncodedIndex index, bool durably)
-    {
-        segment.HasIndexFile = true;
-        WholeFile.Replace(Disk, files.PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix), index.Time, durably);
-        WholeFile.Replace(Disk, files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix), index.Offset, durably);
-        if (durably)
-            Disk.SyncDirectory(files.Directory);
-    }
-
     private void Create(Segment segment, SegmentHeader header)
     {
         var path = files.LogPath(segment);
@@ -614,97 +494,5 @@ internal sealed class SegmentStore(
         _file = file;
         _created.Add(segment);
         files.SetActive(file);
-    }
-
-    private void Reopen(Segment segment, TruncateOperation truncate)
-    {
-        _file = new SharedFile(segment, Disk.Open(files.LogPath(segment), DiskOpenMode.ReadWrite));
-        files.SetActive(_file);
-        EpochTable terms;
-        lock (state.Gate)
-            terms = state.Epochs.TruncatedFrom(truncate.From);
-        _content =
-            SegmentScan.LoadIndexFiles(files, segment) is { } hints && hints.Bytes == segment.WrittenBytes
-                ? hints
-                : SegmentScan.LoadWhole(
-                    files,
-                    _pool,
-                    options.Current,
-                    segment,
-                    _file.File,
-                    _afterActive with
-                    {
-                        Position = segment.WrittenBytes,
-                    },
-                    terms
-                );
-    }
-
-    /// <summary>
-    /// Deletes the last segment durably before the previous segment is modified, so that a crash leaves a prefix of the
-    /// segments.
-    /// </summary>
-    private void DeleteLastSegment()
-    {
-        SidecarFile.Progress.Delete(files);
-        var last = Active;
-        _afterActive = last.Start;
-        files.Forget(last);
-        files.SetActive(null);
-        (_file, _content) = (null, null);
-        Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.LogSuffix));
-        DeleteIndexFiles(last);
-        Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.SnapshotSuffix));
-        Disk.SyncDirectory(files.Directory);
-        _created.RemoveAt(_created.Count - 1);
-    }
-
-    /// <summary>
-    /// Durably deletes the index files before a truncation, because they claim that the covered bytes were synced.
-    /// </summary>
-    private void DeleteIndexDurably(Segment segment)
-    {
-        if (!segment.HasIndexFile)
-            return;
-        DeleteIndexFiles(segment);
-        Disk.SyncDirectory(files.Directory);
-        segment.HasIndexFile = false;
-    }
-
-    private void DeleteIndexFiles(Segment segment)
-    {
-        Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix));
-        Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix));
-    }
-
-    /// <summary>
-    /// Writes an index of the retained part, which may have corrupt ranges. The truncation removes the later entries
-    /// that prove those ranges were synced. Without the index as proof, recovery would mistake the corrupt ranges for a
-    /// torn tail and truncate acknowledged entries.
-    /// </summary>
-    private void PersistIndexForHole(Segment segment, SegmentContent content)
-    {
-        if (File.File.Length < content.Bytes)
-            File.File.SetLength(content.Bytes);
-        SyncFile(File.File, files.LogPath(segment));
-        WriteIndex(segment, Encode(segment, content), durably: true);
-    }
-
-    /// <summary>
-    /// Recomputes the segment's size and timestamps from its written content plus the pending entries. The caller must
-    /// hold the log's lock.
-    /// </summary>
-    private void AddPending(Segment segment, SegmentContent content)
-    {
-        segment.LogicalBytes = content.Bytes;
-        segment.CopyTimestamps(content);
-        var nextSegment = Array.Find(state.Segments, other => other.FirstIndex > segment.FirstIndex);
-        for (var i = Math.Max(0, state.Tail.FindIndex(content.LastIndex + 1)); i < state.Tail.Count; i++)
-        {
-            ref readonly var entry = ref state.Tail[i];
-            if (nextSegment is not null && entry.Index >= nextSegment.FirstIndex)
-                break;
-            segment.TrackAppend(entry);
-        }
     }
 }
