@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -24,7 +23,8 @@ namespace RaftLog.Server.Cluster.Partitions;
 internal sealed class PartitionApplier
 {
     private readonly ReplicationHost _host;
-    private readonly ConfigLookup _configs;
+    private readonly ConfigApplier _configs;
+    private readonly PlacementApplier _placements;
     private readonly ReplicaIdentity _self;
     private readonly WitnessApplier _witnesses;
     private readonly TimeProvider _time;
@@ -42,9 +42,6 @@ internal sealed class PartitionApplier
     private Task _loop = Task.CompletedTask;
     private MetadataImage _applied = MetadataImage.Empty;
     private long _appliedIndex;
-
-    // The last placement sent to each open partition. Resending it would needlessly wake a quiesced group.
-    private readonly Dictionary<RaftGroupId, Placement> _appliedPlacements = [];
     private long _sweepFrom = long.MaxValue;
     private bool _isSwept;
     private bool _awaitsController;
@@ -57,14 +54,10 @@ internal sealed class PartitionApplier
         ILogger logger
     )
     {
-        (_host, _configs, _self, _time, _logger, Unopened) = (
-            host,
-            configs,
-            self,
-            time,
-            logger,
-            new UnopenedPartitions(time)
-        );
+        (_host, _self, _time, _logger) = (host, self, time, logger);
+        Unopened = new UnopenedPartitions(time);
+        _configs = new ConfigApplier(host, configs);
+        _placements = new PlacementApplier(host);
         _witnesses = new WitnessApplier(host, self, TryOpen, Try);
     }
 
@@ -230,26 +223,30 @@ internal sealed class PartitionApplier
 
         _applied = image;
         Applying?.Invoke(image);
-        var configsDiffer = ConfigsDiffer(before, image);
+        var configsDiffer = ConfigApplier.ConfigsDiffer(before, image);
+
+        // Before opening partitions, whose producer state expiry depends on the host's configs.
         if (configsDiffer)
-            ConfigureHost(image); // before opening partitions, whose producer state expiry depends on it
+            _configs.ConfigureHost(image, KeyMapBytesMax);
         if (!ReferenceEquals(before.TopicsById, image.TopicsById))
         {
             DeleteRemovedTopics(before, image);
-            ApplyUncleanElections(before, image);
-            DeleteReassigned(before, image);
-            OpenNew(before, image);
-            _witnesses.Apply(
-                image.TopicsById.Values.Where(topic =>
+            var changed = image
+                .TopicsById.Values.Where(topic =>
                     !before.TopicsById.TryGetValue(topic.Id, out var old) || !ReferenceEquals(old, topic)
                 )
-            );
-            ApplyPlacements(before, image);
+                .ToList();
+            ApplyUncleanElections(changed);
+            DeleteReassigned(changed);
+            OpenNew(image, changed);
+            _witnesses.Apply(changed);
+            foreach (var (topic, partition) in PartitionsOf(changed))
+                _placements.Apply(topic, partition);
         }
 
         DeleteLeftovers(image);
         if (configsDiffer)
-            ConfigurePartitions(before, image);
+            _configs.ConfigurePartitions(before, image);
         Volatile.Write(ref _appliedIndex, index.Value);
     }
 
@@ -265,6 +262,8 @@ internal sealed class PartitionApplier
             );
             Try(topic, partition: 0, () => _host.DeletePartitions(partitions));
             _witnesses.Deleted(topic);
+            foreach (var partition in topic.Partitions)
+                _placements.Forget(topic.GroupOf(partition.Index));
         }
     }
 
@@ -272,28 +271,22 @@ internal sealed class PartitionApplier
     /// Applies unclean elections before replicas are opened. The local replica either is the survivor (the replica
     /// whose log the election chose) and continues as the only voter, or gives up its log (ADR 0013).
     /// </summary>
-    private void ApplyUncleanElections(MetadataImage before, MetadataImage image)
+    private void ApplyUncleanElections(List<TopicImage> changed)
     {
-        foreach (var (id, topic) in image.TopicsById)
-        {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
-                continue;
-            foreach (var partition in topic.Partitions)
-            {
-                if (partition.Survivor is { } survivor)
-                    Try(topic, partition.Index, () => ApplyUncleanElection(topic, partition, survivor));
-            }
-        }
+        foreach (
+            var (topic, partition) in PartitionsOf(changed).Where(static row => row.Partition.Survivor is not null)
+        )
+            Try(topic, partition.Index, () => ApplyUncleanElection(topic, partition));
     }
 
-    private void ApplyUncleanElection(TopicImage topic, PartitionImage partition, PartitionSurvivor survivor)
+    private void ApplyUncleanElection(TopicImage topic, PartitionImage partition)
     {
+        if (partition.Survivor is not { } survivor)
+            return;
         var group = topic.GroupOf(partition.Index);
         var name = new TopicPartition(topic.Name, partition.Index);
-
-        // The replacement replica needs its placement sent again.
         if (_host.UncleanRecovery.IsOutdated(group, survivor.Epoch))
-            _appliedPlacements.Remove(group);
+            _placements.Forget(group);
         var hasLeader = partition.LeaderEpoch > survivor.Epoch;
 
         // The unclean election is over once other replicas have copied the survivor's log. If the survivor's disk shows
@@ -315,20 +308,14 @@ internal sealed class PartitionApplier
     /// Deletes replicas that are no longer placed on this broker, once a leader has reported a committed configuration
     /// without them. Until then the replica is kept.
     /// </summary>
-    private void DeleteReassigned(MetadataImage before, MetadataImage image)
+    private void DeleteReassigned(List<TopicImage> changed)
     {
-        foreach (var (id, topic) in image.TopicsById)
-        {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
-                continue;
-            foreach (var partition in topic.Partitions)
-            {
-                if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero)
-                    continue;
-                Try(topic, partition.Index, () => DeleteExcluded(topic, partition));
-            }
-        }
+        foreach (var (topic, partition) in PartitionsOf(changed).Where(row => IsPlacedElsewhere(row.Partition)))
+            Try(topic, partition.Index, () => DeleteExcluded(topic, partition));
     }
+
+    private bool IsPlacedElsewhere(PartitionImage partition) =>
+        !IsAssignedLocally(partition) && partition.State.LeaderEpoch >= Term.Zero;
 
     private bool DeleteExcluded(TopicImage topic, PartitionImage partition)
     {
@@ -360,7 +347,7 @@ internal sealed class PartitionApplier
             if (!image.TryGetTopic(group.TopicId, out var topic) || group.Partition >= topic.Partitions.Length)
                 continue;
             var partition = topic.Partitions[group.Partition];
-            if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero || IsOutdated(topic, partition))
+            if (!IsPlacedElsewhere(partition) || IsOutdated(topic, partition))
                 continue;
             Try(topic, partition.Index, () =>
             {
@@ -407,25 +394,16 @@ internal sealed class PartitionApplier
     private IEnumerable<RaftGroupId> ReplicasOf(Dictionary<Guid, DeletedTopicImage> topics) =>
         _host.ListReplicas().Where(group => topics.ContainsKey(group.TopicId));
 
-    private void OpenNew(MetadataImage before, MetadataImage image)
+    private void OpenNew(MetadataImage image, List<TopicImage> changed)
     {
-        var wanted = new List<(TopicImage Topic, PartitionImage Partition)>();
-        foreach (var (id, topic) in image.TopicsById)
-        {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
-                continue;
-            foreach (var partition in topic.Partitions)
-            {
-                if (
-                    IsAssignedLocally(partition)
-                    && !IsOutdated(topic, partition)
-                    && !_host.TryGet(topic.GroupOf(partition.Index), out _)
-                    && Restoring?.Holds(image, topic, partition, () => PartitionSettingsOf(image, topic)) != true
-                )
-                    wanted.Add((topic, partition));
-            }
-        }
-
+        var wanted = PartitionsOf(changed)
+            .Where(row => IsAssignedLocally(row.Partition) && !IsOutdated(row.Topic, row.Partition))
+            .Where(row => !_host.TryGet(row.Topic.GroupOf(row.Partition.Index), out _))
+            .Where(row =>
+                Restoring?.Holds(image, row.Topic, row.Partition, () => _configs.PartitionSettingsOf(image, row.Topic))
+                != true
+            )
+            .ToList();
         BlockingLoop.ForEach(wanted, row =>
             TryOpen(row.Topic, row.Partition, () => Open(image, row.Topic, row.Partition))
         );
@@ -442,7 +420,7 @@ internal sealed class PartitionApplier
             )
                 continue;
             TryOpen(topic, partition, () => Open(image, topic, partition));
-            ApplyPlacement(topic, partition);
+            _placements.Apply(topic, partition);
         }
     }
 
@@ -498,7 +476,7 @@ internal sealed class PartitionApplier
             if (IsAssignedLocally(found.Partition))
             {
                 TryOpen(found.Topic, found.Partition, () => Open(image, found.Topic, found.Partition));
-                ApplyPlacement(found.Topic, found.Partition);
+                _placements.Apply(found.Topic, found.Partition);
             }
             else
             {
@@ -509,6 +487,9 @@ internal sealed class PartitionApplier
         _witnesses.Apply(withWitnesses.Values);
         Unopened.ScheduleRetry();
     }
+
+    private static IEnumerable<(TopicImage Topic, PartitionImage Partition)> PartitionsOf(List<TopicImage> topics) =>
+        topics.SelectMany(static topic => topic.Partitions, static (topic, partition) => (topic, partition));
 
     private static (TopicImage Topic, PartitionImage Partition)? Find(MetadataImage image, RaftGroupId group) =>
         image.TryGetTopic(group.TopicId, out var topic) && group.Partition < topic.Partitions.Length
@@ -533,13 +514,13 @@ internal sealed class PartitionApplier
     private Partition Open(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         // If an unclean election chose this replica, retry making it the only voter, in case an earlier attempt failed.
-        if (partition.Survivor is { } survivor && survivor.Replica == _self)
-            ApplyUncleanElection(topic, partition, survivor);
+        if (partition.Survivor?.Replica == _self)
+            ApplyUncleanElection(topic, partition);
         return _host.OpenPartition(
             topic.GroupOf(partition.Index),
             new TopicPartition(topic.Name, partition.Index),
             [.. partition.FirstVoters.Select(v => new Member(v.Node, v.NodeUuid))],
-            PartitionSettingsOf(image, topic),
+            _configs.PartitionSettingsOf(image, topic),
             partition.State.IsReported
                 ? new RaftConfiguration
                 {
@@ -554,120 +535,6 @@ internal sealed class PartitionApplier
 
     private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) =>
         [.. replicas.Select(static replica => new Member(replica.Node, replica.NodeUuid))];
-
-    /// <summary>
-    /// Sends the reassignment target and preferred leader to every local replica. Only a leader acts on them.
-    /// </summary>
-    private void ApplyPlacements(MetadataImage before, MetadataImage image)
-    {
-        foreach (var (id, topic) in image.TopicsById)
-        {
-            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic))
-                continue;
-            foreach (var partition in topic.Partitions)
-                ApplyPlacement(topic, partition);
-        }
-
-        foreach (var id in before.TopicsById.Keys.Where(id => !image.TopicsById.ContainsKey(id)))
-        {
-            foreach (var partition in before.TopicsById[id].Partitions)
-                _appliedPlacements.Remove(new RaftGroupId(id, partition.Index));
-        }
-    }
-
-    private void ApplyPlacement(TopicImage topic, PartitionImage partition)
-    {
-        var group = topic.GroupOf(partition.Index);
-        if (!_host.TryGet(group, out var open))
-        {
-            _appliedPlacements.Remove(group);
-            return;
-        }
-
-        var wanted = new Placement(
-            partition.Target,
-            partition.HasTarget ? partition.Target[0].Node : partition.PreferredLeader
-        );
-        if (_appliedPlacements.TryGetValue(group, out var applied) && applied.IsSameAs(wanted))
-            return;
-        _appliedPlacements[group] = wanted;
-        open.SetTarget(
-            partition.HasTarget ? [.. partition.Target.Select(static r => new Member(r.Node, r.NodeUuid))] : null
-        );
-        open.PreferLeader(wanted.Preferred);
-    }
-
-    private static bool ConfigsDiffer(MetadataImage before, MetadataImage image) =>
-        !ReferenceEquals(before.TopicsById, image.TopicsById) || DefaultsDiffer(before, image);
-
-    private static bool DefaultsDiffer(MetadataImage before, MetadataImage image) =>
-        before.FormatLevel != image.FormatLevel
-        || !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
-        || !ReferenceEquals(before.DefaultBrokerConfigs, image.DefaultBrokerConfigs);
-
-    private void ConfigureHost(MetadataImage image)
-    {
-        var broker = _configs.BrokerSettings(image);
-        _host.ThrottleCatchUp(broker.LeaderReplicationThrottledRate);
-        _host.ExpireProducersAfter(TimeSpan.FromMilliseconds(broker.ProducerIdExpirationMs));
-        _host.RetentionInterval = TimeSpan.FromMilliseconds(Math.Min(broker.LogRetentionCheckIntervalMs, int.MaxValue));
-        _host.Cleaner.Options = CompactionConfigs.OfBroker(broker, KeyMapBytesMax);
-    }
-
-    /// <summary>Compares settings by topic, because every leader report changes the image.</summary>
-    private void ConfigurePartitions(MetadataImage before, MetadataImage image)
-    {
-        foreach (var (id, topic) in image.TopicsById)
-        {
-            if (
-                !before.TopicsById.TryGetValue(id, out var old)
-                || (ReferenceEquals(old, topic) && !DefaultsDiffer(before, image))
-            )
-                continue;
-            var settings = PartitionSettingsOf(image, topic);
-            if (settings == PartitionSettingsOf(before, old))
-                continue;
-            foreach (var partition in topic.Partitions)
-            {
-                if (_host.TryGet(topic.GroupOf(partition.Index), out var open) && settings != open.Settings)
-                    ReplicationHost.Configure(open, settings);
-            }
-        }
-    }
-
-    private PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
-        PartitionSettingsOf(
-                CompactionConfigs.CapInternalTopicSettings(
-                    topic,
-                    _configs.TopicSettings(image, topic),
-                    image.FormatLevel
-                ),
-                image.FormatLevel
-            )
-            .WithTiering(_configs, image, topic) with
-        {
-            IsInternal = topic.IsInternal,
-        };
-
-    private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) =>
-        new()
-        {
-            MinInSyncReplicas = topic.MinInsyncReplicas,
-            RetentionMs = topic.RetentionMs,
-            RetentionBytes = topic.RetentionBytes,
-            DeletesOldSegments = topic.DropsSegmentsByRetention,
-            Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
-            SegmentBytes = topic.SegmentBytes,
-            SegmentMs = topic.SegmentMs,
-            SegmentJitterMs = topic.SegmentJitterMs,
-            IndexIntervalBytes = topic.IndexIntervalBytes,
-            SyncsBeforeAck = topic.Durability == TopicDurability.QuorumFsync,
-        };
-
-    private readonly record struct Placement(ImmutableArray<ReplicaIdentity> Target, NodeId Preferred)
-    {
-        internal bool IsSameAs(Placement other) => Preferred == other.Preferred && Target.SequenceEqual(other.Target);
-    }
 
     private void Try(TopicImage topic, int partition, Action action)
     {

@@ -1,0 +1,80 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Replication;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster.Backup;
+
+namespace RaftLog.Server.Cluster.Partitions;
+
+/// <summary>
+/// Applies broker and topic configs to the local replicas. Runs on the <see cref="PartitionApplier"/> loop.
+/// </summary>
+internal sealed class ConfigApplier(ReplicationHost host, ConfigLookup configs)
+{
+    internal static bool ConfigsDiffer(MetadataImage before, MetadataImage image) =>
+        !ReferenceEquals(before.TopicsById, image.TopicsById) || DefaultsDiffer(before, image);
+
+    internal void ConfigureHost(MetadataImage image, int keyMapBytesMax)
+    {
+        var broker = configs.BrokerSettings(image);
+        host.ThrottleCatchUp(broker.LeaderReplicationThrottledRate);
+        host.ExpireProducersAfter(TimeSpan.FromMilliseconds(broker.ProducerIdExpirationMs));
+        host.RetentionInterval = TimeSpan.FromMilliseconds(Math.Min(broker.LogRetentionCheckIntervalMs, int.MaxValue));
+        host.Cleaner.Options = CompactionConfigs.OfBroker(broker, keyMapBytesMax);
+    }
+
+    /// <summary>Compares settings by topic, because every leader report changes the image.</summary>
+    internal void ConfigurePartitions(MetadataImage before, MetadataImage image)
+    {
+        foreach (var (id, topic) in image.TopicsById)
+        {
+            if (
+                !before.TopicsById.TryGetValue(id, out var old)
+                || (ReferenceEquals(old, topic) && !DefaultsDiffer(before, image))
+            )
+                continue;
+            var settings = PartitionSettingsOf(image, topic);
+            if (settings == PartitionSettingsOf(before, old))
+                continue;
+            foreach (var partition in topic.Partitions)
+            {
+                if (host.TryGet(topic.GroupOf(partition.Index), out var open) && settings != open.Settings)
+                    ReplicationHost.Configure(open, settings);
+            }
+        }
+    }
+
+    internal PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
+        PartitionSettingsOf(
+                CompactionConfigs.CapInternalTopicSettings(
+                    topic,
+                    configs.TopicSettings(image, topic),
+                    image.FormatLevel
+                ),
+                image.FormatLevel
+            )
+            .WithTiering(configs, image, topic) with
+        {
+            IsInternal = topic.IsInternal,
+        };
+
+    private static bool DefaultsDiffer(MetadataImage before, MetadataImage image) =>
+        before.FormatLevel != image.FormatLevel
+        || !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
+        || !ReferenceEquals(before.DefaultBrokerConfigs, image.DefaultBrokerConfigs);
+
+    private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) =>
+        new()
+        {
+            MinInSyncReplicas = topic.MinInsyncReplicas,
+            RetentionMs = topic.RetentionMs,
+            RetentionBytes = topic.RetentionBytes,
+            DeletesOldSegments = topic.DropsSegmentsByRetention,
+            Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
+            SegmentBytes = topic.SegmentBytes,
+            SegmentMs = topic.SegmentMs,
+            SegmentJitterMs = topic.SegmentJitterMs,
+            IndexIntervalBytes = topic.IndexIntervalBytes,
+            SyncsBeforeAck = topic.Durability == TopicDurability.QuorumFsync,
+        };
+}
