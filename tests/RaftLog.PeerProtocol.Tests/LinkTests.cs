@@ -142,6 +142,22 @@ public class LinkTests
     }
 
     [Fact]
+    public async Task A_lost_ping_makes_a_peer_backlogged_only_until_the_next_pong()
+    {
+        await using var a = await TestPeer.StartAsync(1, configure: Quick);
+        await using var b = await TestPeer.StartAsync(2, configure: Quick);
+        await using var proxy = new FaultProxy(b.Address) { Swallowed = a.Pulse.Beat };
+        a.Introduce(b, proxy.Address);
+        await a.UntilConnectedAsync();
+
+        proxy.Swallow();
+        await a.Pulse.UntilAsync(() => a.Transport.IsBacklogged(b.Node), "a pong is overdue");
+        proxy.Resume();
+
+        await a.Pulse.UntilAsync(() => !a.Transport.IsBacklogged(b.Node), "the backlog ends");
+    }
+
+    [Fact]
     public async Task An_extended_read_timeout_replaces_the_configured_one()
     {
         await using var a = await TestPeer.StartAsync(1, configure: static options =>

@@ -26,8 +26,14 @@ internal sealed class FaultProxy : IAsyncDisposable
 
     internal PeerAddress Target { get; set; }
 
+    /// <summary>Called after bytes were dropped.</summary>
+    internal Action? Swallowed { get; set; }
+
     /// <summary>Starts dropping bytes in both directions. Connections stay open.</summary>
     internal void Swallow() => _isSwallowing = true;
+
+    /// <summary>Forwards again on the same connections. The dropped bytes stay lost.</summary>
+    internal void Resume() => _isSwallowing = false;
 
     /// <summary>Closes all connections and, from now on, each new one.</summary>
     internal void Refuse()
@@ -102,7 +108,9 @@ internal sealed class FaultProxy : IAsyncDisposable
                 var length = await from.ReceiveAsync(buffer);
                 if (length == 0)
                     break;
-                if (!_isSwallowing)
+                if (_isSwallowing)
+                    Swallowed?.Invoke();
+                else
                     await to.SendAsync(buffer.AsMemory(0, length));
             }
         }

@@ -78,6 +78,21 @@ public sealed class CreationTests
     }
 
     [Fact]
+    public void Replicas_that_await_their_first_election_extend_the_read_timeout()
+    {
+        using var cluster = new ReplicationTestCluster(
+            options: new ReplicationOptions { FirstElectionsMax = 1, ReplicasPerTimeout = 4 }
+        );
+        for (var p = 0; p < 8; p++)
+            cluster[1].Open(p, [.. cluster.Nodes.Select(static each => each.Member)], new PartitionSettings());
+
+        cluster.Run(100);
+
+        Assert.Equal(1, cluster[1].Host!.AwakeCount);
+        Assert.Equal(3 * cluster.Options.ElectionTimeout, cluster[1].ReadTimeout);
+    }
+
+    [Fact]
     public void A_new_group_without_a_quorum_does_not_block_later_groups()
     {
         using var cluster = new ReplicationTestCluster(options: new ReplicationOptions { FirstElectionsMax = 1 });

@@ -36,6 +36,25 @@ public sealed class DurabilityTests
         Assert.InRange(cluster.Nodes.Count(node => node.Partition().Replica.Store.LastTerm == term), 2, 3);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Entries_acknowledged_from_memory_are_fsynced_in_the_background(bool beganWithFsyncs)
+    {
+        using var cluster = new ReplicationTestCluster(options: new ReplicationOptions());
+        cluster.Open(settings: new PartitionSettings { SyncsBeforeAck = beganWithFsyncs });
+        cluster.Run(1000);
+        foreach (var node in cluster.Nodes)
+            ReplicationHost.Configure(node.Partition(), new PartitionSettings { SyncsBeforeAck = false });
+        cluster.Run(100);
+
+        cluster.Produce();
+        Assert.NotEqual(0, cluster[1].Partition().Replica.Store.UnflushedBytes);
+        cluster.Run(2 * cluster.Options.MaintenanceInterval);
+
+        Assert.All(cluster.Nodes, static node => Assert.Equal(0, node.Partition().Replica.Store.UnflushedBytes));
+    }
+
     [Fact]
     public void Trap_10_a_trim_moves_the_start_when_it_is_committed_and_not_before()
     {
