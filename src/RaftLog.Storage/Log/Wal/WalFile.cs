@@ -50,7 +50,11 @@ internal sealed class WalFile : IDisposable
             using var draft = disk.Open(TemporaryPath, DiskOpenMode.OpenOrCreate);
             var zeros = new byte[64 << 10];
             for (var position = 0L; position < RingPosition + capacity; position += zeros.Length)
-                draft.Write(zeros.AsSpan(0, (int)Math.Min(zeros.Length, RingPosition + capacity - position)), position);
+            {
+                var count = (int)Math.Min(zeros.Length, RingPosition + capacity - position);
+                draft.WriteDirect([zeros.AsMemory(0, count)], position);
+            }
+
             draft.Write(header.Encode(), 0);
             draft.Write(header.Encode(), BlockwiseRead.BlockBytes);
             draft.SyncData();
