@@ -79,7 +79,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             CatchUpBytesPerTick = environment.Options.PerTick(environment.Options.CatchUpBytesPerSecond),
             Journal = environment.Journal,
             Transport = environment.Transport,
-            Linger = environment.Options.LingersAppends ? new LingerPolicy(environment.Time) : null,
+            Linger = LingerPolicy.Of(environment.Options, environment.Time),
             Io = environment.Io,
             Random = environment.Random,
             Time = environment.Time,

@@ -10,7 +10,9 @@ namespace RaftLog.Replication.Replicas;
 /// Lingering delays a commit when one of those two replicas is slow. The policy therefore compares commit latencies
 /// with and without lingering, and charges the difference to a budget. A commit that overdraws it pauses lingering.
 /// </remarks>
-internal sealed class LingerPolicy(TimeProvider time)
+/// <param name="time">Measures latencies.</param>
+/// <param name="delayMax">Bounds the budget and each charge: the tick interval, after which an append is sent.</param>
+internal sealed class LingerPolicy(TimeProvider time, TimeSpan delayMax)
 {
     /// <summary>One of this many appends goes to both followers at once, to measure the baseline latency.</summary>
     private const int BaselineInterval = 32;
@@ -29,9 +31,6 @@ internal sealed class LingerPolicy(TimeProvider time)
     /// <summary>With longer pauses between the appends to a follower, there is nothing to batch.</summary>
     private static readonly TimeSpan IdleInterval = 4 * BatchInterval;
 
-    /// <summary>Bounds the budget and each charge. No append lingers longer, because every tick sends them.</summary>
-    private static readonly TimeSpan DelayMax = TimeSpan.FromMilliseconds(50);
-
     private const int BaselineSmoothing = 16;
 
     private readonly Lock _gate = new();
@@ -44,6 +43,10 @@ internal sealed class LingerPolicy(TimeProvider time)
 
     /// <summary>Monotonic time since an arbitrary origin.</summary>
     internal TimeSpan Now => time.GetElapsedTime(_origin);
+
+    /// <summary>Returns null if lingering is switched off.</summary>
+    internal static LingerPolicy? Of(ReplicationOptions options, TimeProvider time) =>
+        options.LingersAppends ? new(time, options.TickInterval) : null;
 
     /// <summary>Returns the follower whose append should linger, or <see cref="NodeId.None"/>.</summary>
     internal NodeId Choose(NodeId first, NodeId second)
@@ -71,7 +74,7 @@ internal sealed class LingerPolicy(TimeProvider time)
     {
         lock (_gate)
         {
-            var excess = Clamp(latency - _baseline, -DelayMax, DelayMax);
+            var excess = Clamp(latency - _baseline, -delayMax, delayMax);
             if (!hasLingered)
             {
                 _baseline += excess / BaselineSmoothing;
@@ -81,7 +84,7 @@ internal sealed class LingerPolicy(TimeProvider time)
             var budget = _budget + Allowance - excess;
             if (budget < TimeSpan.Zero)
                 _pausedUntil = Clamp(Now + (PauseFactor * excess), _pausedUntil, TimeSpan.MaxValue);
-            _budget = Clamp(budget, TimeSpan.Zero, DelayMax);
+            _budget = Clamp(budget, TimeSpan.Zero, delayMax);
         }
     }
 
