@@ -196,7 +196,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         // Refill the disk reserve before produces resume, but leave some free space for consumer offset commits.
         var freeMin = _space.RejectBelow(space.Total);
         space = space with { Free = space.Free - _environment.Directory.Reserve.Refill(space.Free - (freeMin / 2)) };
-        _services.SetDiskHeadroom(space.Free - freeMin);
+        _services.SetDiskHeadroom(space.IsKnown ? space.Free - freeMin : long.MaxValue);
         _host.Space = space;
         if (_space.Observe(space))
         {

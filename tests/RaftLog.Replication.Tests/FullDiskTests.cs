@@ -25,6 +25,17 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    public async Task A_file_system_that_reports_no_size_is_not_full()
+    {
+        using var broker = new Broker(new SimulatedDisk(1) { ReportsNoSize = true });
+        var partition = broker.Open();
+        await broker.Host.RunMaintenanceAsync();
+
+        for (var i = 0; i < 3; i++)
+            Assert.Equal(ProduceStatus.Ok, Produce(broker, partition));
+    }
+
+    [Fact]
     public async Task Retention_frees_a_log_whose_unwritten_records_exceed_their_half_of_the_reserve()
     {
         using var broker = new Broker(_disk);

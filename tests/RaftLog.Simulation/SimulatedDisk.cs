@@ -38,6 +38,9 @@ public sealed class SimulatedDisk : IDisk
     /// </summary>
     public long? CapacityBytes { get; set; }
 
+    /// <summary>True to report zero free and total bytes, as ramfs does.</summary>
+    public bool ReportsNoSize { get; init; }
+
     /// <summary>The total size of all files.</summary>
     public long UsedBytes
     {
@@ -330,7 +333,9 @@ public sealed class SimulatedDisk : IDisk
 
     /// <inheritdoc/>
     public DiskSpace GetSpace() =>
-        CapacityBytes is { } capacity ? new(Math.Max(0, capacity - UsedBytes), capacity) : Roomy;
+        ReportsNoSize ? default
+        : CapacityBytes is { } capacity ? new(Math.Max(0, capacity - UsedBytes), capacity)
+        : Roomy;
 
     internal int Read(SimulatedDiskFile handle, Span<byte> buffer, long position)
     {

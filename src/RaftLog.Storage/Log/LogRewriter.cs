@@ -175,7 +175,8 @@ public sealed class LogRewriter
     internal bool HasDiskSpaceFor(long bytes)
     {
         var space = _files.Disk.GetSpace();
-        return space.Free - bytes >= new DiskSpaceMonitor(_services.FreeDiskBytesMin).ResumeFrom(space.Total);
+        return !space.IsKnown
+            || space.Free - bytes >= new DiskSpaceMonitor(_services.FreeDiskBytesMin).ResumeFrom(space.Total);
     }
 
     /// <summary>
