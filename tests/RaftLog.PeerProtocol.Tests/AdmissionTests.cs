@@ -144,6 +144,9 @@ public class AdmissionTests
         Assert.Equal(HandshakeRejectionCode.Busy, rejection!.Code);
         Assert.Contains(responses, static each => !each.IsCompleted);
 
+        // A shutdown does not wait for the other connection's handshake timeout, which is a minute.
+        await b.StopListeningAsync().WaitAsync(TimeSpan.FromSeconds(30), Token);
+
         async Task<byte[]> ListenAsync(TcpClient client)
         {
             await client.ConnectAsync(b.Address.Host, b.Address.Port, Token);

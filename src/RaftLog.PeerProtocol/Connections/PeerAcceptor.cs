@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using RaftLog.Net;
 using RaftLog.PeerProtocol.Handshake;
 using RaftLog.Primitives;
@@ -49,7 +50,8 @@ internal sealed class PeerAcceptor(
             using var deadline = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
                 deadline.Token,
-                transport.ConnectionClosed
+                transport.ConnectionClosed,
+                transport.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default
             );
             HandshakeResult? result;
             var isAdmitted = Interlocked.Increment(ref _pending) <= context.Options.PendingHandshakesMax;

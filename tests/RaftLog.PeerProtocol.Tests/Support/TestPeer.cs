@@ -208,6 +208,10 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         CancellationToken cancellationToken
     ) => OnCall(from, kind, request, cancellationToken);
 
+    /// <summary>Stops the listener, which waits for its connections to end.</summary>
+    internal Task StopListeningAsync() =>
+        _server.Services.GetRequiredService<IServer>().StopAsync(CancellationToken.None);
+
     public async ValueTask DisposeAsync()
     {
         await Transport.DisposeAsync();
