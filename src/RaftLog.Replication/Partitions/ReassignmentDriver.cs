@@ -81,8 +81,12 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
         && !progress.IsSuspect
         && (progress.AckableIndex >= _node.LastIndex || progress.LagTicks < replica.Settings.Raft.ElectionTimeoutTicks);
 
+    /// <summary>The core counts a stopped broker's replica as healthy until the broker has missed heartbeats.</summary>
     private bool IsHealthy(Member member) =>
-        _node.TryGetProgress(member.Node, out var progress) && progress.Member == member && progress.IsHealthy;
+        _node.TryGetProgress(member.Node, out var progress)
+        && progress.Member == member
+        && progress.IsHealthy
+        && services.Liveness.IsConnected(member.Node);
 
     private bool IsUnreachable(Member member) =>
         _node.TryGetProgress(member.Node, out var progress) && progress.IsUnreachable;

@@ -74,6 +74,13 @@ internal sealed class PeerLivenessMonitor
     /// <summary>True if the broker's heartbeats are current, or if the peers are not known yet.</summary>
     internal bool IsAlive(NodeId broker) => !IsWatching || Array.IndexOf(Volatile.Read(ref _alive), broker) >= 0;
 
+    /// <summary>Like <see cref="IsAlive"/>, but false as soon as the broker's connection breaks.</summary>
+    internal bool IsConnected(NodeId broker)
+    {
+        lock (_gate)
+            return IsAlive(broker) && !(_isWatching && _disconnectedSince.ContainsKey(broker));
+    }
+
     /// <summary>
     /// True when the broker is alive, and has neither restarted nor returned within
     /// <see cref="ReplicationOptions.PreferredLeaderDelay"/>.

@@ -76,6 +76,23 @@ public sealed class ReassignmentTests
     }
 
     [Fact]
+    public void A_reassignment_does_not_rely_on_a_broker_whose_connection_has_just_broken()
+    {
+        using var cluster = Ready(nodes: 3);
+        Fill(cluster, 1);
+
+        cluster[2].Kill(isNoticed: true);
+        SetTarget(cluster, 1, 2);
+        cluster.Run(3000);
+
+        Assert.Equal([1, 2, 3], Voters(cluster));
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        cluster[2].Start();
+        SetTarget(cluster, 1, 2);
+        cluster.RunUntil(() => Voters(cluster) is [1, 2] && !IsJoint(cluster), 3000, "reassigned");
+    }
+
+    [Fact]
     public void All_replicas_can_be_replaced_at_once()
     {
         using var cluster = Ready(nodes: 5, replicas: 2);
