@@ -16,8 +16,7 @@ public sealed class OnDemandConnection : ConnectionContext, IDuplexPipe
 {
     private const int ReadBytesMin = 4 << 10;
 
-    // Never disposed, because an abort may race with the end of the connection. It has no timer.
-#pragma warning disable CA2213
+#pragma warning disable CA2213 // An abort may race with DisposeAsync, and this source has no timer to release.
     private readonly CancellationTokenSource _aborted = new();
 #pragma warning restore CA2213
     private readonly NetworkStream _stream;

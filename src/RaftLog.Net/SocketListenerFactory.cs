@@ -11,6 +11,7 @@ namespace RaftLog.Net;
 /// Kestrel's socket transport, with <c>WaitForDataBeforeAllocatingBuffer</c> chosen per connection. That option costs a
 /// second system call per read. A listener's first connections therefore each hold a block while they wait for data.
 /// Further connections, of which thousands may be idle, rent a block only when data arrives.
+/// An endpoint with <see cref="ListenEndPoint.ReadsOnDemand"/> gets an <see cref="OnDemandListener"/> instead.
 /// </summary>
 /// <param name="options">Creates the transport options that the host has configured.</param>
 /// <param name="loggers">The logger factory for connections.</param>
