@@ -30,11 +30,13 @@ public sealed class ResponseOrderTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
+
+        // The last batch has acks=all, so every batch is committed before the fetch.
         var frames = Enumerable
             .Range(0, 60)
             .SelectMany(i =>
                 client
-                    .Encode(Batches.Produce("t", 0, Batches.Of($"{i}"), acks: (short)(i % 2 == 0 ? -1 : 1)), 9)
+                    .Encode(Batches.Produce("t", 0, Batches.Of($"{i}"), acks: (short)(i % 2 == 0 ? 1 : -1)), 9)
                     .ToArray()
             )
             .ToArray();
