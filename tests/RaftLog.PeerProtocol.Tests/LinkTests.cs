@@ -289,6 +289,30 @@ public class LinkTests
     }
 
     [Fact]
+    public async Task A_huge_entry_holds_up_only_the_later_appends_of_its_group()
+    {
+        await using var a = await TestPeer.StartAsync(1);
+        await using var b = await TestPeer.StartAsync(2);
+        await TestPeer.ConnectAsync(a, b);
+        using var mayRead = new ManualResetEventSlim();
+        var huge = new FakeLog(a.Options.Payloads, 5 << 20) { OnRead = mayRead.Wait };
+        var small = new FakeLog(a.Options.Payloads, 100);
+        var other = Group with { Partition = 8 };
+
+        a.Transport.Send(Group, FakeLog.Append(a, b, 0, 1), huge);
+        a.Transport.Send(Group, FakeLog.Append(a, b, 1, 2), small);
+        a.Transport.Send(other, FakeLog.Append(a, b, 7, 8), small);
+        await b.UntilReceivedAsync(1);
+        mayRead.Set();
+        await b.UntilReceivedAsync(3);
+
+        Assert.Equal(
+            [(other, 7), (Group, 0), (Group, 1)],
+            b.Received.Select(static received => (received.Group, received.Message.PrevIndex.Value))
+        );
+    }
+
+    [Fact]
     public async Task Entries_are_not_sent_after_leadership_of_their_term_is_lost()
     {
         await using var a = await TestPeer.StartAsync(1);

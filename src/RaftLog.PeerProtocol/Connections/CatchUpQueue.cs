@@ -6,9 +6,10 @@ using RaftLog.Raft;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// A FIFO queue of appends to one peer whose entries must be read from disk. While a group has an append queued, all
-/// its later appends are queued too. Otherwise the later appends would use the urgent lane, arrive before the queued
-/// append and be rejected. The group stops using this queue once the peer has received the group's last queued append.
+/// A FIFO queue of appends to one peer whose entries must be read from disk, or are too large for the urgent lane.
+/// While a group has an append queued, all its later appends are queued too. Otherwise the later appends would use the
+/// urgent lane, arrive before the queued append and be rejected. The group stops using this queue once the peer has
+/// received the group's last queued append.
 /// </summary>
 internal sealed class CatchUpQueue(PeerLink link, TransportContext context, CatchUpReader reader)
 {
@@ -226,7 +227,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     }
 }
 
-/// <summary>An append whose entries have yet to be read from disk.</summary>
+/// <summary>An append whose entries have yet to be read.</summary>
 internal sealed record CatchUpRange(RaftGroupId Group, RaftMessage Message, IEntrySource Source);
 
 /// <summary>Reads entries from disk for lagging peers, on a dedicated thread because the reads may block.</summary>

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 using RaftLog.PeerProtocol.Handshake;
+using RaftLog.PeerProtocol.Wire;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 
@@ -10,6 +12,12 @@ namespace RaftLog.PeerProtocol.Connections;
 /// </summary>
 internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 {
+    /// <summary>
+    /// A larger append takes the bulk lane. An entry cannot be split, so on the urgent lane it would hold up the
+    /// heartbeats of all groups, and could cause elections.
+    /// </summary>
+    private const int UrgentAppendBytesMax = 4 << 20;
+
     private readonly TransportContext _context;
     private readonly ConcurrentBag<List<LogEntry>> _lists = [];
     private int _isOverBudget;
@@ -241,7 +249,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends the entries that are in memory. Returns false if <paramref name="rest"/> must be read from disk.
+    /// Sends the entries that are in memory. Returns false if <paramref name="rest"/> must take the bulk lane.
     /// </summary>
     private bool TrySendFromMemory(
         OutboundConnection connection,
@@ -268,6 +276,12 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                     || entries.Count == 0
                 )
                     return false;
+                if (EntryCodec.EstimateBytes(entries) > UrgentAppendBytesMax)
+                {
+                    EntryCodec.Release(CollectionsMarshal.AsSpan(entries));
+                    return false;
+                }
+
                 var (last, lastTerm) = (entries[^1].LastIndex, entries[^1].Term);
                 if (!connection.Sender.TryAppend(group, rest with { LastIndex = last }, entries, lingers))
                 {
