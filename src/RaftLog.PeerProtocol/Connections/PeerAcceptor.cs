@@ -43,10 +43,8 @@ internal sealed class PeerAcceptor(
         try
         {
             var liveness = new Liveness();
-            var (input, output) = (
-                transport.Transport.Input,
-                (IPeerOutput)new PipeOutput(transport.Transport.Output, liveness)
-            );
+            var stream = new DuplexPipeStream(transport.Transport);
+            var (input, output) = (transport.Transport.Input, new StreamOutput(stream, liveness));
             using var deadline = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
                 deadline.Token,
@@ -63,7 +61,7 @@ internal sealed class PeerAcceptor(
                     && (context.Options.IsTlsRequired || await DetectTlsAsync(input, either.Token))
                 )
                 {
-                    secured = new SslStream(new DuplexPipeStream(transport.Transport));
+                    secured = new SslStream(stream);
                     await secured.AuthenticateAsServerAsync(tls(), either.Token);
                     input = securedInput = PipeReader.Create(
                         secured,

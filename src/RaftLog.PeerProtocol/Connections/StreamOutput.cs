@@ -1,12 +1,13 @@
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Writes to a TLS stream, which always copies the data.</summary>
+/// <summary>Writes to a TLS stream or to an accepted connection. Both copy the data.</summary>
 /// <param name="stream">The connection.</param>
 /// <param name="liveness">Notified when a large write completes.</param>
 internal sealed class StreamOutput(Stream stream, Liveness liveness) : IPeerOutput
 {
     private const int PieceBytesMax = 256 * 1024;
     private const int LargeBytesMin = 64 * 1024;
+    private const int UninterruptedBytesMax = 2 << 20;
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
@@ -26,6 +27,10 @@ internal sealed class StreamOutput(Stream stream, Liveness liveness) : IPeerOutp
                 await stream.WriteAsync(piece);
                 if (piece.Length >= LargeBytesMin)
                     liveness.RecordActivity();
+
+                // While the peer keeps up, encrypting a huge entry would occupy a socket thread without a pause.
+                if (offset >= UninterruptedBytesMax)
+                    await Task.Yield();
             }
         }
 

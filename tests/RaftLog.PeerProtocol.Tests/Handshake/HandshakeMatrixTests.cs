@@ -206,7 +206,7 @@ public class HandshakeMatrixTests
         new(self, versions, secret);
 
     private static HandshakeStream Stream(PipeReader input, PipeWriter output) =>
-        new(input, new PipeOutput(output, new Liveness()));
+        new(input, new StreamOutput(output.AsStream(), new Liveness()));
 
     private static async Task<(object Dialled, object Accepted)> RunAsync(
         PeerHandshake dialler,
