@@ -120,6 +120,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
+            Log.StoppedBeforeReady(logger);
             return ExitCode.Stopped;
         }
         catch (Exception e)

@@ -34,6 +34,9 @@ internal static partial class Log
     [LoggerMessage(7, LogLevel.Information, "stopped")]
     public static partial void Stopped(ILogger logger);
 
+    [LoggerMessage(13, LogLevel.Information, "shutdown requested before the broker was ready; stopped")]
+    public static partial void StoppedBeforeReady(ILogger logger);
+
     [LoggerMessage(8, LogLevel.Warning, "shutdown timed out after {Seconds} s; stopping anyway")]
     public static partial void DrainTimedOut(ILogger logger, int seconds);
 

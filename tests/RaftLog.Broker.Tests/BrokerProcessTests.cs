@@ -73,6 +73,34 @@ public sealed class BrokerProcessTests : IDisposable
     }
 
     [Fact]
+    public async Task A_broker_that_waits_for_its_seeds_logs_that_SIGTERM_stopped_it()
+    {
+        var token = TestContext.Current.CancellationToken;
+        using var silentSeed = new TcpListener(IPAddress.Loopback, 0);
+        using var ownSeed = new TcpListener(IPAddress.Loopback, 0);
+        silentSeed.Start();
+        ownSeed.Start();
+        using var broker = Start([
+            "--set",
+            "listeners.0.port=0",
+            "--set",
+            "admin.port=0",
+            "--set",
+            "cluster.listener.port=0",
+            "--set",
+            $"cluster.seeds=1@{ownSeed.LocalEndpoint},2@{silentSeed.LocalEndpoint}",
+        ]);
+        var stderr = broker.StandardError.ReadToEndAsync(token);
+        using var dialled = await silentSeed.AcceptSocketAsync(token);
+
+        Assert.Equal(0, Kill(broker.Id, signal: 15));
+        await broker.WaitForExitAsync(token);
+
+        Assert.Equal(0, broker.ExitCode);
+        Assert.Contains("shutdown requested before the broker was ready", await stderr, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Taken_port_exits_1_with_one_line()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
