@@ -6,8 +6,7 @@ namespace RaftLog.Storage.Disks;
 /// </summary>
 internal static class BlockwiseRead
 {
-    /// <summary>The read size after a larger read has failed.</summary>
-    public const int BlockBytes = 4096;
+    private const int BlockBytes = IDiskFile.BlockBytes;
 
     /// <summary>Like <see cref="IDiskFile.Read"/>, but tolerates bad blocks.</summary>
     /// <param name="file">The file.</param>

@@ -6,7 +6,9 @@ namespace RaftLog.Storage.Disks;
 /// </summary>
 public interface IDiskFile : IDisposable
 {
-    /// <summary>The alignment that <see cref="WriteDirect"/> needs to bypass the page cache.</summary>
+    /// <summary>
+    /// The size of a disk block: the unit in which reads fail, and the alignment that <see cref="WriteDirect"/> needs.
+    /// </summary>
     const int BlockBytes = 4096;
 
     /// <summary>The file's length in bytes.</summary>

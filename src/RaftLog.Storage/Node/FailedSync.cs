@@ -59,11 +59,11 @@ internal static class FailedSync
             var count = BlockwiseRead.Read(file, bytes, position, out var isComplete);
             if (count == 0)
                 break;
-            if (!isComplete && step > BlockwiseRead.BlockBytes)
+            if (!isComplete && step > IDiskFile.BlockBytes)
             {
                 // Continue block by block and skip unreadable blocks. Writing back their placeholder zeros would
                 // destroy the data permanently.
-                step = BlockwiseRead.BlockBytes;
+                step = IDiskFile.BlockBytes;
                 continue;
             }
 

@@ -17,7 +17,7 @@ internal sealed class WalFile : IDisposable
     internal const string MarkerPath = "write-ahead.expected";
 
     /// <summary>Each header copy has its own disk block.</summary>
-    internal const int RingPosition = 2 * BlockwiseRead.BlockBytes;
+    internal const int RingPosition = 2 * IDiskFile.BlockBytes;
 
     internal const string TemporaryPath = WriteAheadLog.Path + AtomicFile.TemporarySuffix;
 
@@ -56,7 +56,7 @@ internal sealed class WalFile : IDisposable
             }
 
             draft.Write(header.Encode(), 0);
-            draft.Write(header.Encode(), BlockwiseRead.BlockBytes);
+            draft.Write(header.Encode(), IDiskFile.BlockBytes);
             draft.SyncData();
             draft.DropCachedPages(0, RingPosition + capacity);
         }
@@ -120,7 +120,7 @@ internal sealed class WalFile : IDisposable
         var header = Header with { Start = start, SyncedEnd = End };
         for (var copies = 0; copies < 2; copies++, _nextCopy ^= 1)
         {
-            _file.Write(header.Encode(), _nextCopy * BlockwiseRead.BlockBytes);
+            _file.Write(header.Encode(), _nextCopy * IDiskFile.BlockBytes);
             _file.SyncData();
         }
 
@@ -154,7 +154,7 @@ internal sealed class WalFile : IDisposable
     {
         using var file = disk.Open(WriteAheadLog.Path, DiskOpenMode.Read);
         Span<byte> bytes = stackalloc byte[WalHeader.Length];
-        return WalHeader.TryRead(bytes[..BlockwiseRead.Read(file, bytes, copy * BlockwiseRead.BlockBytes, out _)]);
+        return WalHeader.TryRead(bytes[..BlockwiseRead.Read(file, bytes, copy * IDiskFile.BlockBytes, out _)]);
     }
 
     /// <summary>Returns the file position of an LSN, and how many bytes fit before the ring wraps.</summary>
