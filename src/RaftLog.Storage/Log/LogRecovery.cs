@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Primitives;
-using RaftLog.Records;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
@@ -30,6 +29,7 @@ internal sealed class LogRecovery(
     /// </summary>
     private const int UntimedEntriesMax = 16;
 
+    private readonly SnapshotReader _snapshots = new(files, group);
     private readonly List<Segment> _segments = [];
     private readonly List<SegmentHeader> _headers = [];
     private readonly List<ConfigurationEntry> _configurations = [];
@@ -174,7 +174,7 @@ internal sealed class LogRecovery(
             if (!SegmentNames.TryParse(name, SegmentNames.ResetSuffix, out var first))
                 continue;
             var path = $"{files.Directory}/{name}";
-            if (ReadSnapshot(path, first, out var problem) is not { } snapshot)
+            if (_snapshots.Read(path, first, out var problem) is not { } snapshot)
                 return FailCorrupt(CorruptionKind.BadSnapshot, path, 0, first, problem);
             LogReset.Finish(files, group, snapshot, createdTimeMs: 0);
             _names = Disk.ListFiles(files.Directory);
@@ -265,7 +265,15 @@ internal sealed class LogRecovery(
                     return DeleteUnfinishedSegment(i);
                 var corruption = new LogCorruption(kind, path, 0, first, problem);
                 if (kind == CorruptionKind.BadSegmentHeader && Tolerance != CorruptionTolerance.None)
-                    header = ReconstructHeader(i, file, out chainSeed);
+                {
+                    var term = _headers.Count > 0 ? _headers[^1].PreviousTerm : Term.Zero;
+                    header = new HeaderReconstruction(files, group, _segments, checkpoint).Reconstruct(
+                        i,
+                        file,
+                        term,
+                        out chainSeed
+                    );
+                }
 
                 // The segment cannot be read without its header. An I/O error is reported separately, because it may be
                 // transient.
@@ -301,67 +309,6 @@ internal sealed class LogRecovery(
         }
 
         return true;
-    }
-
-    /// <summary>
-    /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours.
-    /// Returns null if the base offset cannot be determined.
-    /// </summary>
-    private SegmentHeader? ReconstructHeader(int position, IDiskFile file, out uint chainSeed)
-    {
-        var first = _segments[position].FirstIndex;
-        var snapshot = ReadSnapshot(files.PathOf(first, SegmentNames.SnapshotSuffix), first, out _);
-        Span<byte> bytes = stackalloc byte[EntryHeader.Length];
-        var isRead = BlockwiseRead.Read(file, bytes, SegmentHeader.Length, out _) == bytes.Length;
-        var entry = EntryHeader.Read(bytes);
-        chainSeed = Crc32C.SeedOf(entry.HeaderCrc, bytes[4..]);
-        var isValid =
-            isRead
-            && entry.Version == EntryHeader.CurrentVersion
-            && entry.Index == first
-            && EntryHeader.PassesUnchainedCheck(bytes, chainSeed);
-
-        // Do not derive the seed from a corrupt entry: that seed would make the entry pass its CRC check.
-        if (!isValid)
-            chainSeed = IndexFile.TryReadChainSeed(Disk, files.PathOf(first, SegmentNames.IndexSuffix), first) ?? 0;
-        var before =
-            position > 0
-            && SegmentScan.LoadIndexFiles(files, _segments[position - 1]) is { } hints
-            && hints.LastIndex + 1 == first
-                ? hints
-                : null;
-        var baseOffset =
-            isValid ? entry.BaseOffset
-            : first.Value == 1 ? Offset.Zero
-            : snapshot?.EndOffset ?? before?.EndOffset ?? OffsetAfter(position);
-        return baseOffset is not { } known
-            ? null
-            : new SegmentHeader
-            {
-                Group = group,
-                FirstIndex = first,
-                BaseOffset = known,
-                PreviousTerm = snapshot?.LastTerm
-                    ?? before?.LastTerm
-                    ?? (_headers.Count > 0 ? _headers[^1].PreviousTerm : Term.Zero),
-                PreviousChain = 0,
-                CreatedTimeMs = 0,
-                IsWithoutSnapshot = snapshot is null && position > 0,
-                IsReconstructed = true,
-            };
-    }
-
-    /// <summary>
-    /// Returns the end offset of a completely unreadable segment, to be used as its base offset; null if unknown.
-    /// </summary>
-    private Offset? OffsetAfter(int position)
-    {
-        if (position + 1 == _segments.Count)
-            return checkpoint is { } synced && synced.SyncedIndex >= _segments[position].FirstIndex
-                ? synced.EndOffset
-                : null;
-        using var file = Disk.Open(files.LogPath(_segments[position + 1]), DiskOpenMode.Read);
-        return SegmentHeader.TryRead(file, group, out _, out _)?.BaseOffset;
     }
 
     /// <summary>
@@ -408,7 +355,7 @@ internal sealed class LogRecovery(
     private bool FinishTrim()
     {
         var start = _headers.FindIndex(static header => !header.IsWithoutSnapshot);
-        if (start <= 0 || ReadSnapshotOf(_segments[start], out _) is null)
+        if (start <= 0 || _snapshots.Read(_segments[start], out _) is null)
             return true;
         for (; start > 0; start--)
         {
@@ -509,13 +456,13 @@ internal sealed class LogRecovery(
                 break;
             if (_latestSnapshot is not null && i > 0)
                 continue;
-            var snapshot = ReadSnapshotOf(segment, out var problem);
+            var snapshot = _snapshots.Read(segment, out var problem);
             segment.HasSnapshot = snapshot is not null;
             _latestSnapshot ??= snapshot;
             if (snapshot is not null || i > 0)
                 continue;
             var path = files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix);
-            var kind = KindOf(path);
+            var kind = _snapshots.KindOf(path);
             if (kind == CorruptionKind.UnsupportedFormat)
                 return FailCorrupt(kind, path, 0, segment.FirstIndex, problem);
             if (!TrySkipCorruptRange(new LogCorruption(kind, path, 0, segment.FirstIndex, problem)))
@@ -528,41 +475,6 @@ internal sealed class LogRecovery(
         if (_skippedRanges.Count == 0)
             DeleteOrphanFiles();
         return true;
-    }
-
-    /// <summary>
-    /// Reads the snapshot that a segment starts from. Returns null if it is unreadable or does not match the segment.
-    /// </summary>
-    private LogSnapshot? ReadSnapshotOf(Segment segment, out string problem)
-    {
-        if (
-            ReadSnapshot(files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix), segment.FirstIndex, out problem)
-            is not { } snapshot
-        )
-            return null;
-        if (snapshot.LastTerm == segment.PreviousTerm && snapshot.EndOffset == segment.BaseOffset)
-            return snapshot;
-        problem = "the snapshot belongs to another log";
-        return null;
-    }
-
-    private CorruptionKind KindOf(string snapshotPath) =>
-        WholeFile.TryRead(Disk, snapshotPath) is { } bytes && LogSnapshot.IsOfLaterVersion(bytes)
-            ? CorruptionKind.UnsupportedFormat
-            : CorruptionKind.BadSnapshot;
-
-    private LogSnapshot? ReadSnapshot(string path, LogIndex first, out string problem)
-    {
-        problem = "the snapshot is missing";
-        if (WholeFile.TryRead(Disk, path) is not { } bytes)
-            return null;
-        if (LogSnapshot.TryDecode(bytes, group, out problem) is not { } snapshot)
-            return null;
-        problem = "the snapshot's last index does not match its file name";
-        if (snapshot.LastIndex != first - 1)
-            return null;
-        problem = "";
-        return snapshot;
     }
 
     /// <summary>Deletes temporary and orphaned files left by a crash.</summary>
