@@ -24,13 +24,12 @@ internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBy
         {
             // Produces are rejected when free space falls below a threshold of at most 1/20 of the volume. That 1/20
             // has room for the in-flight records of three leaders, at 1/64 of the volume each.
-            var total = disk.GetSpace().Total;
-            return total > 0
-                ? new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64)
-                {
-                    WalBytes = Math.Min(WalBytesMax, total / 64),
-                }
-                : None;
+            if (disk.GetSpace() is not { IsKnown: true, Total: var total })
+                return None;
+            return new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64)
+            {
+                WalBytes = Math.Min(WalBytesMax, total / 64),
+            };
         }
         catch (DiskException)
         {
