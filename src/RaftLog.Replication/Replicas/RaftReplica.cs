@@ -419,6 +419,11 @@ internal sealed partial class RaftReplica : ILogObserver
                 new LogCorruption(CorruptionKind.Diverged, Store.Directory, 0, Store.LastIndex, e.Message)
             );
         }
+        catch (LogCorruptException e) when (e.Corruption.Kind == CorruptionKind.Diverged)
+        {
+            // No part of this log can be reused, so a refill is the only way to follow the leader.
+            Corruption.StopAndRefill(e.Corruption);
+        }
         catch (LogCorruptException e)
             when (RedundancyCheck.OthersFormMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
         {

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace RaftLog.Chaos.Clusters;
+namespace RaftLog.TestKit;
 
 /// <summary>
-/// Allocates ports that brokers keep across restarts. The ports are below the ephemeral range; otherwise a client
-/// reconnecting to a stopped broker could get that broker's port as its source port.
+/// Allocates ports for processes that bind them later. The ports are below the ephemeral range; otherwise, while the
+/// process is starting or stopped, the OS could give its port to another test's listener or to a client.
 /// </summary>
 internal static class FreePorts
 {
@@ -15,6 +15,8 @@ internal static class FreePorts
 
     /// <summary>A port that was handed out looks free until its broker starts.</summary>
     private static readonly ConcurrentDictionary<int, bool> Tried = new();
+
+    internal static int Take() => Take(1)[0];
 
     internal static List<int> Take(int count)
     {
