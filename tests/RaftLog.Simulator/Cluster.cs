@@ -297,7 +297,7 @@ public sealed partial class Cluster
 
     /// <summary>
     /// Counts a refilled replica as intact only once the end of the refill is durable. Until then, a crash can put it
-    /// back in the refilling state.
+    /// back in the refilling state. A corrupt WAL can also leave a corrupt range, which is repaired separately.
     /// </summary>
     private void CountAgainOnceDurable(Node node, int group) =>
         _world.At(
@@ -307,7 +307,7 @@ public sealed partial class Cluster
             {
                 if (!node.IsRefillExpected[group])
                     return;
-                if (node.IsRefillOnRecord(group))
+                if (node.IsRefillOnRecord(group) || node.Replicas[group].Corruption.Detected is not null)
                 {
                     CountAgainOnceDurable(node, group);
                     return;

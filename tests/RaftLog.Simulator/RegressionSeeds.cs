@@ -72,5 +72,9 @@ internal static class RegressionSeeds
         (9402592, 2000),
         // The state journal fails, and no replica notices until after the faults have been healed.
         (9504501, 2000),
+        // A corrupt WAL leaves a corrupt range that is still being repaired when the replica has caught up.
+        (1753911403000143, 2000),
+        // In memory mode, one of two voters has compacted entries that the next leader has lost.
+        (10000000000000915, 2000),
     ];
 }
