@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using RaftLog.Chaos.Clusters;
 using RaftLog.Chaos.Proxies;
 
 namespace RaftLog.Chaos.Tests;

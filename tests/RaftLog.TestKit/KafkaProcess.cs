@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 
 namespace RaftLog.TestKit;
 
@@ -15,20 +13,13 @@ internal sealed class KafkaProcess(string kafka) : IAsyncDisposable
 
     internal bool IsRunning => _broker is { HasExited: false };
 
-    internal static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
-
     /// <summary>Starts Kafka, which accepts requests a few seconds later.</summary>
     /// <param name="listeners">All listeners except <c>CONTROLLER</c>.</param>
     /// <param name="properties">Further lines of <c>server.properties</c>.</param>
     /// <param name="formatting">Extra arguments for <c>kafka-storage format</c>.</param>
     internal async Task StartAsync(string listeners, IEnumerable<string> properties, params string[] formatting)
     {
-        var (controller, path) = ($"127.0.0.1:{FreePort()}", Path.Combine(_folder.FullName, "server.properties"));
+        var (controller, path) = ($"127.0.0.1:{FreePorts.Take()}", Path.Combine(_folder.FullName, "server.properties"));
         await File.WriteAllLinesAsync(
             path,
             [

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Operations;
 
@@ -147,7 +146,7 @@ internal sealed class ClusterByCommands : IDisposable
         var tens = new HashSet<int>();
         while (tens.Count < PortNames.Length)
         {
-            var ten = FreePorts.Take(1)[0] / 10;
+            var ten = FreePorts.Take() / 10;
             if (FreePorts.AreFree(Enumerable.Range((ten * 10) + 1, BrokersMax)))
                 tens.Add(ten);
         }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using RaftLog.Chaos.Clusters;
 using RaftLog.S3;
 using RaftLog.Storage.Objects;
 

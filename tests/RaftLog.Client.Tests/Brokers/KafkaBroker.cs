@@ -21,9 +21,9 @@ public sealed class KafkaBroker : BrokerUnderTest
     internal KafkaSecurity Security { get; } =
         new()
         {
-            TlsPort = KafkaProcess.FreePort(),
-            MutualPort = KafkaProcess.FreePort(),
-            SaslPort = KafkaProcess.FreePort(),
+            TlsPort = FreePorts.Take(),
+            MutualPort = FreePorts.Take(),
+            SaslPort = FreePorts.Take(),
         };
 
     internal override string? SkipReason =>
@@ -34,7 +34,7 @@ public sealed class KafkaBroker : BrokerUnderTest
     {
         if (_kafka is null)
             return;
-        Proxy.Broker = new IPEndPoint(IPAddress.Loopback, KafkaProcess.FreePort());
+        Proxy.Broker = new IPEndPoint(IPAddress.Loopback, FreePorts.Take());
         string[] properties =
         [
             $"advertised.listeners=PLAINTEXT://{Proxy.Address}{Security.Listeners}",

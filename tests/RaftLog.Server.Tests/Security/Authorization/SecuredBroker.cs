@@ -86,7 +86,7 @@ internal abstract class SecuredBroker : IAsyncDisposable
         {
             var guarded = new ApacheKafka(new KafkaProcess(kafka))
             {
-                Address = new(IPAddress.Loopback, KafkaProcess.FreePort()),
+                Address = new(IPAddress.Loopback, FreePorts.Take()),
             };
             try
             {
