@@ -181,6 +181,7 @@ internal static class AcceptanceTable
             ),
             BesidePrevious("previous-bulk", bulk, Criterion.CpuPerGigabyte(0.8, 0.5), Criterion.Throughput(0.9, 1.1)),
             BesidePrevious("previous-one", one, Criterion.Rate(0.9, 1.2)),
+            BesidePrevious("previous-catch-up", catchUp, Criterion.CpuPerGigabyte(1.1, 0.9)),
             BesidePrevious(
                 "previous-failover-read",
                 bulk with
