@@ -23,14 +23,14 @@ public readonly ref struct SendBatch
     {
         if (OfThread is not { IsOpen: true } pending)
             return false;
-        pending.Sends.Enqueue(send);
+        pending.Sends.Add(new(send));
         return true;
     }
 
     /// <summary>
     /// Like <see cref="TryDefer"/>, for a caller that does not track whether it is already postponed.
     /// </summary>
-    public static bool TryDeferOnce(IBatchedSend send) => OfThread?.Sends.Contains(send) == true || TryDefer(send);
+    public static bool TryDeferOnce(IBatchedSend send) => OfThread?.Contains(send) == true || TryDefer(send);
 
     /// <summary>Runs the postponed sends in order, including those that they add.</summary>
     public void Dispose()
@@ -39,8 +39,10 @@ public readonly ref struct SendBatch
             return;
         try
         {
-            while (_pending.Sends.TryDequeue(out var send))
-                send.Send();
+            while (_pending.SentCount < _pending.Sends.Count)
+                _pending.Sends[_pending.SentCount++].Target.Send();
+            _pending.Sends.Clear();
+            _pending.SentCount = 0;
         }
         finally
         {
@@ -48,10 +50,26 @@ public readonly ref struct SendBatch
         }
     }
 
+    /// <summary>Storing a struct in a list needs no covariance check.</summary>
+    private readonly record struct Entry(IBatchedSend Target);
+
     private sealed class Pending
     {
-        internal Queue<IBatchedSend> Sends { get; } = new();
+        internal List<Entry> Sends { get; } = [];
+
+        internal int SentCount { get; set; }
 
         internal bool IsOpen { get; set; }
+
+        internal bool Contains(IBatchedSend send)
+        {
+            for (var i = SentCount; i < Sends.Count; i++)
+            {
+                if (Sends[i].Target == send)
+                    return true;
+            }
+
+            return false;
+        }
     }
 }

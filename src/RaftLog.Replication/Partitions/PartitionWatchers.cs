@@ -26,9 +26,13 @@ internal sealed class PartitionWatchers(Partition partition)
         // The lock ensures that a watcher added concurrently is either notified or sees the new status.
         IPartitionWatcher[] watchers;
         lock (_gate)
-            watchers = [.. _watchers];
-        if (watchers.Length > 0)
-            replica.Defer(new ChangeNotification(partition, watchers));
+        {
+            if (_watchers.Count == 0)
+                return;
+            _watchers.CopyTo(watchers = new IPartitionWatcher[_watchers.Count]);
+        }
+
+        replica.Defer(new ChangeNotification(partition, watchers));
     }
 
     private sealed class ChangeNotification(Partition partition, IPartitionWatcher[] watchers) : IDeferred

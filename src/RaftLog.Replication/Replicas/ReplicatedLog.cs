@@ -258,10 +258,9 @@ internal sealed class ReplicatedLog
     /// <param name="isEnd">True during a clean shutdown.</param>
     internal LogSnapshot? TakeDueState(bool isEnd = false)
     {
-        if (
-            _bytesSinceState
-            < Math.Max(isEnd ? _stateIntervalBytes / StateIntervalParts : _stateIntervalBytes, _state.SnapshotBytes)
-        )
+        // Every pump round calls this, so the costly size of the state is computed last.
+        var intervalBytes = isEnd ? _stateIntervalBytes / StateIntervalParts : _stateIntervalBytes;
+        if (_bytesSinceState < intervalBytes || _bytesSinceState < _state.SnapshotBytes)
             return null;
         if (IsBeingReplaced || _replayedIndex != _log.LastIndex || _log.LastIndex < _log.FirstIndex)
             return null;
