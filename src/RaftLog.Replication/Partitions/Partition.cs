@@ -35,8 +35,8 @@ public sealed class Partition : IReplicaListener
     private readonly PartitionProducers _producers;
     private readonly FollowerLagContribution _lags;
     private readonly PartitionWatchers _watchers;
-    private readonly PublishedStatus _status;
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private PublishedStatus _status;
     private PartitionSettings _settings;
     private (NodeId Leader, Term Epoch) _newestLeader = (NodeId.None, Term.None);
     private bool _hasChanged;

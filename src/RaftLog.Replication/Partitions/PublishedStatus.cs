@@ -6,7 +6,8 @@ namespace RaftLog.Replication.Partitions;
 /// Publishes a <see cref="PartitionStatus"/> from one writer to any thread through a sequence lock. The writer makes
 /// the version odd, writes, and makes it even again. A reader retries if the version was odd or has changed.
 /// </summary>
-internal sealed class PublishedStatus
+/// <remarks>A mutable struct, so that checking the version of many partitions costs one cache miss each.</remarks>
+internal struct PublishedStatus
 {
     private PartitionStatus _status;
     private int _version;

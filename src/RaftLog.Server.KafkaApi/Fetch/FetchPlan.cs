@@ -19,10 +19,10 @@ internal sealed record FetchPlan(ErrorCode Error, List<FetchTarget> Targets, Fet
     internal FetchTarget[] ActivateWoken()
     {
         var woken = Session?.ActivateWoken() ?? [];
-        Targets.AddRange(woken);
+        Targets.AddRange(woken.AsSpan());
 
         // Without a session, the client rotates the partitions so that each gets its turn (KP-28).
-        if (Requested is not null)
+        if (Requested is not null && Targets.Count > 1)
             Targets.Sort(static (a, b) => a.RequestPosition - b.RequestPosition);
         return woken;
     }

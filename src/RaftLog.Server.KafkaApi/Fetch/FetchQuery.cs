@@ -20,6 +20,16 @@ internal readonly record struct FetchQuery(
     /// <summary>The partition's key within a request or session.</summary>
     internal FetchKey Key => new(TopicName, TopicId, Partition);
 
+    /// <summary>A cheaper form of <c>this == Of(topic, partition)</c>.</summary>
+    internal bool Matches(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition) =>
+        Partition == partition.Partition
+        && FetchOffset == partition.FetchOffset
+        && CurrentLeaderEpoch == partition.CurrentLeaderEpoch
+        && LastFetchedEpoch == partition.LastFetchedEpoch
+        && BytesMax == partition.PartitionMaxBytes
+        && TopicId == topic.TopicId
+        && TopicName == topic.Topic;
+
     internal static FetchQuery Of(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition) =>
         new(
             topic.Topic,

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol.Messages;
 
@@ -45,7 +46,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     internal IdleTargets Idle { get; } = new();
 
     /// <summary>The partitions that are not idle, in read order: least recently served first.</summary>
-    internal IReadOnlyList<FetchTarget> Targets => _targets;
+    internal ReadOnlySpan<FetchTarget> Targets => CollectionsMarshal.AsSpan(_targets);
 
     /// <summary>Adds a partition or updates its fetch parameters.</summary>
     internal FetchTarget Put(FetchQuery query)
@@ -72,11 +73,19 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     internal List<FetchTarget>? ReplaceAll(FetchRequest request, int partitions)
     {
         var requested = new List<FetchTarget>(partitions);
+        FetchTarget? previous = null;
         foreach (var topic in request.Topics)
         {
             foreach (var partition in topic.Partitions)
             {
-                var target = Put(FetchQuery.Of(topic, partition));
+                // Clients repeat or rotate their list, so most partitions need no lookup.
+                if (previous?.Successor is not { } target || !target.Query.Matches(topic, partition))
+                {
+                    target = Put(FetchQuery.Of(topic, partition));
+                    previous?.Successor = target;
+                }
+
+                previous = target;
                 if (IsIn(requested, target))
                     return null;
 
@@ -89,7 +98,13 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
         }
 
         if (Count > requested.Count)
+        {
             Forget([.. _byKey.Where(each => !IsIn(requested, each.Value)).Select(static each => each.Key)]);
+
+            // Only the last target can still refer to a removed one.
+            previous?.Successor = null;
+        }
+
         return requested;
 
         static bool IsIn(List<FetchTarget> targets, FetchTarget target) =>
@@ -100,7 +115,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     internal FetchTarget[] ActivateWoken()
     {
         var woken = Idle.TakeWoken();
-        _targets.AddRange(woken);
+        _targets.AddRange(woken.AsSpan());
         return woken;
     }
 
@@ -134,17 +149,18 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// </summary>
     internal void Rotate()
     {
-        foreach (var target in _targets)
+        var kept = 0;
+        foreach (var target in Targets)
         {
             if (target.WasServed)
                 _served.Add(target);
+            else if (!Idle.TryAdd(target))
+                _targets[kept++] = target;
+            target.WasServed = false;
         }
 
-        _targets.RemoveAll(static target => target.WasServed);
-        _targets.RemoveAll(Idle.TryAdd);
-        _targets.AddRange(_served);
-        foreach (var target in _served)
-            target.WasServed = false;
+        CollectionsMarshal.SetCount(_targets, kept);
+        _targets.AddRange(CollectionsMarshal.AsSpan(_served));
         _served.Clear();
     }
 

@@ -24,6 +24,9 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>The index in <see cref="FetchPlan.Requested"/>.</summary>
     internal int RequestPosition { get; set; }
 
+    /// <summary>The target that followed this one in an earlier full fetch of the session.</summary>
+    internal FetchTarget? Successor { get; set; }
+
     /// <summary>The topic's name when it is known, for metrics.</summary>
     internal string? KnownName { get; private set; }
 

@@ -29,7 +29,9 @@ internal sealed class ImplicitSessions(int partitionsMax)
     /// <summary>Returns null if the request must be served without a session. Call during its dispatch.</summary>
     internal FetchPlan? TryPlan(FetchRequest request, bool usesTopicIds, ClientIdentity client)
     {
-        var count = request.Topics.Sum(static topic => topic.Partitions.Count);
+        var count = 0;
+        foreach (var topic in request.Topics)
+            count += topic.Partitions.Count;
         if (count < PartitionsMin)
             return null;
         FetchSession? session;
