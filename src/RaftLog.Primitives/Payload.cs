@@ -30,6 +30,12 @@ public sealed class Payload
     /// </summary>
     public int CapacityBytes => Block.Bytes;
 
+    /// <summary>
+    /// True for a record batch whose CRC has just been validated, so that a peer frame's checksum can be derived from
+    /// it. Resends must read the bytes: after a bit flip in memory, the peer would otherwise reject every attempt.
+    /// </summary>
+    public bool IsValidatedBatch { get; set; }
+
     /// <summary>The bytes.</summary>
     public Span<byte> Span
     {
@@ -112,7 +118,7 @@ public sealed class Payload
     internal Payload Begin(int length)
     {
         Invariant.Check(_references == 0);
-        _length = length;
+        (_length, IsValidatedBatch) = (length, false);
         Volatile.Write(ref _references, 1);
         return this;
     }

@@ -76,6 +76,21 @@ public static class Crc32C
     }
 
     /// <summary>
+    /// Has the result of <see cref="Append"/> for bytes of which only the CRC and the length are given.
+    /// </summary>
+    public static uint Combine(uint crc, uint nextCrc, int nextLength)
+    {
+        // Multiplies by x^(8 * nextLength), by repeated squaring.
+        for (var power = PowerOfX(8); nextLength > 0; nextLength >>= 1, power = MultiplyModulo(power, power))
+        {
+            if ((nextLength & 1) != 0)
+                crc = MultiplyModulo(crc, power);
+        }
+
+        return crc ^ nextCrc;
+    }
+
+    /// <summary>
     /// Inverts <see cref="Append"/>: returns the unique seed for which appending <paramref name="bytes"/> gives
     /// <paramref name="crc"/>. Works bit by bit, so use it only for a few bytes.
     /// </summary>
@@ -283,6 +298,15 @@ public static class Crc32C
         var first = (ulong)PowerOfX(bits + 63) << 32;
         var second = (ulong)PowerOfX(bits - 1) << 32;
         return Vector512.Create(first, second, first, second, first, second, first, second);
+    }
+
+    /// <summary>The product of two reflected values, modulo the polynomial.</summary>
+    private static uint MultiplyModulo(uint a, uint b)
+    {
+        var product = 0u;
+        for (; a != 0; a <<= 1, b = (b >> 1) ^ ((b & 1) * Polynomial))
+            product ^= (a >> 31) * b;
+        return product;
     }
 
     /// <summary>x^n modulo the polynomial, reflected: bit 31 is x^0.</summary>

@@ -90,6 +90,19 @@ public readonly ref struct RecordBatchHeader
     /// <summary>Message format; in formats 0 and 1 bytes 12-20 mean something else.</summary>
     public byte Magic => _header[MagicAt];
 
+    /// <summary>
+    /// Has the result of <see cref="Crc32C.Append"/> for one intact batch, but reads only its header.
+    /// </summary>
+    public static uint AppendCrc(uint crc, ReadOnlySpan<byte> batch)
+    {
+        const int CoveredAt = CrcAt + sizeof(uint);
+        return Crc32C.Combine(
+            Crc32C.Append(crc, batch[..CoveredAt]),
+            new RecordBatchHeader(batch).Crc,
+            batch.Length - CoveredAt
+        );
+    }
+
     /// <summary>CRC-32C of bytes 21 to the end, as stored.</summary>
     public uint Crc => BinaryPrimitives.ReadUInt32BigEndian(_header[CrcAt..]);
 

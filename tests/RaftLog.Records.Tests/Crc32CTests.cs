@@ -16,6 +16,17 @@ public class Crc32CTests
     [Fact]
     public void Crc_of_nothing_is_zero() => Assert.Equal(0u, Crc32C.Compute([]));
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(4096)]
+    [InlineData(1_048_575)]
+    public void Combining_agrees_with_appending(int length)
+    {
+        var bytes = Noise(length);
+        Assert.Equal(Crc32C.Append(0xE3069283, bytes), Crc32C.Combine(0xE3069283, Crc32C.Compute(bytes), length));
+    }
+
     [Fact]
     public void Every_length_up_to_5000_agrees_with_the_bitwise_reference()
     {

@@ -22,9 +22,15 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
     /// </summary>
     internal const int GatherBytesMin = 8 * 1024;
 
+    /// <summary>A smaller batch is read faster than its CRC is combined.</summary>
+    private const int DerivedCrcBytesMin = 32 << 10;
+
     private readonly List<ArraySegment<byte>> _segments = [];
     private readonly List<IMemoryOwner<byte>> _blocks = [];
     private readonly List<Payload> _payloads = [];
+
+    // The indexes of the open frame's segments whose checksum is derived from a batch header.
+    private readonly List<int> _validatedSegments = [];
     private byte[] _block = [];
     private int _start;
     private int _at;
@@ -65,6 +71,7 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         Invariant.Check(OpenType == FrameType.None);
         OpenType = type;
         Count = 0;
+        _validatedSegments.Clear();
         var header = Reserve(FrameHeader.Bytes + sizeof(uint));
         header[..(FrameHeader.Bytes + sizeof(uint))].Clear();
         (_headerSegment, _headerBlock, _headerStart) = (_segments.Count, _block, _at);
@@ -91,7 +98,7 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
                 skip += _headerStart - segment.Offset;
             var part = segment.AsSpan(skip);
             skip = 0;
-            crc = Crc32C.Append(crc, part);
+            crc = _validatedSegments.Contains(i) ? RecordBatchHeader.AppendCrc(crc, part) : Crc32C.Append(crc, part);
             bytes += part.Length;
         }
 
@@ -167,6 +174,8 @@ internal sealed class FrameBuffer(MemoryPool<byte> blocks)
         _payloads.Add(payload);
         var isArray = MemoryMarshal.TryGetArray<byte>(payload.Memory, out var segment);
         Invariant.Check(isArray);
+        if (payload is { IsValidatedBatch: true, Length: >= DerivedCrcBytesMin })
+            _validatedSegments.Add(_segments.Count);
         _segments.Add(segment);
         _sealedBytes += segment.Count;
     }

@@ -308,6 +308,7 @@ internal sealed class ProduceQueue
         }
 
         produce.Appended(entry);
+        entry.Payload?.IsValidatedBatch = true;
         _services.UseDiskSpace(entry.PayloadLength);
         if (batch.Marker is { } request)
             _guard.MarkerAppended(request.Marker, request.Kind);

@@ -23,7 +23,11 @@ internal sealed class BorrowedPayloads
     internal void Release()
     {
         foreach (var payload in _payloads)
+        {
+            payload.IsValidatedBatch = false;
             payload.Release();
+        }
+
         _payloads.Clear();
         Bytes = 0;
     }
