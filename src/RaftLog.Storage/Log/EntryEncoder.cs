@@ -114,7 +114,8 @@ internal sealed class EntryEncoder : IDisposable
         return count;
     }
 
-    private void Clear()
+    /// <summary>Drops the references to payloads, and keeps the arrays.</summary>
+    public void Clear()
     {
         _layout.Clear();
         (_rowCount, _used, _pieceStart, Bytes) = (0, 0, 0, 0);

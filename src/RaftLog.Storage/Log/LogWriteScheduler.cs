@@ -63,10 +63,10 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock f
     /// Writes the next append to the segment file and to the frame, without waiting for another thread.
     /// </summary>
     /// <returns>The segment, in which case <see cref="LeaveRound"/> must follow; null if nothing was written.</returns>
-    internal WalSegment? TryJoinRound(WalFrame frame)
+    internal WalSegment? TryJoinRound(WalFrame frame, EntryEncoder encoder)
     {
         var hasLock = flushGate.TryEnter();
-        if (hasLock && writer.TryWriteForWal(frame, SyncForCheckpoint) is { } segment)
+        if (hasLock && writer.TryWriteForWal(frame, encoder, SyncForCheckpoint) is { } segment)
             return segment;
         if (hasLock)
             flushGate.Exit();

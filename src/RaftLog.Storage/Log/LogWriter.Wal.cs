@@ -48,7 +48,7 @@ internal sealed partial class LogWriter
 
     /// <summary>Writes the next append to the segment file, and adds it to the frame. Never throws.</summary>
     /// <returns>The segment; null if nothing was added.</returns>
-    public WalSegment? TryWriteForWal(WalFrame frame, Func<bool> syncForCheckpoint)
+    public WalSegment? TryWriteForWal(WalFrame frame, EntryEncoder encoder, Func<bool> syncForCheckpoint)
     {
         // Replay cannot restore unsynced bytes that precede the append and are not in the WAL.
         if (state.Failure is not null || state.IsClosed || _unsyncedBytes > 0 || TakeAppendForWal() is not { } append)
@@ -56,7 +56,6 @@ internal sealed partial class LogWriter
         try
         {
             var segment = store.WalSegment ??= store.DescribeActive(syncForCheckpoint);
-            using var encoder = new EntryEncoder();
             store.Write(append, encoder, frame);
             SetUnsynced(encoder.Bytes);
             _mustSyncBeforeAck = true;

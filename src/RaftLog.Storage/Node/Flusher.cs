@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Node;
@@ -35,6 +36,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private readonly Stack<WorkerThread<IFlushable>> _idle = new();
     private readonly IFlushObserver? _observer;
     private readonly WriteStallPredictor _stallPredictor;
+    private readonly Action _flushOnSpareThread;
+    private IFlushable? _onSpareThread;
     private IFlushable? _runningBacklogged;
     private TimeSpan _backloggedStartedAt;
     private int _inBackground;
@@ -53,7 +56,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         _workers = new WorkerThread<IFlushable>[
             threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))
         ];
-        _stallPredictor = new WriteStallPredictor(pages, clock, _workers.Length);
+        _stallPredictor = new WriteStallPredictor(pages, clock, _workers.Length + 1);
+        _flushOnSpareThread = FlushOnSpareThread;
         for (var i = 0; i < _workers.Length; i++)
         {
             var number = i;
@@ -115,6 +119,26 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         idle.Wake(next);
     }
 
+    /// <inheritdoc/>
+    public void ScheduleOnSpareThread(IFlushable flushable)
+    {
+        lock (_gate)
+        {
+            if (
+                _onSpareThread is null
+                && !_stopping
+                && !_states.ContainsKey(flushable)
+                && SpareThread.TryClaim(_flushOnSpareThread)
+            )
+            {
+                _states.Add(_onSpareThread = flushable, FlushState.Running);
+                return;
+            }
+        }
+
+        Schedule(flushable);
+    }
+
     /// <summary>
     /// Drains the queues, including repeated flushes, and stops the threads. Writers must have stopped, or the drain
     /// lasts as long as they keep writing. Must not be called on a flusher thread.
@@ -135,26 +159,51 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     {
         while (Take(worker) is { } flushable)
         {
-            _stallPredictor.FlushStarted(number);
-            var again = FlushOne(flushable);
-            _stallPredictor.FlushEnded(number);
+            var again = FlushOne(flushable, number);
             lock (_gate)
             {
-                // A requeued flushable needs no wake-up, because this thread takes the next flushable immediately.
-                var dirty = _states[flushable] == FlushState.RunningAndDirty;
-                _states.Remove(flushable);
                 if (flushable.Priority == FlushPriority.Background)
                     _inBackground--;
                 if (flushable == _runningBacklogged)
                     _runningBacklogged = null;
-                if (again || dirty)
-                    Enqueue(flushable);
+
+                // A requeued flushable needs no wake-up, because this thread takes the next flushable immediately.
+                EndFlush(flushable, again);
             }
         }
     }
 
-    private bool FlushOne(IFlushable flushable)
+    /// <summary>Runs one flush, and leaves a repetition to the flusher threads.</summary>
+    private void FlushOnSpareThread()
     {
+        // _onSpareThread is not null: this thread set it when it was claimed.
+        var flushable = _onSpareThread!;
+        var again = FlushOne(flushable, thread: _workers.Length);
+        lock (_gate)
+        {
+            _onSpareThread = null;
+            EndFlush(flushable, again);
+            WakeIdle();
+            EndIdleWhenDrained();
+        }
+    }
+
+    private void EndFlush(IFlushable flushable, bool again)
+    {
+        _states.Remove(flushable, out var state);
+        if (again || state == FlushState.RunningAndDirty)
+            Enqueue(flushable);
+    }
+
+    private void WakeIdle()
+    {
+        while (_idle.Count > 0 && BeginNext() is { } next)
+            _idle.Pop().Wake(next);
+    }
+
+    private bool FlushOne(IFlushable flushable, int thread)
+    {
+        _stallPredictor.FlushStarted(thread);
         try
         {
             return flushable.Flush();
@@ -164,6 +213,10 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             // Catch every exception here, so that one failing flush does not stop the thread and the other flushes.
             _observer?.OnEscapedException(flushable, e);
             return false;
+        }
+        finally
+        {
+            _stallPredictor.FlushEnded(thread);
         }
     }
 
@@ -176,8 +229,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             {
                 // In the rare case that backlogs have stopped being written in slices, the queued logs with a backlog
                 // may now be flushed in parallel.
-                while (_idle.Count > 0 && BeginNext() is { } other)
-                    _idle.Pop().Wake(other);
+                WakeIdle();
                 return flushable;
             }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using RaftLog.Primitives;
 using RaftLog.Storage.Node;
 
@@ -9,12 +10,14 @@ namespace RaftLog.Storage.Log.Wal;
 /// makes them durable as one frame. Appends that arrive meanwhile form the next round, so there is no timer.
 /// </summary>
 /// <remarks>A log is queued at most once, so the number of open logs bounds the queue.</remarks>
+[SuppressMessage("Reliability", "CA1001", Justification = "The encoder only holds arrays, which it keeps for reuse.")]
 internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler scheduler) : IFlushable, IBatchedSend
 {
     private readonly ConcurrentQueue<LogWriteScheduler> _waiting = new();
     private readonly List<LogWriteScheduler> _round = [];
     private readonly List<WalSegment> _segments = [];
     private readonly WalFrame _frame = new();
+    private readonly EntryEncoder _encoder = new();
 
     public FlushPriority Priority => FlushPriority.Urgent;
 
@@ -26,7 +29,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
             scheduler.Schedule(this);
     }
 
-    void IBatchedSend.Send() => scheduler.Schedule(this);
+    void IBatchedSend.Send() => scheduler.ScheduleOnSpareThread(this);
 
     public bool Flush()
     {
@@ -43,6 +46,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
                 _round.Clear();
                 _segments.Clear();
                 _frame.Clear();
+                _encoder.Clear();
             }
         }
 
@@ -54,7 +58,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
         var isLowVolume = false;
         while (_frame.Length < WalFrame.BytesMax / 2 && _waiting.TryDequeue(out var log))
         {
-            if (log.TryJoinRound(_frame) is not { } segment)
+            if (log.TryJoinRound(_frame, _encoder) is not { } segment)
                 continue;
             _round.Add(log);
             _segments.Add(segment);
