@@ -13,7 +13,7 @@ namespace RaftLog.Storage.Disks;
 /// </remarks>
 internal static unsafe class DirectBuffers
 {
-    internal const int BufferBytes = 512 << 10;
+    internal const int BufferBytes = 1 << 20;
 
     private const int HugePageBytes = 2 << 20;
     private const string HugePageSetting = "/sys/kernel/mm/transparent_hugepage/enabled";
