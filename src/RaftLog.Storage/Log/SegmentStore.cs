@@ -109,7 +109,7 @@ internal sealed partial class SegmentStore(
         var content = Content;
         var count = encoder.Encode(append.Entries, 0, SyncedIndex, content.Chain, Active.ChainSeed);
         Invariant.Check(count > 0 && append.Entries[0].Index == content.LastIndex + 1);
-        if (!TryWriteWithPadding(encoder, content.Bytes))
+        if (!TryWriteWithPadding(encoder, content.Bytes, isInWal: frame is not null))
             WriteEntries(encoder, content.Bytes);
         if (WalSegment is { } logged)
             frame?.AddWrite(logged, content.Bytes, encoder);
@@ -399,7 +399,7 @@ internal sealed partial class SegmentStore(
     /// False if the file is already long enough or the disk is full. The caller then writes the entries without
     /// padding.
     /// </returns>
-    private bool TryWriteWithPadding(EntryEncoder encoder, long position)
+    private bool TryWriteWithPadding(EntryEncoder encoder, long position, bool isInWal)
     {
         var end = position + encoder.Bytes;
         if (end <= Active.FileBytes)
@@ -410,7 +410,10 @@ internal sealed partial class SegmentStore(
         var growth = isDirect
             ? IDiskFile.BlockBytes
             : (long)Math.Clamp(BitOperations.RoundUpToPowerOf2((ulong)end) / 2, GrowthBytesMin, GrowthBytesMax);
-        Active.FileBytes = (end + growth - 1) / growth * growth;
+
+        // Evenly loaded partitions would all grow in the same WAL rounds, and stall them. So each has its own phase.
+        var phase = isInWal ? (long)Active.ChainSeed * GrowthBytesMin % growth : 0;
+        Active.FileBytes = ((end + phase + growth - 1) / growth * growth) - phase;
         encoder.AddPadding((int)(Active.FileBytes - end));
         try
         {

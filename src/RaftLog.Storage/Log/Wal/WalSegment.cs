@@ -27,6 +27,9 @@ internal sealed class WalSegment(string path, uint chainSeed, Func<bool>? sync)
     /// <summary>The log sequence number after the segment's last record. Guarded by the WAL's lock.</summary>
     internal long EndLsn { get; set; }
 
+    /// <summary>True while the WAL lists the segment under its directory. Guarded by the WAL's lock.</summary>
+    internal bool IsTracked { get; set; }
+
     /// <summary>True once the revocation is in the WAL. Guarded by the WAL's lock.</summary>
     internal bool IsRevoked { get; set; }
 

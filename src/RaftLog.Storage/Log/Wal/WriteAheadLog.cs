@@ -366,8 +366,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     {
         WalFile.Delete(Disk);
         _file?.Dispose();
-        _segments.Clear();
-        (_file, _revocationBytes, _mustReplaceFile) = (null, 0, false);
+        foreach (var directory in _segments.Keys)
+            Untrack(directory);
+        (_file, _mustReplaceFile) = (null, false);
     }
 
     private void CreateFile()
@@ -399,17 +400,22 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private void Track(WalSegment segment, long end)
     {
         (segment.EndLsn, segment.IsSynced) = (end, false);
+        if (segment.IsTracked)
+            return;
         if (!_segments.TryGetValue(segment.Directory, out var segments))
             _segments.Add(segment.Directory, segments = []);
-        if (segments.Contains(segment))
-            return;
+        segment.IsTracked = true;
         segments.Add(segment);
         _revocationBytes += segment.RevocationBytes;
     }
 
     private void Untrack(string directory)
     {
-        if (_segments.Remove(directory, out var segments))
-            _revocationBytes -= segments.Sum(static segment => segment.RevocationBytes);
+        _segments.Remove(directory, out var segments);
+        foreach (var segment in segments ?? [])
+        {
+            segment.IsTracked = false;
+            _revocationBytes -= segment.RevocationBytes;
+        }
     }
 }

@@ -28,6 +28,24 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void Evenly_loaded_logs_grow_in_different_rounds()
+    {
+        var node = new WalNode(new SimulatedDisk(2), walBytes: 4 << 20);
+        LogHarness[] logs = [.. Enumerable.Range(0, 8).Select(node.Create)];
+        for (var i = 0; i < 150; i++)
+            node.Append(logs, valueBytes: 800);
+
+        HashSet<long> lengths = [];
+        for (var i = 0; i < logs.Length; i++)
+        {
+            using var file = node.Disk.Open(WalNode.FirstSegment(i), DiskOpenMode.Read);
+            lengths.Add(file.Length);
+        }
+
+        Assert.InRange(lengths.Count, 4, 8);
+    }
+
+    [Fact]
     public void A_large_append_fsyncs_its_own_file()
     {
         Assert.Equal([WalNode.FirstSegment(0)], SyncsOf(() => _node.Append([_logs[0]], valueBytes: 1000)));
