@@ -152,10 +152,13 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         Send(group, append, entries, lingers: true);
 
     /// <inheritdoc/>
+    /// <remarks>
+    /// Skips a peer that has just been sent entries, because its next turn is a few milliseconds away.
+    /// </remarks>
     public void FlushLingering()
     {
         foreach (var link in Links.Values)
-            link.Urgent.Current?.Sender.FlushLingering();
+            link.Urgent.Current?.Sender.FlushLingering(pauseMin: TimeSpan.FromMilliseconds(10));
     }
 
     /// <inheritdoc/>

@@ -222,7 +222,7 @@ internal static class BrokerKeys
                 new TrueOrFalse(),
                 o => o.ReplicationLinger,
                 (o, v) => o.ReplicationLinger = v,
-                "With three replicas and frequent small appends, one follower gets each append at once, and the other in a batch, usually within 10 ms and at most 50 ms later. This saves CPU time and fsyncs. It pauses by itself while a replica is slow."
+                "With three replicas and frequent small appends, one follower gets each append at once, and the other in a batch, usually within 10 ms and at most 60 ms later. This saves CPU time and fsyncs. It pauses by itself while a replica is slow."
             ),
             new ValueKey<ClusterOptions, TimeSpan>(
                 "preferredLeaderDelay",

@@ -50,6 +50,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     private const int LingeringBytesMax = 32 << 10;
     private const int ControlMessagesPerPing = 2048;
+    private const int InlineRoundsMax = 4;
     private const int BeatBytes = 24;
     private static readonly long IdleTicks = Stopwatch.Frequency / 5000;
 
@@ -71,6 +72,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private SleepDigest? _digest;
     private long _queuedBytes;
     private long _lastWriteAt;
+    private long _lastDataAt;
     private long _controlMessages;
     private bool _isWriting;
     private bool _isClosed;
@@ -188,11 +190,14 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         return true;
     }
 
-    internal void FlushLingering()
+    /// <summary>Sends the lingering appends, unless other data was sent within <paramref name="pauseMin"/>.</summary>
+    internal void FlushLingering(TimeSpan pauseMin = default)
     {
         bool isFirst;
         lock (_gate)
         {
+            if (Stopwatch.GetElapsedTime(_lastDataAt) < pauseMin)
+                return;
             _isLingering = false;
             isFirst = HasData && BeginWriting();
         }
@@ -359,9 +364,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         }
     }
 
-    void IThreadPoolWorkItem.Execute() => _ = WriteRoundsAsync(once: false);
+    void IThreadPoolWorkItem.Execute() => _ = WriteRoundsAsync(isInline: false);
 
-    void IBatchedSend.Send() => _ = WriteRoundsAsync(once: true);
+    void IBatchedSend.Send() => _ = WriteRoundsAsync(isInline: true);
 
     private bool TrySendCall(ulong id, byte kind, bool failed, Payload bytes, bool isResponse)
     {
@@ -443,20 +448,20 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         if (SendBatch.TryDefer(this))
             return;
         if (mayWriteInline && Stopwatch.GetTimestamp() - Volatile.Read(ref _lastWriteAt) > IdleTicks)
-            _ = WriteRoundsAsync(once: true);
+            _ = WriteRoundsAsync(isInline: true);
         else
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     /// <summary>
-    /// Writes until the queues are empty. When run inline on a caller's thread, writes one round and leaves the rest to
-    /// the thread pool.
+    /// Writes until the queues are empty. When run inline on a caller's thread, writes a few small rounds or one large
+    /// round, and leaves the rest to the thread pool.
     /// </summary>
-    private async Task WriteRoundsAsync(bool once)
+    private async Task WriteRoundsAsync(bool isInline)
     {
         try
         {
-            while (TryTakeRound(out var regainedCapacity))
+            for (var rounds = 1; TryTakeRound(out var regainedCapacity); rounds++)
             {
                 if (regainedCapacity)
                     _owner.OnCapacityAvailable();
@@ -466,7 +471,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
                 _counters.AddSent(bytes);
                 ReleaseRound();
                 Volatile.Write(ref _lastWriteAt, Stopwatch.GetTimestamp());
-                if (!once || !HasMore())
+                if (!isInline || (rounds < InlineRoundsMax && bytes < FrameBytesTarget) || !HasMore())
                     continue;
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                 return;
@@ -534,6 +539,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     private void TakeData()
     {
+        _lastDataAt = Stopwatch.GetTimestamp();
         var bytes = 0;
         for (; bytes < FrameBytesTarget && _data.TryDequeue(out var next); bytes += next.Length)
         {

@@ -15,7 +15,7 @@ namespace RaftLog.Replication.Replicas;
 internal sealed class LingerPolicy(TimeProvider time, TimeSpan delayMax)
 {
     /// <summary>One of this many appends goes to both followers at once, to measure the baseline latency.</summary>
-    private const int BaselineInterval = 32;
+    private const int BaselineInterval = 64;
 
     /// <summary>A pause lasts this many times as long as the delay that caused it.</summary>
     private const int PauseFactor = 50;

@@ -84,7 +84,11 @@ public sealed class FrameSenderTests : IDisposable
         sender.FlushLingering();
         await UntilAsync(() => _output.Count == 1);
         for (var prev = 1; prev <= 4; prev++)
+        {
             Append(sender, prev, 8 << 10, lingers: true);
+            sender.FlushLingering(pauseMin: TimeSpan.FromHours(1));
+        }
+
         await UntilAsync(() => _output.Count == 2);
 
         Assert.Equal([1, 4], Written().Select(static write => Decode(write).Messages.Count));
