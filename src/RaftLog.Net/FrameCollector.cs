@@ -36,6 +36,16 @@ public sealed class FrameCollector(PayloadPool pool, int contentBytesMax)
     /// </summary>
     public int WantedBytes { get; private set; }
 
+    /// <summary>
+    /// The part of a large frame that may be received in place, followed by <see cref="Advance"/>; otherwise empty. It
+    /// excludes the last byte, so that every frame is completed by <see cref="TryRead"/>.
+    /// </summary>
+    public Memory<byte> Missing =>
+        _collected is null || _collectedBytes == 0 ? default : _collected.Memory[_collectedBytes..^1];
+
+    /// <summary>Consumes bytes that the caller has written to the start of <see cref="Missing"/>.</summary>
+    public void Advance(int bytes) => _collectedBytes += bytes;
+
     /// <summary>Takes the next frame off the front of <paramref name="buffer"/>.</summary>
     /// <param name="buffer">The received bytes; on return, the unconsumed remainder.</param>
     /// <param name="frame">The frame, to be disposed of before the pipe is advanced.</param>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using RaftLog.Net.Polling;
 using RaftLog.Primitives;
 
 namespace RaftLog.Net;
@@ -19,7 +20,6 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
 
     private readonly List<IMemoryOwner<byte>> _blocks = [];
     private readonly List<ArraySegment<byte>> _parts = [];
-    private readonly int _callBytesMax = callBytesMax;
     private long _sentBytes;
     private ArraySegment<byte> _block;
     private int _partStart;
@@ -76,15 +76,22 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
         return SendAsync(socket, _parts);
     }
 
+    /// <inheritdoc cref="SendAsync(Socket)"/>
+    internal ValueTask SendAsync(PolledSocket socket)
+    {
+        ClosePart();
+        return _parts is [var only] && only.Count <= CallBytesMax ? socket.SendAsync(only) : SendAsync(socket, _parts);
+    }
+
     /// <summary>Writes all parts to a stream. No part may be added afterwards.</summary>
     internal async ValueTask WriteAsync(Stream stream)
     {
         ClosePart();
         foreach (var part in _parts)
         {
-            for (var start = 0; start < part.Count; start += _callBytesMax)
+            for (var start = 0; start < part.Count; start += CallBytesMax)
             {
-                var slice = part.Slice(start, Math.Min(_callBytesMax, part.Count - start));
+                var slice = part.Slice(start, Math.Min(CallBytesMax, part.Count - start));
                 await stream.WriteAsync(slice);
                 Sent(slice.Count);
             }

@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Net.Security;
-using System.Net.Sockets;
 
 namespace RaftLog.Net;
 
@@ -21,22 +19,21 @@ public sealed class GatheringWriter : PipeWriter
     /// <summary>The minimum length at which referencing a part is cheaper than copying it.</summary>
     public const int ReferenceBytesMin = 4096;
 
-    private readonly Socket? _socket;
-    private readonly Stream? _secured;
+    private readonly Func<GatheringSend, ValueTask> _transmit;
     private readonly PipeWriter _pipe;
     private readonly MemoryPool<byte> _blocks;
     private readonly GatheringWriters _shared;
     private GatheringSend? _send;
     private bool _isBroken;
 
-    internal GatheringWriter(Socket socket, PipeWriter pipe, MemoryPool<byte> blocks, GatheringWriters shared)
-        : this(pipe, blocks, shared) => _socket = socket;
-
-    internal GatheringWriter(SslStream secured, PipeWriter pipe, MemoryPool<byte> blocks, GatheringWriters shared)
-        : this(pipe, blocks, shared) => _secured = secured;
-
-    private GatheringWriter(PipeWriter pipe, MemoryPool<byte> blocks, GatheringWriters shared)
+    internal GatheringWriter(
+        Func<GatheringSend, ValueTask> transmit,
+        PipeWriter pipe,
+        MemoryPool<byte> blocks,
+        GatheringWriters shared
+    )
     {
+        _transmit = transmit;
         _pipe = pipe;
         _blocks = blocks;
         _shared = shared;
@@ -84,9 +81,8 @@ public sealed class GatheringWriter : PipeWriter
         {
             try
             {
-                // _socket is not null when _secured is null: exactly one of the two is set.
                 if (!_isBroken)
-                    await (_secured is null ? send.SendAsync(_socket!) : send.WriteAsync(_secured));
+                    await _transmit(send);
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException)
             {

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using RaftLog.Net.Polling;
 
 namespace RaftLog.Net;
 
@@ -34,12 +35,16 @@ public sealed class GatheringWriters
         var output = connection.Transport.Output;
         if (connection.Features.Get<IMemoryPoolFeature>() is not { } memory)
             return output;
-        var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+        var polled = (connection as PolledConnection)?.Socket;
+        var socket = polled?.Socket ?? connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         if (socket is not null && SendBytesMax < DefaultSendBytesMax && OperatingSystem.IsLinux())
             LimitUnsentBytes(socket);
-        if (connection.Transport is TlsTransport secured)
-            return new GatheringWriter(secured.Stream, output, memory.MemoryPool, this);
-        return socket is null ? output : new GatheringWriter(socket, output, memory.MemoryPool, this);
+        Func<GatheringSend, ValueTask>? transmit =
+            connection.Transport is TlsTransport secured ? send => send.WriteAsync(secured.Stream)
+            : polled is not null ? send => send.SendAsync(polled)
+            : socket is not null ? send => send.SendAsync(socket)
+            : null;
+        return transmit is null ? output : new GatheringWriter(transmit, output, memory.MemoryPool, this);
     }
 
     internal GatheringSend Rent()

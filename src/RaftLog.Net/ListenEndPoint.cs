@@ -40,8 +40,11 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     /// <summary>The bound on accepted connections; null for none. Set before the server starts.</summary>
     public ConnectionSlots? Slots { get; set; }
 
-    /// <summary>True to accept <see cref="OnDemandConnection"/>s. Set before the server starts.</summary>
-    public bool ReadsOnDemand { get; set; }
+    /// <summary>
+    /// True to serve the connections on RaftLog's own socket threads where the system has epoll (ADR 0039). Not for
+    /// HTTP. Set before the server starts.
+    /// </summary>
+    public bool IsPolled { get; set; }
 
     /// <summary>True for <see cref="Localhost"/>.</summary>
     public bool IsLocalhost => _addresses.Length > 1;

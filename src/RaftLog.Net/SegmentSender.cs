@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
+using RaftLog.Net.Polling;
 
 namespace RaftLog.Net;
 
@@ -16,28 +17,40 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
     private readonly List<ArraySegment<byte>> _call = [];
     private ManualResetValueTaskSourceCore<bool> _completion;
 
+    /// <summary>The maximum bytes per system call. <see cref="Sent"/> may change it.</summary>
+    protected int CallBytesMax { get; set; } = callBytesMax;
+
     /// <summary>
     /// Sends all segments in order. They must not change until the task completes, which means that the kernel has
     /// accepted every byte.
     /// </summary>
     /// <exception cref="IOException">The connection is gone.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
-    public async ValueTask SendAsync(Socket socket, List<ArraySegment<byte>> segments)
+    public ValueTask SendAsync(Socket socket, List<ArraySegment<byte>> segments) =>
+        SendAsync(socket, segments, static (sender, socket) => sender.SendCallAsync(socket));
+
+    /// <inheritdoc cref="SendAsync(Socket, List{ArraySegment{byte}})"/>
+    internal ValueTask SendAsync(PolledSocket socket, List<ArraySegment<byte>> segments) =>
+        SendAsync(socket, segments, static (sender, socket) => socket.SendAsync(sender._call));
+
+    private async ValueTask SendAsync<TSocket>(
+        TSocket socket,
+        List<ArraySegment<byte>> segments,
+        Func<SegmentSender, TSocket, ValueTask> sendCall
+    )
     {
-        ArgumentNullException.ThrowIfNull(socket);
-        ArgumentNullException.ThrowIfNull(segments);
         var next = 0;
         var offset = 0;
         while (next < segments.Count)
         {
             _call.Clear();
             var bytes = 0;
-            while (next < segments.Count && bytes < callBytesMax && _call.Count < CallSegmentsMax)
+            while (next < segments.Count && bytes < CallBytesMax && _call.Count < CallSegmentsMax)
             {
                 var segment = segments[next].Slice(offset);
-                if (segment.Count > callBytesMax - bytes)
+                if (segment.Count > CallBytesMax - bytes)
                 {
-                    segment = segment.Slice(0, callBytesMax - bytes);
+                    segment = segment.Slice(0, CallBytesMax - bytes);
                     offset += segment.Count;
                 }
                 else
@@ -50,7 +63,7 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
                 bytes += segment.Count;
             }
 
-            await SendCallAsync(socket);
+            await sendCall(this, socket);
             Sent(bytes);
         }
     }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RaftLog.Net.Polling;
 
 namespace RaftLog.Net;
 
@@ -11,19 +12,23 @@ namespace RaftLog.Net;
 /// Kestrel's socket transport, with <c>WaitForDataBeforeAllocatingBuffer</c> chosen per connection. That option costs a
 /// second system call per read. A listener's first connections therefore each hold a block while they wait for data.
 /// Further connections, of which thousands may be idle, rent a block only when data arrives.
-/// An endpoint with <see cref="ListenEndPoint.ReadsOnDemand"/> gets an <see cref="OnDemandListener"/> instead.
+/// An endpoint with <see cref="ListenEndPoint.IsPolled"/> gets a <see cref="PolledListener"/> instead, on Linux.
 /// </summary>
 /// <param name="options">Creates the transport options that the host has configured.</param>
 /// <param name="loggers">The logger factory for connections.</param>
-/// <param name="blocks">The memory of connections that read on demand.</param>
+/// <param name="blocks">The memory of polled connections.</param>
 public sealed class SocketListenerFactory(
     IOptionsFactory<SocketTransportOptions> options,
     ILoggerFactory loggers,
     SocketBlockPool? blocks = null
-) : IConnectionListenerFactory
+) : IConnectionListenerFactory, IDisposable
 {
     /// <summary>The number of connections per listener that hold a block while idle: 16 MiB in total.</summary>
     public const int EagerMax = 256;
+
+    private SocketPollers? _pollers;
+
+    private SocketPollers Pollers => _pollers ??= new(loggers.CreateLogger("RaftLog.Server.Connections"));
 
     /// <inheritdoc/>
     public async ValueTask<IConnectionListener> BindAsync(
@@ -38,14 +43,17 @@ public sealed class SocketListenerFactory(
         {
             // LocalEndPoint is not null: Take returns only bound sockets.
             listeners.Add(
-                own.ReadsOnDemand
-                    ? new OnDemandListener(socket, blocks ?? new SocketBlockPool(), own.Slots)
+                own.IsPolled && Epoll.IsSupported
+                    ? new PolledListener(socket, Pollers, blocks ?? new SocketBlockPool(), own.Slots)
                     : await ListenAsync(socket.LocalEndPoint!, socket, own.Slots, cancellationToken)
             );
         }
 
         return listeners.Count == 1 ? listeners[0] : new JoinedListener(listeners);
     }
+
+    /// <summary>Stops the socket threads.</summary>
+    public void Dispose() => _pollers?.Dispose();
 
     private async Task<IConnectionListener> ListenAsync(
         EndPoint endpoint,

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Net.Polling;
 
 namespace RaftLog.Net;
 
@@ -19,6 +20,21 @@ public static class SocketTransport
     /// a restart.
     /// </summary>
     public const int Backlog = 1024;
+
+    /// <summary>
+    /// The environment variable that makes the runtime run socket completions on its polling threads.
+    /// </summary>
+    public const string InlineCompletionsVariable = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
+
+    /// <summary>
+    /// True if this process allows handlers on socket threads, as the broker's executable does. An application that
+    /// embeds a broker usually does not, and its loggers and callbacks may block.
+    /// </summary>
+    public static bool AllowsInlineCompletions => Environment.GetEnvironmentVariable(InlineCompletionsVariable) == "1";
+
+    /// <summary>The number of file descriptors that a server's own socket threads hold.</summary>
+    public static int PollerFiles =>
+        AllowsInlineCompletions && Epoll.IsSupported ? SocketPollers.Count * SocketPoller.Files : 0;
 
     /// <summary>
     /// Configures Kestrel's socket transport with RaftLog's memory pool and listeners. Kestrel registers its own pool

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.IO.Pipelines;
+using RaftLog.Net.Polling;
 
 namespace RaftLog.Net;
 
@@ -27,6 +29,9 @@ public sealed class ThreadTimeSlice
     private long _since;
     private long _bytes;
     private bool _isRunning;
+
+    /// <summary>Returns null for a reader that limits its turns by itself.</summary>
+    public static ThreadTimeSlice? For(PipeReader input) => input is PolledReader ? null : new();
 
     /// <summary>Starts a new slice, because the connection is about to release its thread and wait for data.</summary>
     public void Restart() => _isRunning = false;

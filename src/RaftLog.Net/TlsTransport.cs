@@ -15,6 +15,9 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
 {
     private const int ReadBytesMin = 4096;
 
+    /// <summary>A client that has stopped reading must not keep a closing connection open.</summary>
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1);
+
     private TlsTransport(SslStream stream, MemoryPool<byte> blocks)
     {
         Stream = stream;
@@ -78,11 +81,12 @@ public sealed class TlsTransport : IDuplexPipe, IAsyncDisposable
     {
         try
         {
-            await Stream.ShutdownAsync();
+            await Stream.ShutdownAsync().WaitAsync(ShutdownTimeout);
         }
-        catch (Exception e) when (e is IOException or InvalidOperationException or OperationCanceledException)
+        catch (Exception e)
+            when (e is IOException or InvalidOperationException or OperationCanceledException or TimeoutException)
         {
-            // The client has already disconnected, or the connection was aborted.
+            // The client has disconnected or stopped reading, or the connection was aborted.
         }
 
         await Stream.DisposeAsync();

@@ -1,3 +1,5 @@
+using RaftLog.Net;
+
 namespace RaftLog.Server.Launcher;
 
 /// <summary>
@@ -5,8 +7,6 @@ namespace RaftLog.Server.Launcher;
 /// </summary>
 internal static class BrokerProcess
 {
-    private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-
     /// <summary>Must be called before the first socket is created.</summary>
     /// <param name="arguments">The command-line arguments of raftlog-broker.</param>
     /// <param name="stop">Stops the broker as SIGTERM does.</param>
@@ -17,8 +17,8 @@ internal static class BrokerProcess
 
         // Run socket completions inline on the polling thread, which saves a thread switch per request. The runtime
         // reads this variable when the first socket is created. A value set by the user is kept.
-        if (Environment.GetEnvironmentVariable(InlineCompletions) is null)
-            Environment.SetEnvironmentVariable(InlineCompletions, "1");
+        if (Environment.GetEnvironmentVariable(SocketTransport.InlineCompletionsVariable) is null)
+            Environment.SetEnvironmentVariable(SocketTransport.InlineCompletionsVariable, "1");
 
         using var signals = new StopSignals();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, stop);

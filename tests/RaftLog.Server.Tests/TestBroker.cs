@@ -307,13 +307,15 @@ internal sealed class TestBroker
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder
             .WebHost.UseSocketTransport()
-            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(new ListenEndPoint(IPAddress.Loopback, 0) { IsPolled = true }, listen =>
                 {
                     listening = listen;
                     listen.Run(
                         new KafkaListener(TestClusterMetadata.Listener, Connections, tls, _logins).OnConnectedAsync
                     );
-                }));
+                })
+            );
         _server = builder.Build();
         await _server.StartAsync();
         EndPoint = listening!.IPEndPoint!; // bound

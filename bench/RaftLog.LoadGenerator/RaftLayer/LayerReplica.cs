@@ -106,7 +106,7 @@ internal sealed class LayerReplica : IAsyncDisposable
         builder
             .WebHost.UseSocketTransport()
             .ConfigureKestrel(kestrel =>
-                kestrel.Listen(new ListenEndPoint(IPAddress.Loopback, port) { ReadsOnDemand = true }, listen =>
+                kestrel.Listen(new ListenEndPoint(IPAddress.Loopback, port) { IsPolled = true }, listen =>
                     listen.Run(connection => serve!(connection))
                 )
             );

@@ -22,7 +22,7 @@ internal sealed class FrameLoop(PeerInput input, FrameReceiver frames, Liveness 
     /// <summary>The bytes of one read must still be in the CPU cache when their checksum is computed.</summary>
     private const int InPlaceBytesMax = 256 << 10;
 
-    private readonly ThreadTimeSlice _timeSlice = new();
+    private readonly ThreadTimeSlice? _timeSlice = ThreadTimeSlice.For(input.Pipe);
 
     /// <summary>Runs until the other end closes between two frames.</summary>
     /// <exception cref="PeerProtocolException">The peer sent an invalid frame.</exception>
@@ -52,11 +52,11 @@ internal sealed class FrameLoop(PeerInput input, FrameReceiver frames, Liveness 
                     return;
                 }
 
-                await _timeSlice.YieldIfDueAsync(taken);
+                await YieldIfDueAsync(taken);
 
                 // An incomplete large frame has consumed all that it was given, so the pipe is empty.
-                if (!hasMore && frames.Missing.Length >= InPlaceBytesMin && input.Source is { } source)
-                    await ReceiveInPlaceAsync(source);
+                if (!hasMore && frames.Missing.Length >= InPlaceBytesMin && input.CanReceiveInPlace)
+                    await ReceiveInPlaceAsync();
             }
         }
         finally
@@ -68,12 +68,12 @@ internal sealed class FrameLoop(PeerInput input, FrameReceiver frames, Liveness 
     private static IOException Truncated() => new("the connection was closed in the middle of a frame");
 
     /// <summary>Receives the remainder of a large frame directly into its payload, which saves a copy.</summary>
-    private async ValueTask ReceiveInPlaceAsync(Stream source)
+    private async ValueTask ReceiveInPlaceAsync()
     {
         while (frames.Missing is { Length: >= InPlaceBytesMin } missing)
         {
             var bytes = await RestartSliceIfPending(
-                source.ReadAsync(missing[..Math.Min(missing.Length, InPlaceBytesMax)])
+                input.ReceiveInPlaceAsync(missing[..Math.Min(missing.Length, InPlaceBytesMax)])
             );
             if (bytes == 0)
                 throw Truncated();
@@ -81,15 +81,17 @@ internal sealed class FrameLoop(PeerInput input, FrameReceiver frames, Liveness 
             using (SendBatch.Begin())
                 frames.Advance(bytes);
             Interlocked.Add(ref counters.BytesReceived, bytes);
-            await _timeSlice.YieldIfDueAsync(bytes);
+            await YieldIfDueAsync(bytes);
         }
     }
+
+    private ValueTask YieldIfDueAsync(long bytes) => _timeSlice?.YieldIfDueAsync(bytes) ?? default;
 
     /// <summary>While a read is pending, the thread serves other connections.</summary>
     private ValueTask<T> RestartSliceIfPending<T>(ValueTask<T> read)
     {
         if (!read.IsCompleted)
-            _timeSlice.Restart();
+            _timeSlice?.Restart();
         return read;
     }
 }

@@ -82,9 +82,8 @@ internal sealed class PeerAcceptor(
                 Interlocked.Decrement(ref _pending);
             }
 
-            var source = secured ?? (transport as OnDemandConnection)?.Stream;
             if (result is not null)
-                await ServeAsync(transport, result, new PeerInput(input, source), output, liveness);
+                await ServeAsync(transport, result, new PeerInput(input, secured), output, liveness);
             else
                 await transport.Transport.Output.CompleteAsync();
         }

@@ -11,6 +11,9 @@ internal readonly record struct FileBudget(int Limit)
 
     private const int PoolMin = 16;
 
+    /// <summary>The descriptors of the socket threads, whose number depends on the CPUs.</summary>
+    internal int PollerFiles { get; init; }
+
     internal int AdminConnections => Math.Max(PoolMin, Limit / 32);
 
     /// <summary>
@@ -28,5 +31,5 @@ internal readonly record struct FileBudget(int Limit)
     /// </summary>
     private static int Overhead => RuntimeFeature.IsDynamicCodeCompiled ? 384 : 96;
 
-    private int Remainder => Limit - Overhead - AdminConnections - (2 * PeerConnections);
+    private int Remainder => Limit - Overhead - PollerFiles - AdminConnections - (2 * PeerConnections);
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Net;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
 using RaftLog.Storage.Disks;
@@ -20,7 +21,10 @@ internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory)
         var files = (int)Math.Min(OpenFileLimit.Raise() ?? ulong.MaxValue, FileBudget.LimitMax);
         long?[] memory = [options.Memory, ContainerMemory.ReadLimit() / brokersInProcess];
         var usesTls = options.Listeners.Any(static listener => listener.Security.IsEncrypted());
-        return new ResourceLimits(new FileBudget(files / brokersInProcess), new MemoryBudget(memory.Min(), usesTls));
+        return new ResourceLimits(
+            new FileBudget(files / brokersInProcess) { PollerFiles = SocketTransport.PollerFiles },
+            new MemoryBudget(memory.Min(), usesTls)
+        );
     }
 
     internal void Report(ILogger logger)

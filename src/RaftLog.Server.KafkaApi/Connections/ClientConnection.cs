@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Net;
+using RaftLog.Net.Polling;
 using RaftLog.Primitives;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security;
@@ -208,7 +209,7 @@ internal sealed class ClientConnection
 
     private async Task ReadAsync()
     {
-        var turn = new ThreadTimeSlice();
+        var turn = ThreadTimeSlice.For(_input);
         while (Reason is null)
         {
             var result = await _input.ReadAsync();
@@ -225,8 +226,18 @@ internal sealed class ClientConnection
                 await WaitForCapacityAsync();
             else
                 await PrepareAsync();
-            await turn.YieldIfDueAsync(arrived - buffer.Length);
+            if (turn is not null)
+                await turn.YieldIfDueAsync(arrived - buffer.Length);
+            if (taken == FrameDispatchResult.All && !_frames.Missing.IsEmpty && _input is PolledReader socket)
+                await ReceiveInPlaceAsync(socket);
         }
+    }
+
+    /// <summary>Receives the remainder of a large frame directly into its buffer, which saves a copy.</summary>
+    private async ValueTask ReceiveInPlaceAsync(PolledReader socket)
+    {
+        while (!_frames.Missing.IsEmpty && await socket.ReceiveAsync(_frames.Missing) is > 0 and var bytes)
+            _frames.Advance(bytes);
     }
 
     /// <summary>Dispatches the complete frames in the buffer until the response queue is full.</summary>

@@ -82,14 +82,14 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var logger = loggers.CreateLogger("RaftLog.Server");
         var clients = limits.ClientConnections.CreateSlots("clients", metrics.Resources, logger);
         foreach (var address in _addresses.Take(options.Listeners.Count))
-            address.EndPoint.Slots = clients;
+            (address.EndPoint.Slots, address.EndPoint.IsPolled) = (clients, SocketTransport.AllowsInlineCompletions);
         _addresses[options.Listeners.Count].EndPoint.Slots = limits.AdminConnections.CreateSlots(
             "admin",
             metrics.Resources,
             logger
         );
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
-        _peerAddress?.EndPoint.ReadsOnDemand = true;
+        _peerAddress?.EndPoint.IsPolled = SocketTransport.AllowsInlineCompletions;
         _sasl = [.. options.Listeners.Select((listener, i) => SaslListenerSettings.Of(listener, i, time, logger))];
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));

@@ -31,7 +31,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         builder
             .WebHost.UseSocketTransport()
             .ConfigureKestrel(kestrel =>
-                kestrel.Listen(new ListenEndPoint(IPAddress.Loopback, 0) { ReadsOnDemand = true }, listen =>
+                kestrel.Listen(new ListenEndPoint(IPAddress.Loopback, 0) { IsPolled = true }, listen =>
                     listen.Run(handler.OnConnectedAsync)
                 )
             );

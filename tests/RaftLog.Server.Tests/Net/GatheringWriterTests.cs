@@ -141,7 +141,7 @@ public sealed class GatheringWriterTests
         {
             Client = client;
             Socket = socket;
-            Writer = new GatheringWriter(socket, Pipe.Writer, Blocks, new GatheringWriters());
+            Writer = new GatheringWriter(send => send.SendAsync(socket), Pipe.Writer, Blocks, new GatheringWriters());
         }
 
         internal Socket Client { get; }

@@ -2,16 +2,21 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 
-namespace RaftLog.Net;
+namespace RaftLog.Net.Polling;
 
-/// <summary>Accepts <see cref="OnDemandConnection"/>s for Kestrel.</summary>
+/// <summary>Accepts <see cref="PolledConnection"/>s for Kestrel.</summary>
 /// <param name="listening">A listening socket, which this listener then owns.</param>
+/// <param name="pollers">The threads that serve the connections.</param>
 /// <param name="blocks">The memory of the connections' input pipes.</param>
 /// <param name="slots">The bound on accepted connections; null for none.</param>
-internal sealed class OnDemandListener(Socket listening, SocketBlockPool blocks, ConnectionSlots? slots)
-    : IConnectionListener
+internal sealed class PolledListener(
+    Socket listening,
+    SocketPollers pollers,
+    SocketBlockPool blocks,
+    ConnectionSlots? slots
+) : IConnectionListener
 {
-    /// <summary>The pause before another accept while the process has no file descriptor left.</summary>
+    /// <summary>The pause before another accept while the process has no file descriptor or memory left.</summary>
     private static readonly TimeSpan ExhaustionPause = TimeSpan.FromMilliseconds(50);
 
     private volatile bool _isUnbound;
@@ -29,7 +34,7 @@ internal sealed class OnDemandListener(Socket listening, SocketBlockPool blocks,
             {
                 socket = await listening.AcceptAsync(cancellationToken);
 
-                // A burst of connections must neither hold the socket thread, which also receives heartbeats, nor run
+                // A burst of connections must neither hold the runtime's thread, which also receives pongs, nor run
                 // ahead of the handlers on the thread pool.
                 await Task.Yield();
                 if (IsClosedByRemoteEnd(socket))
@@ -38,12 +43,13 @@ internal sealed class OnDemandListener(Socket listening, SocketBlockPool blocks,
                     continue;
                 }
 
-                var connection = new OnDemandConnection(socket, blocks);
+                var connection = new PolledConnection(socket, pollers.Next(), blocks);
                 slots?.Take(connection);
                 return connection;
             }
-            catch (SocketException e) when (e.SocketErrorCode is SocketError.TooManyOpenSockets)
+            catch (Exception e) when (IsExhaustion(e))
             {
+                socket?.Dispose();
                 await Task.Delay(ExhaustionPause, cancellationToken);
             }
             catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
@@ -64,6 +70,14 @@ internal sealed class OnDemandListener(Socket listening, SocketBlockPool blocks,
         listening.Dispose();
         return default;
     }
+
+    private static bool IsExhaustion(Exception e) =>
+        e
+            is OutOfMemoryException
+                or SocketException
+                {
+                    SocketErrorCode: SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable
+                };
 
     /// <summary>Recognizes a port probe, without the exceptions that a failed read would cost.</summary>
     private static bool IsClosedByRemoteEnd(Socket socket) =>
