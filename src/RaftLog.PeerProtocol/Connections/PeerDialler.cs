@@ -12,11 +12,6 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <param name="context">The state shared by all connections.</param>
 internal sealed class PeerDialler(TransportContext context)
 {
-    // Linux's TCP_NOTSENT_LOWAT limits unsent bytes, so that a vote does not queue behind megabytes in the kernel.
-    private const int TcpLevel = 6;
-    private const int TcpNotSentLowWater = 25;
-    private const int NotSentBytesMax = 256 * 1024;
-
     /// <summary>Connects to a peer, or throws.</summary>
     /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     /// <exception cref="IOException">The peer is unreachable, or the attempt timed out.</exception>
@@ -170,8 +165,7 @@ internal sealed class PeerDialler(TransportContext context)
             throw new IOException($"connect timeout after {context.Options.ConnectTimeout.TotalMilliseconds:F0} ms");
         }
 
-        if (OperatingSystem.IsLinux())
-            socket.SetRawSocketOption(TcpLevel, TcpNotSentLowWater, BitConverter.GetBytes(NotSentBytesMax));
+        SocketOutput.LimitUnsentBytes(socket);
     }
 
     /// <summary>The peer was reachable, but TLS could not be established.</summary>

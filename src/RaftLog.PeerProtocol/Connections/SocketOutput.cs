@@ -6,11 +6,28 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <summary>Writes directly to the socket, without copying the segments.</summary>
 /// <param name="socket">The connection.</param>
 /// <param name="liveness">Notified when a large write completes.</param>
-internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSender(CallBytesMax), IPeerOutput
+internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSender(SlowCallBytes), IPeerOutput
 {
-    /// <summary>Large segments are split, so that the liveness check sees progress.</summary>
-    private const int CallBytesMax = 256 * 1024;
+    /// <summary>Large segments are split, so that the liveness check sees progress on a slow link.</summary>
+    private const int SlowCallBytes = 256 * 1024;
+
+    /// <summary>On a fast link, a whole batch in one call saves both ends wake-ups.</summary>
+    private const int FastCallBytes = 2 << 20;
+
+    /// <summary>The bytes per second that make a link fast; more than the kernel's buffers can absorb.</summary>
+    private const int FastLinkBytes = 8 << 20;
     private const int LargeBytesMin = 64 * 1024;
+    private const int TcpNotSentLowWatermark = 25;
+
+    private long _windowStartMs;
+    private long _windowBytes;
+
+    /// <summary>Sets Linux's TCP_NOTSENT_LOWAT, so that a vote does not queue for long in the kernel.</summary>
+    internal static void LimitUnsentBytes(Socket socket, int bytes = SlowCallBytes)
+    {
+        if (OperatingSystem.IsLinux())
+            socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpNotSentLowWatermark, BitConverter.GetBytes(bytes));
+    }
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
@@ -28,7 +45,15 @@ internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSe
     /// <inheritdoc/>
     protected override void Sent(int bytes)
     {
-        if (bytes >= LargeBytesMin)
-            liveness.RecordActivity();
+        if (bytes < LargeBytesMin)
+            return;
+        liveness.RecordActivity();
+        _windowBytes += bytes;
+        var nowMs = Environment.TickCount64;
+        var isSlow = nowMs - _windowStartMs > TimeSpan.MillisecondsPerSecond;
+        if (!isSlow && _windowBytes < FastLinkBytes)
+            return;
+        (CallBytesMax, _windowStartMs, _windowBytes) = (isSlow ? SlowCallBytes : FastCallBytes, nowMs, 0);
+        LimitUnsentBytes(socket, CallBytesMax);
     }
 }
