@@ -6,8 +6,8 @@ using RaftLog.Storage.Log.Wal;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// Traces the broker with strace while records are produced one at a time, and asserts that no response is sent while
-/// the topic's log has writes that are not fsynced.
+/// Traces the broker with strace while records are produced one at a time, and asserts that each record is written to
+/// its segment or the WAL, and fsynced there, before its response is sent.
 /// </summary>
 internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
 {
@@ -42,7 +42,7 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
                 "-yy",
                 "-qq",
                 "-s",
-                "0",
+                "16384",
                 "-o",
                 trace,
                 "-e",
@@ -96,16 +96,13 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
         ).SetLogHandler((_, _) => { }).Build();
         for (var i = 0; i < Records; i++)
         {
-            await producer.ProduceAsync(
-                new TopicPartition(Topic, 0),
-                new Message<Null, string> { Value = i.ToString(CultureInfo.InvariantCulture) }
-            );
+            await producer.ProduceAsync(new TopicPartition(Topic, 0), new Message<Null, string> { Value = ValueOf(i) });
         }
     }
 
     private void Judge(IEnumerable<string> trace, bool usesWal)
     {
-        // The files whose fsync would make the last write durable: the segment, and the WAL once it has a copy.
+        // The files that hold the next record to become durable. Earlier records may be written again at any time.
         var unsynced = new HashSet<string>();
         var pendingSyncs = new Dictionary<string, string>();
         var (syncs, walSyncs, responses, earlyResponses) = (0, 0, 0, 0);
@@ -129,23 +126,31 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
             }
             else if (name.StartsWith("pwrite", StringComparison.Ordinal))
             {
-                if (IsLog(target) || (IsWal(target) && unsynced.Count > 0))
+                if ((IsLog(target) || IsWal(target)) && line.Contains(ValueOf(syncs), StringComparison.Ordinal))
                     unsynced.Add(target);
             }
-            else if (target.StartsWith("TCP", StringComparison.Ordinal) && syncs > 0)
+            else if (
+                target.StartsWith("TCP", StringComparison.Ordinal)
+                && syncs + unsynced.Count > 0
+                && !IsMetadata(line)
+            )
             {
-                // The first write is the leader's no-op, during which the client still asks for metadata.
-                responses++;
-                earlyResponses += unsynced.Count > 0 ? 1 : 0;
+                earlyResponses += ++responses > syncs ? 1 : 0;
             }
         }
 
         verdict.Check(
             $"fsync precedes each acknowledgement, {(usesWal ? "with" : "without")} the WAL",
-            earlyResponses == 0 && responses >= Records && syncs >= Records && usesWal == walSyncs > 0,
+            earlyResponses == 0 && responses == Records && syncs == Records && usesWal == walSyncs > 0,
             $"{responses} responses, {syncs} fsyncs ({walSyncs} of the WAL), {earlyResponses} responses before the fsync"
         );
     }
+
+    private static string ValueOf(int record) => string.Create(CultureInfo.InvariantCulture, $"record {record};");
+
+    /// <summary>Of the responses after the first produce, only Metadata contains the broker's address.</summary>
+    private static bool IsMetadata(string send) =>
+        send.Split('"', 2) is [_, var bytes] && bytes.Contains("127.0.0.1", StringComparison.Ordinal);
 
     private static bool IsWal(string target) => target.EndsWith(WriteAheadLog.Path, StringComparison.Ordinal);
 
