@@ -46,6 +46,17 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void A_killed_process_needs_no_frame_of_the_WAL()
+    {
+        var disk = _node.Disk.Clone();
+        disk.Crash(CrashMode.KeepingAll);
+        using (var file = disk.Open(WriteAheadLog.Path, DiskOpenMode.ReadWrite))
+            file.Write(new byte[_node.Wal.UsedBytes], WalFile.RingPosition);
+
+        Assert.Equal(_logs[0].Contents(), new WalNode(disk).Open(0).Contents());
+    }
+
+    [Fact]
     public void A_large_append_fsyncs_its_own_file()
     {
         Assert.Equal([WalNode.FirstSegment(0)], SyncsOf(() => _node.Append([_logs[0]], valueBytes: 1000)));
