@@ -56,6 +56,9 @@ internal sealed class LogState
 
     public PageCacheTrimmer PageCache { get; } = new();
 
+    /// <summary>See <see cref="PartitionLog.KeepWritesCached"/>.</summary>
+    public bool KeepsWritesCached => !PageCache.IsEnabled;
+
     /// <summary>Counts truncations, resets and swaps, so that a disk read can detect a concurrent change.</summary>
     public long Rewrites { get; set; }
 

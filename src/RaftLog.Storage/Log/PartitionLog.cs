@@ -234,8 +234,20 @@ public sealed partial class PartitionLog : IFlushable
         };
     }
 
-    /// <summary>Sets whether large writes stay in the page cache after their fsync, as they do by default.</summary>
-    public void KeepWritesCached(bool keeps) => _state.PageCache.IsEnabled = !keeps;
+    /// <summary>
+    /// Sets whether written entries stay in the tail cache, and large writes in the page cache, as they do by default
+    /// (pump).
+    /// </summary>
+    public void KeepWritesCached(bool keeps)
+    {
+        if (keeps == _state.KeepsWritesCached)
+            return;
+        _state.PageCache.IsEnabled = !keeps;
+
+        // The writer will no longer evict the entries that are still unwritten.
+        if (keeps)
+            _services.TailBudget.Charge(_tailOwner, LastIndex + 1, bytes: 0);
+    }
 
     /// <summary>Sets the observer for write results. Call once, before the first append.</summary>
     public void Attach(ILogObserver observer) => _writer.Attach(observer);
@@ -332,7 +344,7 @@ public sealed partial class PartitionLog : IFlushable
             _state.Queue.Append(entries);
         }
 
-        _services.TailBudget.Charge(_tailOwner, entries[^1].LastIndex + 1, tailBytes);
+        _services.TailBudget.Charge(_state.KeepsWritesCached ? _tailOwner : null, entries[^1].LastIndex + 1, tailBytes);
         _hasAppended = true;
     }
 

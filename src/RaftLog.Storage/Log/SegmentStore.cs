@@ -122,6 +122,8 @@ internal sealed partial class SegmentStore(
             state.Queue.Written(append, count);
             state.DiskEnd = LogIndex.Min(content.LastIndex + 1, state.Queue.TruncationFloor);
             WrittenIndex = content.LastIndex;
+            if (!state.KeepsWritesCached)
+                services.TailBudget.Release(state.Tail.EvictBelow(state.DiskEnd));
         }
     }
 

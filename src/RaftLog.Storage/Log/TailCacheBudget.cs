@@ -27,10 +27,14 @@ public sealed class TailCacheBudget(long bytesMax)
     /// Accounts for entries that were just added to a log's tail cache, and evicts the oldest entries if the limit is
     /// exceeded. The caller must not hold any lock.
     /// </summary>
-    internal void Charge(Owner owner, LogIndex end, long bytes)
+    /// <param name="owner">The log; null if its writer evicts the entries.</param>
+    /// <param name="end">The index after the entries.</param>
+    /// <param name="bytes">The size of the entries.</param>
+    internal void Charge(Owner? owner, LogIndex end, long bytes)
     {
         Interlocked.Add(ref _bytes, bytes);
-        Enqueue(owner, end);
+        if (owner is not null)
+            Enqueue(owner, end);
         EvictOldest();
     }
 

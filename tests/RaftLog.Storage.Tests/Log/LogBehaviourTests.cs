@@ -353,6 +353,37 @@ public class LogBehaviourTests
     }
 
     [Fact]
+    public void A_log_without_readers_keeps_only_unwritten_entries_in_memory()
+    {
+        var log = new LogHarness(_disk);
+        log.Log.KeepWritesCached(false);
+        log.AppendData(1, fill: 1);
+        log.AppendData(1, fill: 2);
+        var contents = log.Contents();
+        Assert.True(log.Budget.Bytes > 0);
+
+        log.Flush();
+
+        Assert.Equal((0, 2), (log.Budget.Bytes, contents.Count));
+        Assert.Equal(contents, log.Contents());
+    }
+
+    [Fact]
+    public void Entries_that_are_unwritten_when_a_log_gets_readers_can_be_evicted_later()
+    {
+        var log = new LogHarness(_disk);
+        log.Log.KeepWritesCached(false);
+        log.AppendData(1);
+        log.Log.KeepWritesCached(true);
+        log.Flush();
+        Assert.True(log.Budget.Bytes > 0);
+
+        log.Budget.EvictDownTo(0);
+
+        Assert.Equal(0, log.Budget.Bytes);
+    }
+
+    [Fact]
     public async Task Readers_beside_the_pump_and_the_flusher_see_only_true_entries()
     {
         var log = new LogHarness(_disk, tailBytes: 4000);
