@@ -67,6 +67,9 @@ internal sealed class TailCache
     /// </summary>
     public int FindIndex(LogIndex index)
     {
+        // Most reads want the newest entry, and each step of the search is a CPU cache miss.
+        if (Count > 0 && index == this[Count - 1].Index)
+            return Count - 1;
         if (Count > 0 && index < this[0].Index)
             return -1;
         int low = 0,
@@ -88,7 +91,7 @@ internal sealed class TailCache
     /// </summary>
     public int FindOffset(Offset offset)
     {
-        int low = 0,
+        int low = Count > 0 && this[Count - 1].BaseOffset <= offset ? Count - 1 : 0,
             high = Count;
         while (low < high)
         {
