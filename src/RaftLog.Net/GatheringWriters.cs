@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using RaftLog.Net.Polling;
@@ -13,7 +12,6 @@ namespace RaftLog.Net;
 public sealed class GatheringWriters
 {
     private const int IdleMax = 64;
-    private const int TcpNotSentLowWatermark = 25;
 
     private readonly Lock _lock = new();
     private readonly Stack<GatheringSend> _idle = new();
@@ -37,8 +35,8 @@ public sealed class GatheringWriters
             return output;
         var polled = (connection as PolledConnection)?.Socket;
         var socket = polled?.Socket ?? connection.Features.Get<IConnectionSocketFeature>()?.Socket;
-        if (socket is not null && SendBytesMax < DefaultSendBytesMax && OperatingSystem.IsLinux())
-            LimitUnsentBytes(socket);
+        if (socket is not null && SendBytesMax < DefaultSendBytesMax)
+            LinuxSockets.LimitUnsentBytes(socket, SendBytesMax);
         Func<GatheringSend, ValueTask>? transmit =
             connection.Transport is TlsTransport secured ? send => send.WriteAsync(secured.Stream)
             : polled is not null ? send => send.SendAsync(polled)
@@ -73,22 +71,5 @@ public sealed class GatheringWriters
         }
 
         send.Dispose();
-    }
-
-    /// <summary>Sets TCP_NOTSENT_LOWAT. Unlike SO_SNDBUF, it does not limit the bytes in flight.</summary>
-    private void LimitUnsentBytes(Socket socket)
-    {
-        try
-        {
-            socket.SetRawSocketOption(
-                (int)ProtocolType.Tcp,
-                TcpNotSentLowWatermark,
-                BitConverter.GetBytes(SendBytesMax)
-            );
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The client has disconnected, or a sandbox does not support the option.
-        }
     }
 }

@@ -26,21 +26,31 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
     /// </summary>
     /// <exception cref="IOException">The connection is gone.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
-    public ValueTask SendAsync(Socket socket, List<ArraySegment<byte>> segments) =>
-        SendAsync(socket, segments, static (sender, socket) => sender.SendCallAsync(socket));
+    public ValueTask SendAsync(Socket socket, List<ArraySegment<byte>> segments)
+    {
+        var sent = 0;
+        if (segments is [var only] && only.Count <= CallBytesMax)
+        {
+            Sent(sent = LinuxSockets.TrySend(socket, only));
+            if (sent == only.Count)
+                return default;
+        }
+
+        return SendAsync(socket, segments, sent, static (sender, socket) => sender.SendCallAsync(socket));
+    }
 
     /// <inheritdoc cref="SendAsync(Socket, List{ArraySegment{byte}})"/>
     internal ValueTask SendAsync(PolledSocket socket, List<ArraySegment<byte>> segments) =>
-        SendAsync(socket, segments, static (sender, socket) => socket.SendAsync(sender._call));
+        SendAsync(socket, segments, offset: 0, static (sender, socket) => socket.SendAsync(sender._call));
 
     private async ValueTask SendAsync<TSocket>(
         TSocket socket,
         List<ArraySegment<byte>> segments,
+        int offset,
         Func<SegmentSender, TSocket, ValueTask> sendCall
     )
     {
         var next = 0;
-        var offset = 0;
         while (next < segments.Count)
         {
             _call.Clear();

@@ -79,14 +79,10 @@ internal sealed class PolledSocket
     /// <summary>Completes when the kernel has accepted every byte.</summary>
     /// <exception cref="IOException">The connection is gone.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
-    internal async ValueTask SendAsync(ReadOnlyMemory<byte> bytes)
+    internal ValueTask SendAsync(ReadOnlyMemory<byte> bytes)
     {
-        while (!bytes.IsEmpty)
-        {
-            bytes = bytes[Socket.Send(bytes.Span, SocketFlags.None, out var error)..];
-            if (error != SocketError.Success)
-                await WaitUntilWritableAsync(error);
-        }
+        var sent = bytes.IsEmpty ? 0 : LinuxSockets.TrySend(Socket, bytes.Span);
+        return sent == bytes.Length ? default : SendRestAsync(bytes[sent..]);
     }
 
     /// <summary>Like the other overload, with vectored I/O. Empties the list.</summary>
@@ -138,6 +134,16 @@ internal sealed class PolledSocket
         segments.RemoveRange(0, whole);
         if (bytes > 0)
             segments[0] = segments[0][bytes..];
+    }
+
+    private async ValueTask SendRestAsync(ReadOnlyMemory<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            bytes = bytes[Socket.Send(bytes.Span, SocketFlags.None, out var error)..];
+            if (error != SocketError.Success)
+                await WaitUntilWritableAsync(error);
+        }
     }
 
     private Task WaitUntilWritableAsync(SocketError sendError)

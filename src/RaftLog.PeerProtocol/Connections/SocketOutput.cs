@@ -17,17 +17,13 @@ internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSe
     /// <summary>The bytes per second that make a link fast; more than the kernel's buffers can absorb.</summary>
     private const int FastLinkBytes = 8 << 20;
     private const int LargeBytesMin = 64 * 1024;
-    private const int TcpNotSentLowWatermark = 25;
 
     private long _windowStartMs;
     private long _windowBytes;
 
-    /// <summary>Sets Linux's TCP_NOTSENT_LOWAT, so that a vote does not queue for long in the kernel.</summary>
-    internal static void LimitUnsentBytes(Socket socket, int bytes = SlowCallBytes)
-    {
-        if (OperatingSystem.IsLinux())
-            socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpNotSentLowWatermark, BitConverter.GetBytes(bytes));
-    }
+    /// <summary>Ensures that a vote does not queue for long in the kernel.</summary>
+    internal static void LimitUnsentBytes(Socket socket, int bytes = SlowCallBytes) =>
+        LinuxSockets.LimitUnsentBytes(socket, bytes);
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)

@@ -10,6 +10,21 @@ public sealed class GatheringWriterTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
+    [Fact]
+    public async Task A_single_segment_that_the_kernel_accepts_only_in_part_arrives_whole()
+    {
+        await using var ends = await Ends.ConnectAsync();
+        var bytes = new byte[16 << 20];
+        new Random(1).NextBytes(bytes);
+        using var sender = new SegmentSender(callBytesMax: bytes.Length);
+
+        var sending = sender.SendAsync(ends.Socket, [bytes]);
+
+        var received = await ends.ReceiveAsync(bytes.Length);
+        await sending;
+        Assert.True(received.AsSpan().SequenceEqual(bytes));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
