@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
@@ -10,14 +9,24 @@ internal sealed class FrameBufferPool(MemoryPool<byte> blocks)
 {
     private const int IdleMax = 256;
 
-    private readonly ConcurrentQueue<FrameBuffer> _idle = new();
+    private readonly Lock _gate = new();
 
-    internal FrameBuffer Rent() => _idle.TryDequeue(out var buffer) ? buffer : new FrameBuffer(blocks);
+    // A stack, because the buffer that was used last is most likely still in the CPU's cache.
+    private readonly Stack<FrameBuffer> _idle = new();
+
+    internal FrameBuffer Rent()
+    {
+        lock (_gate)
+            return _idle.TryPop(out var buffer) ? buffer : new FrameBuffer(blocks);
+    }
 
     internal void Return(FrameBuffer buffer)
     {
         buffer.Reset();
-        if (_idle.Count < IdleMax)
-            _idle.Enqueue(buffer);
+        lock (_gate)
+        {
+            if (_idle.Count < IdleMax)
+                _idle.Push(buffer);
+        }
     }
 }

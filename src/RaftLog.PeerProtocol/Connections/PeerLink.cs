@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using RaftLog.PeerProtocol.Handshake;
 using RaftLog.PeerProtocol.Wire;
@@ -19,7 +18,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     private const int UrgentAppendBytesMax = 4 << 20;
 
     private readonly TransportContext _context;
-    private readonly ConcurrentBag<List<LogEntry>> _lists = [];
+    private List<LogEntry>? _spareEntries;
     private int _isOverBudget;
     private int _droppedWhileDown;
 
@@ -259,8 +258,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         bool lingers
     )
     {
-        if (!_lists.TryTake(out var entries))
-            entries = [];
+        var entries = Interlocked.Exchange(ref _spareEntries, null) ?? [];
         try
         {
             while (rest.LastIndex > rest.PrevIndex)
@@ -302,7 +300,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         finally
         {
             entries.Clear();
-            _lists.Add(entries);
+            Volatile.Write(ref _spareEntries, entries);
         }
     }
 }
