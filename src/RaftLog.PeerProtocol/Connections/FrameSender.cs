@@ -6,30 +6,6 @@ using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>Callbacks from a <see cref="FrameSender"/> to its connection. Called with no lock held.</summary>
-internal interface IFrameSenderOwner
-{
-    /// <summary>Called when a write fails. The connection is then unusable.</summary>
-    void OnSendFailed(Exception exception);
-
-    /// <summary>Called when the data queue has drained to half its limit.</summary>
-    void OnCapacityAvailable();
-}
-
-/// <summary>The queue limits of a <see cref="FrameSender"/>.</summary>
-/// <param name="ControlBytesMax">The maximum queued bytes of control messages, such as votes and heartbeats.</param>
-/// <param name="DataBytesMax">The maximum queued bytes of entries, chunks and requests.</param>
-/// <param name="FrameBytesMax">The longest frame.</param>
-/// <param name="InFlightBytesMax">
-/// The maximum data bytes written but not yet read by the peer; see <see cref="InFlightWindow"/>.
-/// </param>
-internal readonly record struct SenderLimits(
-    long ControlBytesMax,
-    long DataBytesMax,
-    int FrameBytesMax,
-    long InFlightBytesMax = long.MaxValue
-);
-
 /// <summary>
 /// The sending half of a connection. It has a control queue and a data queue, and control messages always go first.
 /// Messages queued during a write are batched into the next write. Thread-safe; never blocks.
