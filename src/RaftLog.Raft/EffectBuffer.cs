@@ -69,6 +69,8 @@ internal sealed class EffectBuffer<T>
     /// <summary>Removes the items that were handed out.</summary>
     public void Advance()
     {
+        if (_handedOut == 0)
+            return;
         var rest = _count - _handedOut;
         if (rest > 0)
             Array.Copy(_items, _handedOut, _items, 0, rest);
@@ -81,7 +83,7 @@ internal sealed class EffectBuffer<T>
     {
         // Clear removed slots so that they do not keep borrowed payloads alive.
         if (RuntimeHelpers.IsReferenceOrContainsReferences<T>())
-            Array.Clear(_items, start, length);
+            _items.AsSpan(start, length).Clear();
     }
 
     // Allocates a new array, so a span that was handed out stays valid.
