@@ -4,27 +4,29 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>
-/// Tracks one produced batch from the mailbox to its response. Pooled, so that steady traffic does not allocate.
-/// </summary>
-internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDeferred
+/// <summary>Tracks one produced batch from the mailbox to its response.</summary>
+internal sealed class PendingProduce(
+    ProduceQueue queue,
+    ProducedBatch batch,
+    AckLevel acks,
+    IProduceObserver? observer,
+    int slot
+) : ReplicaOperation, IDeferred
 {
-    private IProduceObserver? _observer;
-    private Payload? _payload;
+    private Payload? _payload = batch.Payload;
     private ProduceOutcome _outcome;
-    private int _slot;
     private bool _isPaused;
 
-    internal ProducedBatch Batch { get; private set; }
+    internal ProducedBatch Batch { get; } = batch;
 
-    internal AckLevel Acks { get; private set; }
+    internal AckLevel Acks => acks;
 
     /// <summary>The index whose commit the batch waits for. For a duplicate, the original batch's index.</summary>
     internal LogIndex Index { get; private set; }
 
-    internal Offset BaseOffset { get; private set; }
+    internal Offset BaseOffset { get; private set; } = new(-1);
 
-    internal long LogAppendTimeMs { get; private set; }
+    internal long LogAppendTimeMs { get; private set; } = -1;
 
     /// <summary>True if the batch had already been appended earlier.</summary>
     internal bool IsDuplicate { get; private set; }
@@ -43,22 +45,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     internal bool HasResponse { get; private set; }
 
     /// <summary>False once the produce request has timed out.</summary>
-    internal bool IsAwaited => _observer is null || _observer.IsAwaited(_slot);
-
-    internal void Start(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
-    {
-        Batch = batch;
-        Acks = acks;
-        BaseOffset = new Offset(-1);
-        IsDuplicate = false;
-        VerifiedIn = null;
-        Times = default;
-        LogAppendTimeMs = -1;
-        HasResponse = false;
-        _payload = batch.Payload;
-        _observer = observer;
-        _slot = slot;
-    }
+    internal bool IsAwaited => observer is null || observer.IsAwaited(slot);
 
     internal Payload TakePayload()
     {
@@ -100,7 +87,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         if (isPaused == _isPaused)
             return;
         _isPaused = isPaused;
-        _observer?.Paused(_slot, isPaused);
+        observer?.Paused(slot, isPaused);
     }
 
     /// <summary>Releases the payload of a batch that will not be appended.</summary>
@@ -133,12 +120,5 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
             Abandon(replica);
     }
 
-    public void Deliver()
-    {
-        var (observer, slot, outcome) = (_observer, _slot, _outcome);
-        _observer = null;
-        Batch = default;
-        queue.Recycle(this);
-        observer?.Produced(slot, outcome);
-    }
+    public void Deliver() => observer?.Produced(slot, _outcome);
 }

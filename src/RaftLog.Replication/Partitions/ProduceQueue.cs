@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
@@ -18,8 +17,6 @@ namespace RaftLog.Replication.Partitions;
 /// </remarks>
 internal sealed class ProduceQueue
 {
-    private const int PooledMax = 256;
-
     private readonly Partition _partition;
     private readonly RaftReplica _replica;
     private readonly RaftNode _node;
@@ -27,7 +24,6 @@ internal sealed class ProduceQueue
     private readonly ProducerTable _producers;
     private readonly IdempotenceCheck _idempotence;
     private readonly VerificationGuard _guard;
-    private readonly ConcurrentQueue<PendingProduce> _pool = new();
 
     // Batches waiting to be appended.
     private readonly Queue<PendingProduce> _held = new();
@@ -81,9 +77,7 @@ internal sealed class ProduceQueue
     /// <summary>Submits a batch. Thread-safe.</summary>
     internal void Post(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
     {
-        if (!_pool.TryDequeue(out var produce))
-            produce = new PendingProduce(this);
-        produce.Start(batch, acks, observer, slot);
+        var produce = new PendingProduce(this, batch, acks, observer, slot);
         if (_services.Observer is not null)
             produce.PostedAt = _services.Time.GetTimestamp();
         _replica.Post(produce);
@@ -92,13 +86,6 @@ internal sealed class ProduceQueue
     /// <summary>Submits a transaction marker. Thread-safe.</summary>
     internal void Post(MarkerRequest marker, Term? onlyInTerm, IProduceObserver observer, int slot) =>
         Post(marker.ToBatch(_services.Payloads, onlyInTerm), AckLevel.Quorum, observer, slot);
-
-    /// <summary>Returns a completed produce to the pool. Thread-safe.</summary>
-    internal void Recycle(PendingProduce produce)
-    {
-        if (_pool.Count < PooledMax)
-            _pool.Enqueue(produce);
-    }
 
     /// <summary>Appends a client's batch, or queues it in arrival order.</summary>
     internal void Arrived(PendingProduce produce)
