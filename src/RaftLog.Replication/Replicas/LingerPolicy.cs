@@ -11,7 +11,7 @@ namespace RaftLog.Replication.Replicas;
 /// with and without lingering, and charges the difference to a budget. A commit that overdraws it pauses lingering.
 /// </remarks>
 /// <param name="time">Measures latencies.</param>
-/// <param name="delayMax">Bounds the budget and each charge: the tick interval, after which an append is sent.</param>
+/// <param name="delayMax">Bounds the budget and each charge: the tick interval, about the longest linger.</param>
 internal sealed class LingerPolicy(TimeProvider time, TimeSpan delayMax)
 {
     /// <summary>One of this many appends goes to both followers at once, to measure the baseline latency.</summary>

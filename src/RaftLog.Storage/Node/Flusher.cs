@@ -5,7 +5,8 @@ namespace RaftLog.Storage.Node;
 
 /// <summary>
 /// Flushes dirty logs and the state journal on dedicated threads. Group commit needs no timer, because new writes
-/// accumulate during the previous fsync. <c>LogWriteScheduler</c> decides which appends come here.
+/// accumulate during the previous fsync. <c>LogWriteScheduler</c> decides which appends come here. The
+/// WAL's rounds may run on a <see cref="SpareThread"/> instead.
 /// </summary>
 /// <remarks>
 /// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads.
