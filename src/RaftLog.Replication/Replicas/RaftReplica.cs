@@ -52,7 +52,7 @@ internal sealed partial class RaftReplica : ILogObserver
         MissedCompaction = new MissedCompactionDetector(this, services.Io);
         Health = recovered.IsCorrupt ? ReplicaHealth.Damaged : ReplicaHealth.Healthy;
         Node = new RaftNode(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
-        _pump = new ReplicaPump(this, services.DeferredLists, services.DrainRoundsMax);
+        _pump = new ReplicaPump(this, services.DrainRoundsMax);
         _log = new ReplicatedLog(recovered, state, Node, services.Calendar, settings.StateIntervalBytes);
         _entries = new LogEntrySource(Store, ReportCorruption);
         _terms = new TermSource(Store, _entries);

@@ -11,13 +11,16 @@ namespace RaftLog.Replication.Replicas;
 /// first. After a bounded number of rounds, draining moves to the thread pool, so that a busy group never monopolizes a
 /// socket thread.
 /// </remarks>
-internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, int roundsMax)
+internal sealed class ReplicaPump(RaftReplica replica, int roundsMax)
 {
+    [ThreadStatic]
+    private static List<IDeferred>? SpareList;
+
     private readonly Lock _lock = new();
     private ReplicaOperation? _head;
     private ReplicaOperation? _tail;
     private bool _isDraining;
-    private List<IDeferred> _deferred = [];
+    private List<IDeferred>? _deferred;
     private int _thread;
 
     /// <summary>Enqueues an operation, and drains the mailbox on this thread if the pump is idle.</summary>
@@ -26,53 +29,55 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         lock (_lock)
         {
             operation.Next = null;
-            if (_tail is null)
-                _head = operation;
-            else
-                _tail.Next = operation;
-            _tail = operation;
             if (_isDraining)
+            {
+                _tail?.Next = operation;
+                (_head, _tail) = (_head ?? operation, operation);
                 return;
+            }
+
             _isDraining = true;
         }
 
-        Drain();
+        Drain(operation);
     }
 
     /// <summary>Queues a callback to run after the current round.</summary>
     internal void Defer(IDeferred response)
     {
         CheckOnPumpThread();
+        if (_deferred is null)
+            (_deferred, SpareList) = (SpareList ?? [], null);
         _deferred.Add(response);
     }
 
     /// <summary>Throws unless the calling thread is running the pump.</summary>
     internal void CheckOnPumpThread() => Invariant.Check(_thread == Environment.CurrentManagedThreadId);
 
-    private void Drain()
+    /// <summary>Runs rounds. The operation that found the pump idle is passed directly, without the mailbox.</summary>
+    private void Drain(ReplicaOperation? first)
     {
-        for (var round = 0; round < roundsMax; round++)
+        for (var round = 0; round < roundsMax; round++, first = null)
         {
-            var operation = TakeAllOrRelease();
+            var operation = first ?? TakeAllOrRelease();
             if (operation is null)
                 return;
             _thread = Environment.CurrentManagedThreadId;
             replica.RunRound(operation);
             _thread = 0;
-            if (_deferred.Count == 0)
+            if (_deferred is not { } responses)
                 continue;
 
             // If the mailbox is empty, release the pump before the callbacks. Otherwise keep it, so operations posted
             // by callbacks are queued.
-            var responses = _deferred;
-            _deferred = lists.Rent();
+            _deferred = null;
             var isReleased = TryRelease();
             Deliver(responses);
             if (isReleased)
                 return;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(static pump => pump.Drain(), this, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(static pump => pump.Drain(first: null), this, preferLocal: false);
     }
 
     /// <summary>Dequeues all operations, oldest first. If there are none, releases the pump and returns null.</summary>
@@ -103,11 +108,11 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         }
     }
 
-    private void Deliver(List<IDeferred> responses)
+    private static void Deliver(List<IDeferred> responses)
     {
         foreach (var response in responses)
             response.Deliver();
         responses.Clear();
-        lists.Return(responses);
+        SpareList = responses;
     }
 }

@@ -76,8 +76,6 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     internal FirstElectionQueue FirstElections { get; } = new(options);
 
-    internal DeferredListPool DeferredLists { get; } = new();
-
     /// <summary>Receives events for metrics.</summary>
     internal IReplicationObserver? Observer { get; init; }
 
