@@ -353,12 +353,18 @@ internal sealed class ClientConnection
     {
         _awaitsMemory = true;
 
+        // A producer with acks=0 closes its connection while its last requests are still unread.
+        using var abandoned = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _services.Time);
+        using var closed = _transport.ConnectionClosed.Register(() =>
+            abandoned.CancelAfter(Reason is null ? _services.Options.FrameTimeout : TimeSpan.Zero)
+        );
+
         // New frames wait in one queue, so that clients with a backlog cannot keep the budget exceeded and starve the
         // others.
         if (_frameChargedBytes == 0)
-            await _services.RequestMemory.TakeAsync(this, 0, _transport.ConnectionClosed);
+            await _services.RequestMemory.TakeAsync(this, 0, abandoned.Token);
         if (more > 0)
-            await _services.RequestMemory.TakeAsync(this, more, _transport.ConnectionClosed);
+            await _services.RequestMemory.TakeAsync(this, more, abandoned.Token);
         Prepare(more);
         RestartFrameClock();
         _awaitsMemory = false;

@@ -191,6 +191,38 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task A_request_with_acks_0_is_stored_if_its_client_closes_while_it_waits_for_memory()
+    {
+        var (broker, _) = await StartWithFakeTimeAsync();
+        await using var stopped = broker;
+        using var consumer = await broker.ConnectAsync();
+        await consumer.CreateTopicAsync("t");
+        await ProduceAndCloseWithoutMemoryAsync(broker);
+        await AskAsync(consumer);
+
+        broker.Connections.RequestMemory.Return(this, int.MaxValue);
+
+        await consumer.SendAsync(Batches.Fetch("t", 0, 0, maxWaitMs: 20_000), 11);
+        Assert.Single((await consumer.ReadAsync<FetchResponse>()).Only().Values());
+    }
+
+    [Fact]
+    public async Task A_closed_connection_stops_waiting_for_memory_after_the_frame_timeout()
+    {
+        var (broker, time) = await StartWithFakeTimeAsync();
+        await using var _ = broker;
+        await ProduceAndCloseWithoutMemoryAsync(broker);
+
+        await TestCluster.EventuallyAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(10));
+            return broker.Metrics.Ends.Count == 1;
+        });
+
+        Assert.Equal(int.MaxValue, broker.Connections.RequestMemory.HeldBytes);
+    }
+
+    [Fact]
     public async Task A_stopping_broker_responds_to_long_polls_at_once_and_closes()
     {
         var authorizer = new RecordingAuthorizer();
@@ -206,6 +238,17 @@ public sealed class LimitTests
         await client.AssertClosedAsync();
         await stopping;
         Assert.Equal([ConnectionCloseReason.Drained], broker.Metrics.Ends);
+    }
+
+    private static async Task ProduceAndCloseWithoutMemoryAsync(TestBroker broker)
+    {
+        broker.Connections.RequestMemory.Take(int.MaxValue);
+        using var producer = await broker.ConnectAsync();
+        await AskAsync(producer);
+
+        // Too large for one receive, but small enough for the kernel's buffers.
+        var batch = Batches.Of(new string('x', 70_000));
+        await producer.SendAsync(Batches.Produce("t", 0, batch, acks: 0), 9, expectsAnswer: false);
     }
 
     private static async Task<(TestBroker Broker, FakeTimeProvider Time)> StartWithFakeTimeAsync()
