@@ -28,6 +28,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private readonly DataDirectory _directory;
     private readonly IFlushScheduler _scheduler;
     private readonly WalOptions _options;
+    private readonly PacedFlush _pacedFlush;
 
     // The segments that may have records. There is one for each folder, except after a revocation was lost to
     // corruption.
@@ -36,6 +37,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     // The records found at startup, until all are replayed. The WAL accepts no appends meanwhile.
     private WalScan? _recovered;
+
+    // The checkpoint that waits for more appends before its next fsync. Changed under both locks.
+    private WalCheckpoint? _paused;
 
     // The space that is kept free so that every segment can be revoked.
     private long _revocationBytes;
@@ -50,6 +54,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     {
         (_directory, _scheduler, _options) = (directory, scheduler, options);
         Committer = new GroupCommitter(this, scheduler);
+        _pacedFlush = new PacedFlush(this);
     }
 
     /// <summary>Allows new appends. Set it only once a downgrade to a release without a WAL is ruled out.</summary>
@@ -72,6 +77,12 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             : 0;
 
     private IDisk Disk => _directory.Disk;
+
+    private long EndLsn => _file?.End ?? 0;
+
+    /// <summary>True if a checkpoint should begin or continue. The caller holds either lock.</summary>
+    private bool IsCheckpointDue =>
+        _file is { IsHalfFull: true } file && (_paused is null || file.End >= _paused.NextSyncLsn);
 
     private bool NeedsFile =>
         _file is null
@@ -225,10 +236,10 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     private void Append(WalFile file, WalFrame frame)
     {
-        var wasHalfFull = file.IsHalfFull;
+        var wasDue = IsCheckpointDue;
         file.Append(frame);
-        if (!wasHalfFull && file.IsHalfFull)
-            _scheduler.Schedule(this);
+        if (!wasDue && IsCheckpointDue)
+            _scheduler.Schedule(_pacedFlush);
     }
 
     private void Recover(StateJournal journal)
@@ -268,15 +279,17 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>False for the metadata log, which offline tools and earlier releases read without the WAL.</summary>
     internal static bool Covers(RaftGroupId group) => group != RaftGroupId.ClusterMetadata;
 
-    private bool TryCheckpoint()
+    /// <param name="isPaced">True to do only what is due; false to free all current frames now.</param>
+    private bool TryCheckpoint(bool isPaced = false)
     {
         try
         {
-            do
-            {
-                Checkpoint();
-            } while (_file is { IsHalfFull: true });
-            _isCheckpointStalled = false;
+            if (!isPaced)
+                Checkpoint(BeginCheckpoint(spreadBytes: 0));
+
+            // Half of the free space remains for the appends during the last fsyncs.
+            while (IsCheckpointDue)
+                Checkpoint(ResumeCheckpoint() ?? BeginCheckpoint(Math.Max(0, FreeBytes / 2)));
         }
         catch (DiskException exception)
         {
@@ -287,28 +300,46 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         return !_isCheckpointStalled;
     }
 
-    /// <summary>Makes all current records durable in their segment files, and frees their frames.</summary>
-    private void Checkpoint()
+    /// <summary>Begins a checkpoint of all current records, which supersedes a paused checkpoint.</summary>
+    private WalCheckpoint BeginCheckpoint(long spreadBytes)
     {
-        List<WalSegment> segments;
-        long end;
-        bool deletesFile;
-        lock (_gate)
-            (segments, end, deletesFile) = (
-                [.. _segments.Values.SelectMany(static each => each)],
-                _file?.End ?? 0,
-                _mustReplaceFile
-            );
-        var withoutWriter = segments.FindAll(static segment => !segment.TrySync());
         lock (_gate)
         {
+            _paused = null;
+            return new([.. _segments.Values.SelectMany(static each => each)], EndLsn, spreadBytes, _mustReplaceFile);
+        }
+    }
+
+    private WalCheckpoint? ResumeCheckpoint()
+    {
+        lock (_gate)
+        {
+            var paused = _paused;
+            _paused = null;
+            return paused;
+        }
+    }
+
+    /// <summary>Runs a checkpoint's due fsyncs. After its last fsync, frees the frames.</summary>
+    private void Checkpoint(WalCheckpoint checkpoint)
+    {
+        checkpoint.SyncDue(EndLsn);
+        lock (_gate)
+        {
+            if (!checkpoint.IsComplete)
+            {
+                _paused = checkpoint;
+                return;
+            }
+
             if (_file is { } source)
-                Replay(source, withoutWriter, toleratesCorruption: false);
+                Replay(source, checkpoint.WithoutWriter, toleratesCorruption: false);
             _recovered = null;
-            if (deletesFile)
+            if (checkpoint.DeletesFile)
                 DeleteFile();
-            else if (_file is { } file && end > file.Header.Start)
-                Free(file, end);
+            else if (_file is { } file && checkpoint.End > file.Header.Start)
+                Free(file, checkpoint.End);
+            _isCheckpointStalled = false;
         }
     }
 
@@ -416,6 +447,23 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         {
             segment.IsTracked = false;
             _revocationBytes -= segment.RevocationBytes;
+        }
+    }
+
+    /// <summary>Runs the due part of a checkpoint on a flusher thread.</summary>
+    private sealed class PacedFlush(WriteAheadLog wal) : IFlushable
+    {
+        public FlushPriority Priority => FlushPriority.Background;
+
+        public bool Flush()
+        {
+            lock (wal._checkpointGate)
+            {
+                if (!wal._isClosed)
+                    wal.TryCheckpoint(isPaced: true);
+            }
+
+            return false;
         }
     }
 }

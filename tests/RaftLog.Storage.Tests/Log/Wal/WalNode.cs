@@ -83,6 +83,14 @@ internal sealed class WalNode
 
     internal void Checkpoint() => ((IFlushable)Wal).Flush();
 
+    /// <summary>Lets enough maintenance rounds pass to end any backoff, and for the WAL to become idle.</summary>
+    internal void Maintain()
+    {
+        for (var round = 0; round < 10; round++)
+            Wal.Maintain();
+        Flusher.FlushAll();
+    }
+
     internal SimulatedDisk DiskAfterPowerCut()
     {
         var disk = Disk.Clone();

@@ -145,7 +145,7 @@ public sealed class WriteAheadLogTests
         _node.AssertDurable(_logs);
         Assert.False(_node.Disk.FileExists(WriteAheadLog.Path));
 
-        Maintain();
+        _node.Maintain();
         Assert.Equal([WriteAheadLog.Path], SyncsOf(() => _node.Append(_logs)));
         _node.AssertDurable(_logs);
     }
@@ -164,7 +164,7 @@ public sealed class WriteAheadLogTests
         _node.Disk.HealFaults();
         _logs[0].Log.Close();
         Assert.Equal(contents, _node.Open(0).Contents());
-        Maintain();
+        _node.Maintain();
         Assert.Equal(0, _node.Wal.UsedBytes);
     }
 
@@ -358,13 +358,6 @@ public sealed class WriteAheadLogTests
             )
         );
         node.AssertDurable(logs);
-    }
-
-    private void Maintain()
-    {
-        for (var round = 0; round < 10; round++)
-            _node.Wal.Maintain();
-        _node.Flusher.FlushAll();
     }
 
     private List<string> SyncsOf(Action action)
