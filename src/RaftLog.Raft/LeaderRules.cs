@@ -28,6 +28,8 @@ internal sealed class LeaderRules
 
     public LeaderClock Clock { get; }
 
+    public long TicksUntilHeartbeat => _heartbeatAt + _state.Options.HeartbeatTicks - _state.Now;
+
     public long LearnerBytesPerTick
     {
         get;

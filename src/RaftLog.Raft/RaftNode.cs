@@ -74,6 +74,11 @@ public sealed class RaftNode
     /// </summary>
     public long TicksUntilElection => IsLeader || LeaderId.IsNone ? 0 : _state.ElectionDeadline - _state.Now;
 
+    /// <summary>
+    /// The ticks after which a leader sends heartbeats unless appends replace them; 0 for any other role.
+    /// </summary>
+    public long TicksUntilHeartbeat => IsLeader ? _leader.TicksUntilHeartbeat : 0;
+
     /// <summary>The highest index known to be committed (inclusive).</summary>
     public LogIndex CommitIndex => _state.CommitIndex;
 

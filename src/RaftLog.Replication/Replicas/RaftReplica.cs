@@ -30,7 +30,7 @@ internal sealed partial class RaftReplica : ILogObserver
     private readonly SnapshotInstallation _installation;
     private readonly ElectionReporter _elections;
     private readonly AppendLinger _linger;
-    private readonly FollowerTicks _followerTicks;
+    private readonly PostponedTicks _postponedTicks;
     private readonly TickOperation _tick = new();
     private readonly BorrowedPayloads _borrowed = new();
     private long _nodeGeneration;
@@ -60,7 +60,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _installation = new SnapshotInstallation(this, services, recovered.Incoming, _log);
         _elections = new ElectionReporter(this, services);
         _linger = new AppendLinger(Node, listener, services.Linger);
-        _followerTicks = new FollowerTicks(this);
+        _postponedTicks = new PostponedTicks(this);
         Members = new RaftMembers(this, services.Liveness);
         Handover = new LeadershipHandover(this, services);
         Campaigns = new EarlyCampaigns(this, services.FirstElections);
@@ -209,7 +209,7 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>Posts a tick, unless it can wait or one is already queued. Thread-safe.</summary>
     internal void Tick()
     {
-        if (!_followerTicks.TryPostpone())
+        if (!_postponedTicks.TryPostpone())
             _tick.PostTo(this);
     }
 
@@ -387,7 +387,7 @@ internal sealed partial class RaftReplica : ILogObserver
             if (Health < ReplicaHealth.Failed)
             {
                 Node.Willingness = Handover.Willingness;
-                _followerTicks.RoundBegan();
+                _postponedTicks.RoundBegan();
             }
 
             while ((running = next) is not null)
@@ -410,7 +410,7 @@ internal sealed partial class RaftReplica : ILogObserver
                 Quiescence.RoundEnded();
                 Repair.RoundEnded();
                 Corruption.RoundEnded();
-                _followerTicks.RoundEnded();
+                _postponedTicks.RoundEnded();
             }
         }
         catch (WitnessOvertakenException e)
@@ -451,7 +451,7 @@ internal sealed partial class RaftReplica : ILogObserver
         Corruption.Ticked();
         ProcessReady();
         Quiescence.TickEnded();
-        _followerTicks.TickEnded();
+        _postponedTicks.TickEnded();
     }
 
     private void ProcessReady()

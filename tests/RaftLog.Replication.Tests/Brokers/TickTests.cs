@@ -1,8 +1,9 @@
+using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>The ticks of awake groups: postponed for followers, and spread out on a crowded broker.</summary>
+/// <summary>The ticks of awake groups: postponed while no timer is due, and spread out on a crowded broker.</summary>
 public sealed class TickTests
 {
     private static readonly ReplicationOptions NeverQuiescing = new() { QuiesceAfter = Timeout.InfiniteTimeSpan };
@@ -60,6 +61,53 @@ public sealed class TickTests
     }
 
     [Fact]
+    public void A_leader_whose_appends_replace_its_heartbeats_runs_a_round_for_one_tick_in_five()
+    {
+        using var cluster = OpenBusyPartition();
+        var leader = cluster[1].Partition();
+        var rounds = 0;
+
+        for (var tick = 0; tick < 20; tick++)
+        {
+            cluster.Produce();
+            var version = leader.StatusVersion;
+            cluster.Run(cluster.Options.TickInterval);
+            rounds += leader.StatusVersion == version ? 0 : 1;
+        }
+
+        Assert.Equal(20 / (PostponedTicks.PostponedMax + 1), rounds);
+    }
+
+    [Fact]
+    public void A_leader_sends_its_heartbeat_at_the_very_tick_at_which_it_is_due()
+    {
+        using var cluster = OpenBusyPartition();
+        cluster.Produce();
+        var ticks = cluster[1].Partition().Replica.Node.TicksUntilHeartbeat;
+        Assert.Equal(cluster.Options.HeartbeatTicks + 1, ticks);
+        cluster.ForgetTraffic();
+
+        cluster.Run((ticks - 1) * cluster.Options.TickInterval);
+        Assert.DoesNotContain(nameof(RaftMessageKind.Heartbeat), cluster.Traffic.Keys);
+
+        cluster.Run(cluster.Options.TickInterval);
+        Assert.Contains(nameof(RaftMessageKind.Heartbeat), cluster.Traffic.Keys);
+    }
+
+    [Fact]
+    public void An_append_restarts_the_idle_time_although_the_ticks_after_it_are_postponed()
+    {
+        using var cluster = new ReplicationTestCluster();
+        cluster.Open();
+        cluster.Run(700);
+        cluster.Produce();
+
+        var idle = cluster.RunUntil(() => cluster[1].Host!.QuiescedCount == 1, 3000, "the group is quiesced");
+
+        Assert.True(idle >= cluster.Options.QuiesceAfter, $"Quiesced after {idle}.");
+    }
+
+    [Fact]
     public void A_crowded_broker_spreads_a_slow_pass_over_several_ticks_and_waits_for_a_backlogged_peer()
     {
         const int Groups = 600;
@@ -85,5 +133,14 @@ public sealed class TickTests
 
         partitions.ForEach(partition => awake.Set(partition.Replica, false));
         Assert.Equal([0, 256, 256, 512, Groups], ticked);
+    }
+
+    private static ReplicationTestCluster OpenBusyPartition()
+    {
+        var cluster = new ReplicationTestCluster(options: NeverQuiescing with { LingersAppends = false });
+        cluster.Open();
+        cluster.Run(1000);
+        cluster.Produce();
+        return cluster;
     }
 }
