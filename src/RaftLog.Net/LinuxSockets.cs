@@ -37,6 +37,21 @@ public static partial class LinuxSockets
             ? (int)Math.Max(0, Send(socket.SafeHandle, bytes, (nuint)bytes.Length, DontWait | NoSignal))
             : 0;
 
+    /// <summary>Receives without waiting. Returns 0 at the end of the stream and after an error. Linux only.</summary>
+    /// <param name="socket">The connection.</param>
+    /// <param name="buffer">Not empty.</param>
+    /// <param name="error">The error number, which the kernel reports only once; 0 after a success.</param>
+    /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
+    internal static int Receive(Socket socket, Span<byte> buffer, out int error)
+    {
+        var bytes = Receive(socket.SafeHandle, buffer, (nuint)buffer.Length, DontWait);
+        error = bytes < 0 ? Marshal.GetLastPInvokeError() : 0;
+        return (int)Math.Max(0, bytes);
+    }
+
+    [LibraryImport("libc", EntryPoint = "recv", SetLastError = true)]
+    private static partial nint Receive(SafeSocketHandle socket, Span<byte> buffer, nuint length, int flags);
+
     [LibraryImport("libc", EntryPoint = "send")]
     private static partial nint Send(SafeSocketHandle socket, ReadOnlySpan<byte> bytes, nuint length, int flags);
 }

@@ -31,6 +31,7 @@ public sealed class PolledReader : PipeReader, IValueTaskSource<ReadResult>, IVa
     private Memory<byte> _destination;
     private int _receivedInPlace;
     private long _turnStartedAt;
+    private bool _hasReceivedInTurn;
     private bool _isDrained = true;
     private bool _hasUnexaminedBytes;
     private bool _hasEnded;
@@ -157,7 +158,7 @@ public sealed class PolledReader : PipeReader, IValueTaskSource<ReadResult>, IVa
 
     private void Resume()
     {
-        (_isDrained, _turnStartedAt) = (false, 0);
+        (_isDrained, _hasReceivedInTurn, _turnStartedAt) = (false, false, 0);
         Poll();
     }
 
@@ -188,8 +189,11 @@ public sealed class PolledReader : PipeReader, IValueTaskSource<ReadResult>, IVa
         _completion.SetResult(true);
     }
 
+    /// <summary>Most turns receive only once, so the clock starts with the second receive.</summary>
     private bool IsTurnOver()
     {
+        if (!_hasReceivedInTurn)
+            return false;
         var now = Stopwatch.GetTimestamp();
         if (_turnStartedAt == 0)
             _turnStartedAt = now;
@@ -200,7 +204,7 @@ public sealed class PolledReader : PipeReader, IValueTaskSource<ReadResult>, IVa
     {
         var space = _destination.IsEmpty ? _buffer.GetSpan() : _destination.Span;
         _hasEnded = _socket.TryReceive(space, out var bytes, out _failure) && bytes == 0;
-        _isDrained = bytes < space.Length;
+        (_isDrained, _hasReceivedInTurn) = (bytes < space.Length, true);
         if (_destination.IsEmpty)
         {
             _buffer.Advance(bytes);

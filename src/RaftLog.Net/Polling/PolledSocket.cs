@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
 
 namespace RaftLog.Net.Polling;
@@ -16,6 +17,9 @@ namespace RaftLog.Net.Polling;
 internal sealed class PolledSocket
 {
     private const int DiscardBufferBytes = 16 << 10;
+
+    /// <summary>EAGAIN.</summary>
+    private const int WouldBlock = 11;
 
     private readonly CancellationTokenSource _closed = new();
     private readonly SocketPoller _poller;
@@ -60,20 +64,17 @@ internal sealed class PolledSocket
     /// <param name="failure">The reset or abort that ended the stream.</param>
     internal bool TryReceive(Span<byte> buffer, out int bytes, out Exception? failure)
     {
-        SocketError error;
         try
         {
-            bytes = Socket.Receive(buffer, SocketFlags.None, out error);
+            bytes = LinuxSockets.Receive(Socket, buffer, out var error);
+            failure = error is 0 or WouldBlock ? null : _abortReason ?? (Exception)Reset(error);
+            return error != WouldBlock;
         }
         catch (ObjectDisposedException)
         {
-            (bytes, error) = (0, SocketError.OperationAborted);
+            (bytes, failure) = (0, _abortReason ?? (Exception)Reset(SocketError.OperationAborted));
+            return true;
         }
-
-        failure = error is SocketError.Success or SocketError.WouldBlock
-            ? null
-            : _abortReason ?? (Exception)Reset(error);
-        return error != SocketError.WouldBlock;
     }
 
     /// <summary>Completes when the kernel has accepted every byte.</summary>
@@ -125,6 +126,9 @@ internal sealed class PolledSocket
 
     private static ConnectionResetException Reset(SocketError error) =>
         new($"the connection was closed ({error})", new SocketException((int)error));
+
+    private static ConnectionResetException Reset(int errorNumber) =>
+        new($"the connection was closed ({Marshal.GetPInvokeErrorMessage(errorNumber)})");
 
     private static void RemoveSent(List<ArraySegment<byte>> segments, int bytes)
     {
