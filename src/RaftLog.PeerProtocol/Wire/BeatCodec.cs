@@ -33,6 +33,7 @@ internal sealed class BeatCodec
     internal const int RowsMax = 4096;
 
     private const int UuidBytes = 16;
+    private const int ScannedUuidsMax = 8;
     private const byte KindMask = 3;
     private const byte SuspectBit = 4;
     private const byte NonceBit = 8;
@@ -166,12 +167,14 @@ internal sealed class BeatCodec
 
     private int UuidIndexOf(Guid uuid)
     {
-        ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(_uuidIndexes, uuid, out var isThere);
-        if (isThere)
-            return place;
-        place = _uuids.Count;
+        // Most frames have a few rows of one topic, and never need the dictionary.
+        var scanned = CollectionsMarshal.AsSpan(_uuids)[..Math.Min(_uuids.Count, ScannedUuidsMax)];
+        if (scanned.IndexOf(uuid) is >= 0 and var index)
+            return index;
+        if (_uuids.Count >= ScannedUuidsMax && !_uuidIndexes.TryAdd(uuid, _uuids.Count))
+            return _uuidIndexes[uuid];
         _uuids.Add(uuid);
-        return place;
+        return _uuids.Count - 1;
     }
 
     private static bool TryReadIdentity(ref BodyReader reader, Span<Beat> rows, ReadOnlySpan<Guid> uuids)
