@@ -125,9 +125,10 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// </summary>
     internal bool IsStillResolved(MetadataImage image, object client)
     {
-        var isSame = ReferenceEquals(_image.Target, image) && ReferenceEquals(_client.Target, client);
+        if (ReferenceEquals(_image.Target, image) && ReferenceEquals(_client.Target, client))
+            return true;
         (_image.Target, _client.Target) = (image, client);
-        return isSame;
+        return false;
     }
 
     /// <summary>Removes partitions.</summary>
