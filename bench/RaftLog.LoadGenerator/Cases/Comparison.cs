@@ -15,6 +15,9 @@ namespace RaftLog.LoadGenerator.Cases;
 /// <param name="profiles">The folder for a profile of each measured run; null for none.</param>
 internal sealed class Comparison(SystemPaths paths, ResultFolder results, string? profiles)
 {
+    /// <summary>The records per second of an open loop's first warm-up sample.</summary>
+    private const int FirstRateMax = 1000;
+
     /// <summary>A run that takes longer is considered hung.</summary>
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);
 
@@ -99,9 +102,23 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
 
         var system = await GetOrStartAsync(spec);
         await curve.RunUntilStableAsync(samplesCompared: 2, () =>
-            LoadRun.SampleAsync(system, workload).WaitAsync(RunTimeout)
+            LoadRun.SampleAsync(system, RampUp(workload, curve)).WaitAsync(RunTimeout)
         );
         return rival;
+    }
+
+    /// <summary>
+    /// Limits an open loop to twice the rate of the last sample. At the full rate, a cold JVM would fall so far behind
+    /// that the producers time out.
+    /// </summary>
+    private static Workload RampUp(Workload workload, WarmUpCurve curve)
+    {
+        if (workload.Driver != Driver.OpenLoop)
+            return workload;
+        var rateMax = curve.Points is [.., var last]
+            ? 2 * last.Sample.MegabytesPerSecond * 1e6 / workload.RecordBytes
+            : FirstRateMax;
+        return workload with { RatePerSecond = (int)Math.Min(workload.RatePerSecond, rateMax) };
     }
 
     private async Task<Measurement> MeasureAsync(Contender contender, int round)
