@@ -37,7 +37,11 @@ public static class BrokerLogging
         // Kestrel's info-level events are useful only for debugging.
         if (options.Level is LogLevel.Information)
             filter.Rules.Add(new LoggerFilterRule(null, "Microsoft.*", LogLevel.Warning, null));
-        return new LoggerFactory([provider], filter);
+
+        // The factory would not dispose a provider that is passed to its constructor.
+        var factory = new LoggerFactory([], filter);
+        factory.AddProvider(provider);
+        return factory;
     }
 
     /// <summary>Resolves <see cref="LogFormat.Auto"/> for this process. Other formats are returned unchanged.</summary>
