@@ -41,6 +41,9 @@ internal sealed class WalFile : IDisposable
 
     internal bool IsHalfFull => 2 * UsedBytes >= Header.Capacity;
 
+    /// <summary>True if the file ends within the ring, so that appends would need free space.</summary>
+    internal bool IsTruncated => _file.Length < RingPosition + Header.Capacity;
+
     /// <summary>Creates an empty WAL; durable on return.</summary>
     internal static WalFile Create(IDisk disk, long capacity, uint salt)
     {

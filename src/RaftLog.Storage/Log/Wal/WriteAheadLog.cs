@@ -254,7 +254,10 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
         var isIntact = _recovered is { CorruptionEnd: null };
         _mustReplaceFile =
-            !isIntact || _file?.Header.Capacity != _options.Bytes || !Disk.FileExists(WalFile.MarkerPath);
+            !isIntact
+            || _file?.Header.Capacity != _options.Bytes
+            || _file.IsTruncated
+            || !Disk.FileExists(WalFile.MarkerPath);
         WasCorrupt = !isIntact && !_directory.WasStoppedCleanly;
         if (WasCorrupt)
         {

@@ -316,6 +316,20 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void A_WAL_that_is_truncated_after_its_last_frame_is_recreated()
+    {
+        var disk = _node.DiskAfterPowerCut();
+        long length;
+        using (var file = disk.Open(WriteAheadLog.Path, DiskOpenMode.ReadWrite))
+            file.SetLength((length = file.Length) - 1);
+
+        new WalNode(disk).AssertDurable(_logs);
+
+        using var recreated = disk.Open(WriteAheadLog.Path, DiskOpenMode.Read);
+        Assert.Equal(length, recreated.Length);
+    }
+
+    [Fact]
     public void Verification_tells_unreplayed_entries_from_corruption()
     {
         _logs[0].Log.RequestCheckpoint();
