@@ -46,7 +46,7 @@ internal static partial class NodeLog
     [LoggerMessage(
         6000,
         LogLevel.Warning,
-        "Write-ahead log I/O failed: {Reason}. Segment files are fsynced instead, so no acknowledged record is lost, but small appends may be slower until a retry succeeds. Check the disk"
+        "Write-ahead log I/O failed: {Reason}. No acknowledged record is lost. Until a retry succeeds, small appends may be slower, and a replica whose records cannot be replayed stays offline. Check the disk"
     )]
     internal static partial void WalFailed(ILogger logger, string reason);
 
