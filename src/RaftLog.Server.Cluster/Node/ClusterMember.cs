@@ -249,7 +249,11 @@ internal sealed class ClusterMember : IAsyncDisposable
                 NodeLog.StillLed(_logger, left);
             await _registration.LeaveAsync(limit.Token);
         }
-        catch (Exception e) when (e is OperationCanceledException or MetadataUnavailableException)
+        catch (OperationCanceledException)
+        {
+            NodeLog.LeftUnsaid(_logger, $"no controller responded within {(long)timeout.TotalMilliseconds} ms");
+        }
+        catch (MetadataUnavailableException e)
         {
             NodeLog.LeftUnsaid(_logger, e.Message);
         }

@@ -135,6 +135,18 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
+    public async Task A_broker_that_stops_without_a_controller_logs_the_reason()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.KillAsync(1);
+        await cluster.KillAsync(2);
+
+        await cluster.StopAsync(3);
+
+        Assert.True(cluster.Log.HasMessage("after the session timeout: no controller responded within 2000 ms"));
+    }
+
+    [Fact]
     public async Task A_stopping_broker_is_fenced_immediately_and_transfers_the_controller_role()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
