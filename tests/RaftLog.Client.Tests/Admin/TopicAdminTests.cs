@@ -156,7 +156,12 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
             new Dictionary<string, string?> { ["retention.ms"] = "7000", ["max.message.bytes"] = null },
             Ct
         );
-        var after = await client.Admin.DescribeTopicConfigAsync(topic, Ct);
+
+        // Kafka responds before its brokers have applied the change.
+        var after = before;
+        await Waiting.UntilAsync(async () =>
+            (after = await client.Admin.DescribeTopicConfigAsync(topic, Ct))["retention.ms"].IsOverridden
+        );
         var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
             client.Admin.AlterTopicConfigAsync(topic, new Dictionary<string, string?> { ["retention.ms"] = "soon" }, Ct)
         );
