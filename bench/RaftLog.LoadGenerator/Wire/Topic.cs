@@ -10,8 +10,10 @@ namespace RaftLog.LoadGenerator.Wire;
 internal sealed class Topic : IDisposable
 {
     private const short MetadataVersion = 9;
+    private const short ListOffsetsVersion = 5;
     private const short CreateTopicsVersion = 5;
     private const short DeleteTopicsVersion = 4;
+    private const long LatestTimestamp = -1;
     private const int CallTimeoutMs = 30_000;
     private static readonly TimeSpan ReadyMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
@@ -31,7 +33,7 @@ internal sealed class Topic : IDisposable
     /// <summary>Each partition's leader at the last metadata refresh.</summary>
     internal IReadOnlyList<BrokerAddress> Leaders => _leaders;
 
-    /// <summary>The time from the create request until every partition had a leader and a full ISR.</summary>
+    /// <summary>The time from the create request until every partition had a serving leader and a full ISR.</summary>
     internal TimeSpan ReadyAfter { get; private set; }
 
     /// <summary>
@@ -68,11 +70,11 @@ internal sealed class Topic : IDisposable
             new TopicOptions(workload.Partitions, workload.Configs) { IsTls = system.Certificate is not null }
         );
 
-    /// <summary>Waits until every partition has a leader and all its replicas are in the ISR.</summary>
+    /// <summary>Waits until every partition's leader serves requests, and all its replicas are in the ISR.</summary>
     internal async Task WaitUntilInSyncAsync()
     {
         var clock = Stopwatch.StartNew();
-        while (!Look())
+        while (!Look() || !AreLeadersServing())
         {
             if (clock.Elapsed > ReadyMax)
                 throw new TimeoutException("The topic's replicas did not come in sync.");
@@ -138,6 +140,26 @@ internal sealed class Topic : IDisposable
         request.Topics.Add(row);
         var response = connection.Call<CreateTopicsResponse>(ApiKey.CreateTopics, CreateTopicsVersion, request);
         return response.Topics[0].ErrorCode;
+    }
+
+    /// <summary>
+    /// Kafka names a leader before that broker has created the log. It may then reject a producer's first batch and
+    /// accept the second, which reorders the records.
+    /// </summary>
+    private bool AreLeadersServing() =>
+        Enumerable.Range(0, Partitions).GroupBy(partition => _leaders[partition]).All(led => Serves(led.Key, led));
+
+    private bool Serves(BrokerAddress leader, IEnumerable<int> partitions)
+    {
+        using var connection = KafkaConnection.Open(leader);
+        var topic = new ListOffsetsRequest.ListOffsetsTopic { Name = Name };
+        foreach (var partition in partitions)
+            topic.Partitions.Add(new() { PartitionIndex = partition, Timestamp = LatestTimestamp });
+        var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [topic] };
+        return connection
+            .Call<ListOffsetsResponse>(ApiKey.ListOffsets, ListOffsetsVersion, request)
+            .Topics[0]
+            .Partitions.TrueForAll(static partition => partition.ErrorCode == ErrorCode.None);
     }
 
     private bool Look()
