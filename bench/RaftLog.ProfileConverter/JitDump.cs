@@ -6,7 +6,7 @@ namespace RaftLog.ProfileConverter;
 internal static class JitDump
 {
     /// <summary>Adds a dump's probes to <paramref name="profiles"/>.</summary>
-    internal static void Read(IEnumerable<string> lines, Dictionary<MethodName, MethodProfile> profiles)
+    internal static void Read(IEnumerable<string> lines, Dictionary<MethodKey, MethodProfile> profiles)
     {
         var (ilBytes, name, profile) = (0, "", new MethodProfile());
         var probe = (Kind: ProbeKind.None, Offset: 0, Other: 0);
@@ -21,7 +21,7 @@ internal static class JitDump
                     name = ValueOf(line);
                     break;
                 case ["Signature:", ..]:
-                    profile = GetOrAdd(profiles, new MethodName(name, ValueOf(line), ilBytes));
+                    profile = GetOrAdd(profiles, new MethodKey(name, ValueOf(line), ilBytes));
                     break;
                 case ["Schema", _, var kind, _, var offset, _, _, _, var other]:
                     probe = ((ProbeKind)Number(kind), (int)Number(offset), (int)Number(other));

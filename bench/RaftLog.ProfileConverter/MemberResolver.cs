@@ -40,7 +40,7 @@ internal sealed class MemberResolver
     /// <summary>
     /// Returns null for overloads with IL of equal length, and for a generic method, whose type arguments a dump omits.
     /// </summary>
-    internal MethodBase? FindMethod(MethodName method)
+    internal MethodBase? FindMethod(MethodKey method)
     {
         // Any dot may end the type's name: constructors and explicit interface implementations have dots too.
         var name = method.FullName;

@@ -27,9 +27,9 @@ internal sealed class MibcWriter(MemberResolver members)
     private MetadataReferences References => field ??= new(_metadata);
 
     /// <summary>Returns false if the method cannot be identified.</summary>
-    internal bool TryAdd(MethodName name, MethodProfile profile)
+    internal bool TryAdd(MethodKey key, MethodProfile profile)
     {
-        if (members.FindMethod(name) is not { } method)
+        if (members.FindMethod(key) is not { } method)
             return false;
         LoadToken(_il, References.Of(method));
         _il.LoadString(_metadata.GetOrAddUserString("InstrumentationDataStart"));

@@ -14,15 +14,20 @@ if (args is not [var program, var output, .. { Length: > 0 } dumps])
     return 2;
 }
 
-var profiles = new Dictionary<MethodName, MethodProfile>();
+var profiles = new Dictionary<MethodKey, MethodProfile>();
 foreach (var dump in dumps)
     JitDump.Read(File.ReadLines(dump), profiles);
 
 var members = new MemberResolver(program);
 var writer = new MibcWriter(members);
 var hot = profiles.Where(static each => each.Value.CountMax >= CountMin).ToList();
-var written = hot.OrderBy(static each => each.Key.ToString(), StringComparer.Ordinal)
-    .Count(each => writer.TryAdd(each.Key, each.Value));
+var written = 0;
+foreach (var (method, profile) in hot.OrderBy(static each => each.Key.ToString(), StringComparer.Ordinal))
+{
+    if (writer.TryAdd(method, profile))
+        written++;
+}
+
 writer.Save(output);
 Console.WriteLine($"{output}: {written} of {hot.Count} hot methods");
 return written > 0 ? 0 : 1;
