@@ -12,7 +12,8 @@ namespace RaftLog.LoadGenerator.Load;
 /// </summary>
 internal sealed class OpenLoop : ILoad
 {
-    private static readonly TimeSpan ReceiveMax = TimeSpan.FromSeconds(30);
+    // An overloaded system gets time to work off its backlog, so that the overload shows as latency.
+    private static readonly TimeSpan BacklogTimeout = TimeSpan.FromSeconds(100);
 
     private readonly Workload _workload;
     private readonly Wire.Topic _topic;
@@ -63,8 +64,8 @@ internal sealed class OpenLoop : ILoad
         var driver = new Thread(() => Drive(duration)) { IsBackground = true };
         driver.Start();
         await Task.Run(driver.Join);
-        if (Interlocked.Decrement(ref _outstanding) > 0 && !await _caughtUp.WaitAsync(ReceiveMax))
-            _failure ??= "The consumer did not get everything within 30 s.";
+        if (Interlocked.Decrement(ref _outstanding) > 0 && !await _caughtUp.WaitAsync(BacklogTimeout))
+            _failure ??= $"The consumer did not get everything within {BacklogTimeout.TotalSeconds} s.";
         if (_failure is { } failure)
             throw new IOException(failure);
     }
@@ -103,8 +104,8 @@ internal sealed class OpenLoop : ILoad
             Records++;
         }
 
-        if (_producers.Any(static producer => producer.Flush(ReceiveMax) > 0))
-            _failure ??= "Not everything was acknowledged within 30 s.";
+        if (_producers.Any(static producer => producer.Flush(BacklogTimeout) > 0))
+            _failure ??= $"Not everything was acknowledged within {BacklogTimeout.TotalSeconds} s.";
     }
 
     private void Reported(DeliveryReport<Null, byte[]> report)
