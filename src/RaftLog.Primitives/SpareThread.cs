@@ -13,7 +13,8 @@ public sealed class SpareThread
     [ThreadStatic]
     private static Action? Claimed;
 
-    private bool _isClaimed;
+    // 0 or 1. Interlocked takes no bool on .NET 8.
+    private int _isClaimed;
 
     /// <summary>
     /// Makes the current thread run <paramref name="work"/> at the end of its offer. Returns false if the thread is
@@ -22,7 +23,7 @@ public sealed class SpareThread
     /// <param name="work">May block, and must not throw.</param>
     public static bool TryClaim(Action work)
     {
-        if (OfferedTo is not { } group || Interlocked.Exchange(ref group._isClaimed, true))
+        if (OfferedTo is not { } group || Interlocked.Exchange(ref group._isClaimed, 1) == 1)
             return false;
         Claimed = work;
         return true;
@@ -39,6 +40,6 @@ public sealed class SpareThread
         if (work is null)
             return;
         work();
-        Volatile.Write(ref _isClaimed, false);
+        Volatile.Write(ref _isClaimed, 0);
     }
 }
