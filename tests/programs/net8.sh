@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# Compiles the client packages for .NET 8, which an ordinary build leaves out (ADR 0018).
+#   tests/programs/net8.sh
+set -u
+. "$(dirname "$0")/common.sh" raftlog-broker
+
+# A separate output folder leaves the checkout's restored packages as they are.
+for project in "$(dirname "$0")"/../../clients/RaftLog.Client.*/*.csproj; do
+  name="$(basename "$project" .csproj) compiles for .NET 8"
+  if dotnet build "$project" -f net8.0 -p:WithNet8=true -p:RunAnalyzers=false --artifacts-path "$work/artifacts" -v q -nologo >"$work/build" 2>&1; then
+    pass "$name"
+  else
+    fail "$name" "$work/build"
+  fi
+done
+finish
