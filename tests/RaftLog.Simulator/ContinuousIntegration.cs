@@ -14,6 +14,7 @@ internal sealed class ContinuousIntegration
     private const long EventsPerSeed = 20_000;
     private const int LivenessSeeds = 100;
     private const int Replays = 20;
+    private const long EventsPerReplay = 2000;
 
     /// <summary>Coverage is checked after each batch of this many seeds.</summary>
     private const int SeedsPerBatch = 32;
@@ -119,18 +120,9 @@ internal sealed class ContinuousIntegration
 
     private void ReplaySeeds(Arguments arguments, ulong first)
     {
-        var equal = 0;
-        var next = -1;
-        SeedRun.OnThreads(arguments.Threads, () =>
-        {
-            while (Interlocked.Increment(ref next) is var at && at < Replays)
-            {
-                var seed = first + (ulong)at;
-                if (SeedRun.Hash(seed, 2000) == SeedRun.Hash(seed, 2000))
-                    Interlocked.Increment(ref equal);
-            }
-        });
-        Check("replays", equal == Replays, $"{equal} of {Replays} seeds have equal traces");
+        var seeds = ReplayRun.Range(first, Replays);
+        var failed = ReplayRun.Run(seeds, EventsPerReplay, arguments.Threads);
+        Check("replays", failed == 0, $"{seeds.Count - failed} of {seeds.Count} seeds have equal traces");
     }
 
     private void SearchScope(Arguments arguments)

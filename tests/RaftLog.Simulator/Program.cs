@@ -6,6 +6,7 @@ try
     return args switch
     {
         ["ci", .. var rest] => ContinuousIntegration.Run(Arguments.Parse(rest)),
+        ["replay", .. var rest] => ReplayRun.Run(Arguments.Parse(rest)),
         ["shares", .. var rest] => ShareRun.Run(Arguments.Parse(rest)),
         ["scope", .. var rest] => ScopeRun.Run(Arguments.Parse(rest)),
         ["elections", .. var rest] => ScopeRun.RunElections(Arguments.Parse(rest)),
