@@ -45,7 +45,8 @@ public sealed partial class ReplicationHost
     {
         try
         {
-            foreach (var (replica, pending) in _pendingReopens.OrderBy(static each => each.Key.Id.Partition))
+            var ordered = _pendingReopens.OrderBy(static each => (each.Key.Id.Partition, each.Key.Id.TopicId));
+            foreach (var (replica, pending) in ordered)
             {
                 if (pending.DueAt <= _environment.Time.GetTimestamp() && _pendingReopens.TryRemove(replica, out _))
                     Reopen(replica, pending.Corruption);

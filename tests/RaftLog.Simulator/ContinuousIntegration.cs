@@ -120,7 +120,7 @@ internal sealed class ContinuousIntegration
 
     private void ReplaySeeds(Arguments arguments, ulong first)
     {
-        var seeds = ReplayRun.Range(first, Replays);
+        List<ulong> seeds = [.. RegressionSeeds.Replays, .. ReplayRun.Range(first, Replays)];
         var failed = ReplayRun.Run(seeds, EventsPerReplay, arguments.Threads);
         Check("replays", failed == 0, $"{seeds.Count - failed} of {seeds.Count} seeds have equal traces");
     }

@@ -77,4 +77,12 @@ internal static class RegressionSeeds
         // In memory mode, one of two voters has compacted entries that the next leader has lost.
         (10000000000000915, 2000),
     ];
+
+    /// <summary>Seeds whose two runs once differed.</summary>
+    internal static IReadOnlyList<ulong> Replays { get; } =
+    [
+        // Two logs in memory mode start their background fsyncs in the same tick.
+        3947269729000006,
+        3947269729000018,
+    ];
 }

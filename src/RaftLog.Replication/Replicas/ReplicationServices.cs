@@ -72,7 +72,9 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     }
 
     /// <summary>The open logs with <c>quorum-memory</c>, which need ticks for their background fsyncs. A set.</summary>
-    internal ConcurrentDictionary<PartitionLog, bool> MemoryModeLogs { get; } = new();
+    /// <remarks>Hashed by group, not by reference, so that the simulator enumerates it in a repeatable order.</remarks>
+    internal ConcurrentDictionary<PartitionLog, bool> MemoryModeLogs { get; } =
+        new(EqualityComparer<PartitionLog>.Create(ReferenceEquals, static log => log.Group.GetHashCode()));
 
     internal FirstElectionQueue FirstElections { get; } = new(options);
 
