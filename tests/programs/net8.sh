@@ -6,11 +6,7 @@ set -u
 
 # A separate output folder leaves the checkout's restored packages as they are.
 for project in "$(dirname "$0")"/../../clients/RaftLog.Client.*/*.csproj; do
-  name="$(basename "$project" .csproj) compiles for .NET 8"
-  if dotnet build "$project" -f net8.0 -p:WithNet8=true -p:RunAnalyzers=false --artifacts-path "$work/artifacts" -v q -nologo >"$work/build" 2>&1; then
-    pass "$name"
-  else
-    fail "$name" "$work/build"
-  fi
+  check "$(basename "$project" .csproj) compiles for .NET 8" \
+    dotnet build "$project" -f net8.0 -p:WithNet8=true -p:RunAnalyzers=false --artifacts-path "$work/artifacts" -v q -nologo
 done
 finish
