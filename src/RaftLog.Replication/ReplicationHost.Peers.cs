@@ -96,12 +96,9 @@ public sealed partial class ReplicationHost
     /// <returns>The number of multi-replica groups that this broker still leads.</returns>
     public Task<int> DrainAsync(TimeSpan timeout)
     {
-        var drain = new Drain(_environment.Time.GetTimestamp(), timeout);
         _services.IsDraining = true;
         ReconsiderLeading();
-        lock (_drainGate)
-            _drains = [.. _drains, drain];
-        return drain.Completion.Task;
+        return _drains.WaitAsync(timeout);
     }
 
     internal ReplicationServices Services => _services;
@@ -118,27 +115,11 @@ public sealed partial class ReplicationHost
             _services.Awake.Tick(_environment.Time, _liveness.IsAnyPeerBacklogged);
             using (SendBatch.Begin())
                 _services.FirstElections.Tick();
-            if (_drains.Length > 0)
-                CompleteDrains();
+            _drains.Complete();
         }
         finally
         {
             Volatile.Write(ref _isTicking, 0);
-        }
-    }
-
-    private void CompleteDrains()
-    {
-        var left = CountLeadersWithPeers();
-        lock (_drainGate)
-        {
-            foreach (var drain in _drains)
-            {
-                if (left == 0 || _environment.Time.GetElapsedTime(drain.Start) >= drain.Timeout)
-                    drain.Completion.TrySetResult(left);
-            }
-
-            _drains = Array.FindAll(_drains, drain => !drain.Completion.Task.IsCompleted);
         }
     }
 
@@ -169,11 +150,5 @@ public sealed partial class ReplicationHost
         var count = _services.Awake.CopyTo(ref groups);
         for (var i = 0; i < count; i++)
             groups[i].Campaigns.BrokerLost(broker);
-    }
-
-    private sealed record Drain(long Start, TimeSpan Timeout)
-    {
-        internal TaskCompletionSource<int> Completion { get; } =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -41,12 +41,11 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     private readonly MaintenanceScheduler _maintenance;
     private readonly IDisposable _ticks;
     private readonly Lock _spaceLock = new();
-    private readonly Lock _drainGate = new();
+    private readonly LeadershipDrains _drains;
 
     // Held while a replica is closed and opened. Only threads that may block take it.
     private readonly Lock _replaceLock = new();
     private DiskSpace? _space;
-    private volatile Drain[] _drains = [];
     private long _retentionInterval;
     private int _isTicking;
     private bool _isStopped;
@@ -94,6 +93,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         };
         Deadlines = new DeadlineWheel(environment.Time);
         Rollback = new RollbackState(environment.Journal, _replaceLock, AllReplicas);
+        _drains = new LeadershipDrains(environment.Time, CountLeadersWithPeers);
         _excluded = new ExcludedReplicas(environment);
         _witnesses = new Witnesses(environment, _services, Rollback, _logger);
         _deletions = new Deletions(environment, _logger, ReportDeletions);
@@ -399,8 +399,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _maintenance.Dispose();
         Cleaner.Stop();
         _deletions.Stop();
-        foreach (var drain in _drains)
-            drain.Completion.TrySetResult(CountLeadersWithPeers());
+        _drains.Complete(isStopping: true);
         if (_environment.Options.ClosesInParallel)
             Parallel.ForEach(AllReplicas(), CloseOne);
         else
