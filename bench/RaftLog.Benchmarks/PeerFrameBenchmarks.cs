@@ -112,7 +112,7 @@ public class PeerFrameBenchmarks : IFrameSink
         EntryCodec.Release(entries);
     }
 
-    void IFrameSink.OnNodeHeartbeat(SleepDigest digest) => throw new NotSupportedException();
+    void IFrameSink.OnNodeHeartbeat(NodeHeartbeat heartbeat) => throw new NotSupportedException();
 
     void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
 

@@ -10,6 +10,12 @@ public sealed class StorageOptions
     public long MinFreeDisk { get; set; } = 1L << 30;
 
     /// <summary>
+    /// The time that a write may wait before the disk counts as slow. A broker whose disk is much slower than most
+    /// others then transfers its leaderships. Zero disables the check.
+    /// </summary>
+    public TimeSpan SlowDiskThreshold { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
     /// Whether fsync scheduling favors low-traffic partitions over partitions with a backlog, at the cost of the
     /// backlogged partitions' throughput.
     /// </summary>

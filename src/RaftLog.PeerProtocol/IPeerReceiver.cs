@@ -19,7 +19,7 @@ public interface IPeerReceiver
     /// <summary>
     /// Handles a broker heartbeat. <paramref name="incarnation"/> changes each time that broker's process starts.
     /// </summary>
-    void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest);
+    void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>
     void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie);

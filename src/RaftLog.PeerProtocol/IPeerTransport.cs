@@ -26,11 +26,10 @@ public interface IPeerTransport
     void FlushLingering() { }
 
     /// <summary>
-    /// Sends a broker heartbeat with a digest of the quiesced groups that this broker leads and the recipient follows
-    /// (<see cref="Dormancy.DigestTowards"/>). The heartbeat omits this broker's incarnation id, which the recipient
-    /// knows from the connection's handshake.
+    /// Sends a broker heartbeat. It omits this broker's incarnation id, which the recipient knows from the connection's
+    /// handshake.
     /// </summary>
-    void SendHeartbeat(NodeId to, SleepDigest digest);
+    void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat);
 
     /// <summary>
     /// Makes connections wait at least this long for a silent peer. A broker with many replicas tolerates longer

@@ -15,7 +15,7 @@ public sealed class NoPeers : IPeerTransport
         );
 
     /// <inheritdoc/>
-    public void SendHeartbeat(NodeId to, SleepDigest digest) =>
+    public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat) =>
         throw new InvariantBrokenException($"Cannot send a heartbeat to node {to}: this broker has no peers.");
 
     /// <inheritdoc/>

@@ -178,10 +178,10 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public void SendHeartbeat(NodeId to, SleepDigest digest)
+    public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat)
     {
         if (Links.TryGetValue(to.Value, out var link))
-            link.SendHeartbeat(digest);
+            link.SendHeartbeat(heartbeat);
     }
 
     /// <inheritdoc/>

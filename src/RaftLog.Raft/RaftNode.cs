@@ -363,13 +363,16 @@ public sealed class RaftNode
         return _transfer.Transfer(target);
     }
 
+    /// <summary>True for a leader whose other voters can elect one of themselves without its vote.</summary>
+    public bool IsDispensable => IsLeader && _transfer.CanOthersElect();
+
     /// <summary>
     /// Gives up leadership without a successor, provided that the other voters can elect a leader without this replica.
     /// </summary>
     public void StepDownIfDispensable()
     {
         Enter();
-        if (IsLeader && !IsTransferring && !IsAsleep && _transfer.CanOthersElect())
+        if (IsDispensable && !IsTransferring && !IsAsleep)
             _leader.StepDown();
     }
 

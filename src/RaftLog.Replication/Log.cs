@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 
@@ -228,6 +229,33 @@ internal static partial class Log
         "Compaction of {Partition} failed with an unexpected exception. Please report this"
     )]
     internal static partial void CompactionBroke(ILogger logger, TopicPartition partition, Exception exception);
+
+    internal static void DiskStateChanged(ILogger logger, DiskReport disk, TimeSpan threshold)
+    {
+        if (disk.State == DiskState.Failed)
+            DiskFailed(logger, disk.Latency.TotalSeconds, threshold.TotalSeconds);
+        else if (disk.State == DiskState.Slow)
+            DiskSlow(logger, disk.Latency.TotalSeconds, threshold.TotalSeconds);
+        else
+            DiskRecovered(logger);
+    }
+
+    [LoggerMessage(
+        2030,
+        LogLevel.Error,
+        "Disk is slow or hung: a write has waited {Seconds} s (storage.slowDiskThreshold is {ThresholdSeconds} s). This broker is not ready, and transfers its partitions and the controller role to replicas with faster disks. Check the volume of the data directory"
+    )]
+    private static partial void DiskFailed(ILogger logger, double seconds, double thresholdSeconds);
+
+    [LoggerMessage(
+        2031,
+        LogLevel.Warning,
+        "Disk is slow: a write has waited {Seconds} s (storage.slowDiskThreshold is {ThresholdSeconds} s). The disks of other brokers are slow too, so leadership does not move. Check the volumes, or reduce the load"
+    )]
+    private static partial void DiskSlow(ILogger logger, double seconds, double thresholdSeconds);
+
+    [LoggerMessage(2032, LogLevel.Information, "Disk latency is normal again")]
+    private static partial void DiskRecovered(ILogger logger);
 
     [LoggerMessage(
         2010,

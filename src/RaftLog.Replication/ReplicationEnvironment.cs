@@ -26,6 +26,9 @@ public sealed class ReplicationEnvironment
     /// <summary>Runs flushes.</summary>
     public required IFlushScheduler Flusher { get; init; }
 
+    /// <summary>Probes the disk each second. If null, only appends reveal a slow disk.</summary>
+    public DiskProbe? DiskProbe { get; init; }
+
     /// <summary>Runs cold reads and deletions.</summary>
     public required IIoScheduler Io { get; init; }
 

@@ -18,8 +18,15 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>Handles a node heartbeat. Thread-safe.</summary>
-    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) =>
-        _liveness.OnHeartbeat(from, incarnation, digest);
+    public void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat)
+    {
+        _liveness.OnHeartbeat(from, incarnation, heartbeat.Digest);
+        if (!Disk.RecordPeer(from, heartbeat.Disk))
+            return;
+        _liveness.RestartStabilityDelay(from);
+        foreach (var replica in AllReplicas().Where(replica => replica.Handover.Preferred == from))
+            replica.Handover.Reconsider();
+    }
 
     /// <summary>Handles a message of the quiescence protocol. Thread-safe.</summary>
     public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
@@ -111,7 +118,9 @@ public sealed partial class ReplicationHost
         try
         {
             _environment.Transport.FlushLingering();
-            _liveness.Tick(_services.Awake.Count + _services.FirstElections.WaitingCount);
+            if (Disk.Tick(_liveness.Alive))
+                OnDiskStateChanged();
+            _liveness.Tick(_services.Awake.Count + _services.FirstElections.WaitingCount, Disk.Report);
             _services.Awake.Tick(_environment.Time, _liveness.IsAnyPeerBacklogged);
             using (SendBatch.Begin())
                 _services.FirstElections.Tick();
@@ -128,6 +137,13 @@ public sealed partial class ReplicationHost
     /// transferred.
     /// </summary>
     private int CountLeadersWithPeers() => AllReplicas().Count(group => group.IsLeaderWithPeers);
+
+    private void OnDiskStateChanged()
+    {
+        Log.DiskStateChanged(_logger, Disk.Report, _environment.Options.SlowDiskThreshold);
+        if (Disk.IsFailed)
+            ReconsiderLeading();
+    }
 
     private void OnLivenessChanged()
     {

@@ -70,6 +70,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _services = new ReplicationServices(environment.Options)
         {
             Liveness = _liveness,
+            Disk = new DiskMonitor(environment.Options, environment.DiskProbe),
             Observer = environment.Observer,
             Refill = ScheduleRefill,
             ReopenLater = ReopenLater,
@@ -110,6 +111,9 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 
     /// <summary>Recovers partitions from one replica after a permanent loss of the majority.</summary>
     public UncleanRecovery UncleanRecovery { get; }
+
+    /// <summary>The latency of this broker's disk, and the state of the other brokers' disks.</summary>
+    public DiskMonitor Disk => _services.Disk;
 
     /// <summary>Compacts the logs.</summary>
     public Cleaner Cleaner => _partitionServices.Cleaner;
@@ -433,7 +437,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
 
     /// <summary>
-    /// Makes all leaders, even if quiesced, consider a transfer. Used when draining or when the disk is full.
+    /// Makes all leaders, even if quiesced, consider a transfer. Used when draining, and for a full or failed disk.
     /// </summary>
     internal void ReconsiderLeading()
     {

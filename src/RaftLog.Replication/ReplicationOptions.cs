@@ -98,6 +98,9 @@ public sealed record ReplicationOptions
     /// <summary>The interval at which the checkpoint is rewritten if logs have grown.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The time that a write may wait before the disk counts as slow; zero disables the check.</summary>
+    public TimeSpan SlowDiskThreshold { get; init; }
+
     /// <summary>The free disk space below which produces are rejected, capped at 5 % of the file system.</summary>
     public long FreeDiskBytesMin { get; init; } = 1L << 30;
 

@@ -26,7 +26,8 @@ internal interface IClusterMetadata
     NodeId Controller { get; }
 
     /// <summary>
-    /// True when this broker has lost contact with the controller, so that other brokers may have newer metadata.
+    /// True when other brokers may have newer metadata, because this broker has lost contact with the controller or its
+    /// disk has failed.
     /// </summary>
     bool IsStale { get; }
 
@@ -44,7 +45,7 @@ internal interface IClusterMetadata
     /// <summary>
     /// Runs a controller decision on this broker. Check <see cref="IsController"/> first, and forward the request if it
     /// is false. Completes once the decision is committed and applied locally: new partitions are open and deleted
-    /// partitions are no longer found.
+    /// partitions are no longer found. A broker whose disk has failed does not wait for its partitions.
     /// </summary>
     /// <exception cref="MetadataUnavailableException">
     /// This broker cannot currently act as controller. Carries the error code for the response.
@@ -57,7 +58,7 @@ internal interface IClusterMetadata
     /// <summary>
     /// Calls the controller, which may be this broker, retrying for a few seconds if the controller changes. On return,
     /// this broker has applied everything the controller had committed when it responded, so clients read their own
-    /// writes.
+    /// writes. A broker whose disk has failed returns the response to a forwarded request without that wait.
     /// </summary>
     /// <param name="kind">A kind registered with <see cref="PeerCallDispatcher.RegisterController"/>.</param>
     /// <param name="request">Not kept after the returned task completes.</param>

@@ -96,6 +96,13 @@ internal static class BrokerKeys
                     (o, v) => o.MinFreeDisk = v,
                     "With less free space than this, the broker rejects produce requests with a retriable error until there is room again. The limit is never more than 5 % of the filesystem. The same amount, up to 64 MiB, is preallocated for freeing a full disk."
                 ),
+                new ValueKey<StorageOptions, TimeSpan>(
+                    "slowDiskThreshold",
+                    new Duration(TimeSpan.Zero, TimeSpan.FromHours(1)),
+                    o => o.SlowDiskThreshold,
+                    (o, v) => o.SlowDiskThreshold = v,
+                    "The disk counts as slow once a write has waited this long. If most other brokers' disks are much faster, the broker becomes unready and transfers its partitions and the controller role. 0 disables the check and its write once a second."
+                ),
                 new ValueKey<StorageOptions, long?>(
                     "walSize",
                     new Optional<long>(new Size(0, 1L << 30)),

@@ -130,4 +130,13 @@ public readonly record struct DiskSample(string Path, long FreeBytes, long Total
 {
     /// <summary>True while produces are rejected for lack of disk space.</summary>
     public bool IsFull { get; init; }
+
+    /// <summary>True while writes wait longer than <c>storage.slowDiskThreshold</c>.</summary>
+    public bool IsSlow { get; init; }
+
+    /// <summary>True while the disk is so much slower than others that the broker transfers its leaderships.</summary>
+    public bool IsFailed { get; init; }
+
+    /// <summary>The longest time that a write has recently waited.</summary>
+    public TimeSpan Latency { get; init; }
 }

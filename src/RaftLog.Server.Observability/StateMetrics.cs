@@ -20,6 +20,9 @@ public sealed class StateMetrics
     private readonly Gauge _refilling;
     private readonly Gauge _corrupt;
     private readonly Gauge _diskFull;
+    private readonly Gauge _diskSlow;
+    private readonly Gauge _diskFailed;
+    private readonly Gauge _diskLatency;
     private readonly Gauge _diskFree;
     private readonly Gauge _diskTotal;
     private readonly Gauge _segments;
@@ -73,6 +76,21 @@ public sealed class StateMetrics
             "1 while produce requests are rejected because the data directory's filesystem is full or below its free-space minimum. Should be 0.",
             "path"
         );
+        _diskSlow = factory.CreateGauge(
+            "raftlog_disk_slow",
+            "1 while writes wait longer than storage.slowDiskThreshold. Should be 0.",
+            "path"
+        );
+        _diskFailed = factory.CreateGauge(
+            "raftlog_disk_failed",
+            "1 while the disk hangs or is much slower than those of most other brokers. The broker is then not ready, and transfers its leaderships. Should be 0.",
+            "path"
+        );
+        _diskLatency = factory.CreateGauge(
+            "raftlog_disk_latency_seconds",
+            "The longest time that a write has waited for the disk in the last 10 s, including unfinished writes. The resolution is 50 ms.",
+            "path"
+        );
         _diskFree = factory.CreateGauge(
             "raftlog_disk_free_bytes",
             "Bytes that can still be written to the filesystem of the data directory.",
@@ -119,6 +137,9 @@ public sealed class StateMetrics
             foreach (var disk in _source.Disks())
             {
                 _diskFull.WithLabels(disk.Path).Set(disk.IsFull ? 1 : 0);
+                _diskSlow.WithLabels(disk.Path).Set(disk.IsSlow ? 1 : 0);
+                _diskFailed.WithLabels(disk.Path).Set(disk.IsFailed ? 1 : 0);
+                _diskLatency.WithLabels(disk.Path).Set(disk.Latency.TotalSeconds);
                 _diskFree.WithLabels(disk.Path).Set(disk.FreeBytes);
                 _diskTotal.WithLabels(disk.Path).Set(disk.TotalBytes);
             }

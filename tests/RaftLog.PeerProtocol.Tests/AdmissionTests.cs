@@ -74,7 +74,7 @@ public class AdmissionTests
             "both lanes of members"
         );
         await b.UntilConnectedAsync();
-        a.Transport.SendHeartbeat(b.Node, new SleepDigest(1, 1));
+        a.Transport.SendHeartbeat(b.Node, new NodeHeartbeat(new SleepDigest(1, 1)));
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat");
         await a.Transport.CallAsync(b.Node, 3, default, Token);
 
@@ -217,7 +217,9 @@ public class AdmissionTests
         await client
             .GetStream()
             .WriteAsync(
-                Frames.Write(static buffer => FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(5, 6))),
+                Frames.Write(static buffer =>
+                    FrameEncoder.WriteNodeHeartbeat(buffer, new NodeHeartbeat(new SleepDigest(5, 6)))
+                ),
                 Token
             );
 

@@ -65,7 +65,7 @@ public class ExchangeTests
         await TestPeer.ConnectAsync(a, b);
         var tie = new SleepTie(Group, new Term(4), new LogIndex(99));
 
-        a.Transport.SendHeartbeat(b.Node, new SleepDigest(3, 0xFEDCBA9876543210));
+        a.Transport.SendHeartbeat(b.Node, new NodeHeartbeat(new SleepDigest(3, 0xFEDCBA9876543210)));
         a.Transport.SendQuiesce(b.Node, QuiesceStep.Offer, tie);
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length > 0 && b.Steps.Length > 0, "heartbeat and step");
 

@@ -250,11 +250,11 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
         public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
             network.Send(node, group, message, entries);
 
-        public void SendHeartbeat(NodeId to, SleepDigest digest)
+        public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat)
         {
             var incarnation = node.IncarnationId;
             network.SendBare(node, to, counts: false, peer =>
-                peer.Host?.HeartbeatReceived(new NodeId(node.Id), incarnation, digest)
+                peer.Host?.HeartbeatReceived(new NodeId(node.Id), incarnation, heartbeat)
             );
         }
 

@@ -63,6 +63,25 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'raftlog_disk_failed{job="raftlog",instance="a"}', values: 0x9 1x60 }
+      - { series: 'raftlog_disk_slow{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFailed",alertstate="firing",severity="critical",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_disk_slow{job="raftlog",instance="a"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDisksOverloaded",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'raftlog_cluster_fenced_brokers{job="raftlog",instance="a"}', values: 0x9 1x60 }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }

@@ -18,8 +18,8 @@ internal sealed class LateReceiver : IPeerReceiver
     public bool Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries) =>
         Receiver.Deliver(group, message, entries);
 
-    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) =>
-        Receiver.HeartbeatReceived(from, incarnation, digest);
+    public void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat) =>
+        Receiver.HeartbeatReceived(from, incarnation, heartbeat);
 
     public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie) =>
         Receiver.QuiesceReceived(from, incarnation, step, tie);

@@ -50,8 +50,24 @@ groups:
           summary: Broker {{ $labels.instance }} rejects produce requests, because its disk is full.
           description: Enlarge the filesystem or shorten the retention of the largest topics. The broker resumes automatically.
 
+      - alert: RaftLogDiskFailed
+        expr: raftlog_disk_failed == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of broker {{ $labels.instance }} hangs, or is much slower than those of the other brokers.
+          description: The broker transfers its leaderships, but partitions that need its replica are stalled. Check the volume. The broker recovers automatically.
+
   - name: raftlog-replicas
     rules:
+      - alert: RaftLogDisksOverloaded
+        expr: raftlog_disk_slow == 1 unless raftlog_disk_failed == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Writes on broker {{ $labels.instance }} wait longer than storage.slowDiskThreshold, and other brokers are slow too.
+          description: The load exceeds the throughput of the disks, or their storage system has a fault. Leadership does not move.
+
       - alert: RaftLogBrokerFenced
         expr: max by (job) (raftlog_cluster_fenced_brokers) > 0
         for: 5m

@@ -45,7 +45,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private BeatTable _roundBeats = new();
     private FrameBuffer? _control;
     private FrameBuffer? _openData;
-    private SleepDigest? _digest;
+    private NodeHeartbeat? _heartbeat;
     private long _queuedBytes;
     private long _lastWriteAt;
     private long _lastDataAt;
@@ -218,16 +218,16 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         TrySendCall(id, kind: 0, failed, response, isResponse: true);
 
     /// <summary>
-    /// Queues a heartbeat. It replaces any heartbeat that is still queued, because only the newest digest counts.
+    /// Queues a heartbeat. It replaces any heartbeat that is still queued, because only the newest counts.
     /// </summary>
-    internal bool TrySendHeartbeat(SleepDigest digest)
+    internal bool TrySendHeartbeat(NodeHeartbeat heartbeat)
     {
         bool isFirst;
         lock (_gate)
         {
             if (_isClosed)
                 return false;
-            _digest = digest;
+            _heartbeat = heartbeat;
             isFirst = BeginWriting();
         }
 
@@ -472,7 +472,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private bool HasMore()
     {
         lock (_gate)
-            return !_isClosed && (_control is not null || _beats.Count > 0 || _digest is not null || HasData);
+            return !_isClosed && (_control is not null || _beats.Count > 0 || _heartbeat is not null || HasData);
     }
 
     private bool TryTakeRound(out bool regainedCapacity)
@@ -480,7 +480,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         regainedCapacity = false;
         lock (_gate)
         {
-            var hasControl = _control is not null || _beats.Count > 0 || _digest is not null;
+            var hasControl = _control is not null || _beats.Count > 0 || _heartbeat is not null;
             var hasData = HasData;
             if (_isClosed || (!hasControl && !hasData))
             {
@@ -503,9 +503,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     {
         var control = Control();
         FrameEncoder.CloseOpen(control);
-        if (_digest is { } digest)
-            FrameEncoder.WriteNodeHeartbeat(control, digest);
-        _digest = null;
+        if (_heartbeat is { } heartbeat)
+            FrameEncoder.WriteNodeHeartbeat(control, heartbeat);
+        _heartbeat = null;
         _round.Add(control);
         _control = null;
         _roundHasBeats = _beats.Count > 0;
@@ -581,7 +581,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         _data.Clear();
         _openData = _control = null;
         _queuedBytes = 0;
-        _digest = null;
+        _heartbeat = null;
         _beats.Clear();
     }
 }

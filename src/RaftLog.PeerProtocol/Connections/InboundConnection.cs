@@ -142,11 +142,11 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         _context.Receiver.Deliver(group, message, entries);
     }
 
-    void IFrameSink.OnNodeHeartbeat(SleepDigest digest)
+    void IFrameSink.OnNodeHeartbeat(NodeHeartbeat heartbeat)
     {
         if (Handshake.IsCallsOnly)
             throw CallsOnly();
-        _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, digest);
+        _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, heartbeat);
     }
 
     void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie)

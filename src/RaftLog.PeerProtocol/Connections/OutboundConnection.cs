@@ -208,7 +208,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         throw Unexpected("a Raft message");
     }
 
-    void IFrameSink.OnNodeHeartbeat(SleepDigest digest) => throw Unexpected("a heartbeat");
+    void IFrameSink.OnNodeHeartbeat(NodeHeartbeat heartbeat) => throw Unexpected("a heartbeat");
 
     void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie) => throw Unexpected("a quiescence message");
 

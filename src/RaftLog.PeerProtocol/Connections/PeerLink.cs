@@ -82,9 +82,9 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
     }
 
-    internal void SendHeartbeat(SleepDigest digest)
+    internal void SendHeartbeat(NodeHeartbeat heartbeat)
     {
-        if (Urgent.RaftConnection is not { } urgent || !urgent.Sender.TrySendHeartbeat(digest))
+        if (Urgent.RaftConnection is not { } urgent || !urgent.Sender.TrySendHeartbeat(heartbeat))
             CountDropped(1);
     }
 

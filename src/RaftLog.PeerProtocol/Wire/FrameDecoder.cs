@@ -124,7 +124,12 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
     {
         if (!reader.TryInt32(out var count) || !reader.TryUInt64(out var sum))
             return false;
-        sink.OnNodeHeartbeat(new SleepDigest(count, sum));
+
+        // Release 0.2.0 sends no disk report.
+        var disk = default(DiskReport);
+        if (reader.Remaining >= 1 + sizeof(int) && reader.TryByte(out var state) && reader.TryInt32(out var latencyMs))
+            disk = new DiskReport((DiskState)state, TimeSpan.FromMilliseconds(latencyMs));
+        sink.OnNodeHeartbeat(new NodeHeartbeat(new SleepDigest(count, sum), disk));
         return true;
     }
 

@@ -6,12 +6,14 @@ namespace RaftLog.PeerProtocol.Wire;
 /// <summary>Writes single-message frames, first closing any open multi-message frame.</summary>
 internal static class FrameEncoder
 {
-    internal static void WriteNodeHeartbeat(FrameBuffer buffer, SleepDigest digest)
+    internal static void WriteNodeHeartbeat(FrameBuffer buffer, NodeHeartbeat heartbeat)
     {
         Begin(buffer, FrameType.NodeHeartbeat);
-        buffer.WriteInt32(digest.Count);
-        buffer.WriteUInt64(digest.Sum);
-        buffer.Close();
+        buffer.WriteInt32(heartbeat.Digest.Count);
+        buffer.WriteUInt64(heartbeat.Digest.Sum);
+        buffer.WriteByte((byte)heartbeat.Disk.State);
+        buffer.WriteInt32(int.CreateSaturating(heartbeat.Disk.Latency.TotalMilliseconds));
+        buffer.Close(FrameFlags.Trailing);
     }
 
     internal static void WriteQuiesce(FrameBuffer buffer, QuiesceStep step, in SleepTie tie)

@@ -15,9 +15,7 @@ internal enum FrameType : byte
     /// <summary>Heartbeats and acknowledgements of many groups, column by column.</summary>
     Beats = 3,
 
-    /// <summary>
-    /// A broker heartbeat, with a digest of the quiesced groups that the sender leads and the receiver follows.
-    /// </summary>
+    /// <summary>A broker heartbeat, with a digest of quiesced groups and the state of the sender's disk.</summary>
     NodeHeartbeat = 4,
 
     /// <summary>One step of the quiescence protocol.</summary>

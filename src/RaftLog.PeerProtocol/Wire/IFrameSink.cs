@@ -11,7 +11,7 @@ internal interface IFrameSink
     void OnMessage(RaftGroupId group, in RaftMessage message, LogEntry[] entries);
 
     /// <summary>Handles a broker heartbeat.</summary>
-    void OnNodeHeartbeat(SleepDigest digest);
+    void OnNodeHeartbeat(NodeHeartbeat heartbeat);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>
     void OnQuiesce(QuiesceStep step, in SleepTie tie);

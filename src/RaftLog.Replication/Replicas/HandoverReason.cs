@@ -24,6 +24,9 @@ internal enum HandoverReason : byte
     /// <summary>The disk is full.</summary>
     DiskFull,
 
+    /// <summary>The disk hangs, or is much slower than those of the other brokers.</summary>
+    DiskFailed,
+
     /// <summary>The broker is about to stop.</summary>
     Draining,
 

@@ -1,11 +1,12 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Transfers leadership to an in-sync replica when the leader is draining, has a full disk or a corrupt log, is being
-/// removed, is in maintenance mode, or is not the preferred leader. Used only on the pump unless noted.
+/// Transfers leadership to an in-sync replica when the leader is draining, has a full or failed disk or a corrupt log,
+/// is being removed, is in maintenance mode, or is not the preferred leader. Used only on the pump unless noted.
 /// </summary>
 internal sealed class LeadershipHandover(RaftReplica replica, ReplicationServices services)
 {
@@ -31,7 +32,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     // Set when a reassignment changes the preferred leader; cleared once that replica leads.
     private bool _isReassigned;
 
-    /// <summary>The preferred leader.</summary>
+    /// <summary>The preferred leader. Thread-safe to read.</summary>
     internal NodeId Preferred { get; private set; } = NodeId.None;
 
     /// <summary>True if no transfer is needed or in progress.</summary>
@@ -53,7 +54,8 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         {
             var willingness =
                 services.IsDraining ? Willingness.Unwilling
-                : IsDiskFull || IsInMaintenance || replica.Corruption.Detected is not null ? Willingness.Reluctant
+                : IsDiskFull || services.Disk.IsFailed || IsInMaintenance || replica.Corruption.Detected is not null
+                    ? Willingness.Reluctant
                 : Willingness.Willing;
             return willingness == Willingness.Willing || _node.IsLoneVoter() ? Willingness.Willing : willingness;
         }
@@ -178,6 +180,10 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
             return HandoverReason.Leaving;
         if (replica.Corruption.Detected is not null)
             return HandoverReason.Corrupt;
+
+        // If the others need this replica's vote, they also need its disk to commit, and a transfer could only fail.
+        if (services.Disk.IsFailed && _node.IsDispensable && FindSuccessor(HandoverReason.DiskFailed) is not null)
+            return HandoverReason.DiskFailed;
         if (IsInMaintenance)
             return FindSuccessor(HandoverReason.Maintenance) is null ? HandoverReason.None : HandoverReason.Maintenance;
         return Preferred != _node.SelfId && !Preferred.IsNone && FindSuccessor(HandoverReason.Preferred) is not null
@@ -200,9 +206,13 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
                 continue;
 
             // For a full disk or corrupt log, pick the successor at random, because a replica with the same problem
-            // declines the transfer. In maintenance mode, a random choice spreads the load.
+            // declines the transfer. For a failed disk and in maintenance mode, a random choice spreads the load.
             candidates++;
-            var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Corrupt or HandoverReason.Maintenance
+            var isBetter = reason
+                is HandoverReason.DiskFull
+                    or HandoverReason.DiskFailed
+                    or HandoverReason.Corrupt
+                    or HandoverReason.Maintenance
                 ? services.Random.Next(candidates) == 0
                 : best is not { } known || peer.AckableIndex > known.AckableIndex;
             if (isBetter)
@@ -215,7 +225,10 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private bool IsEligibleSuccessor(HandoverReason reason, Member member) =>
         reason switch
         {
-            HandoverReason.Preferred => member.Node == Preferred,
+            _ when services.Disk.StateOf(member.Node) == DiskState.Failed => false,
+            HandoverReason.Preferred => member.Node == Preferred
+                && services.Disk.StateOf(Preferred) == DiskState.Healthy,
+            HandoverReason.DiskFailed => services.Disk.IsMuchFaster(member.Node),
             HandoverReason.Leaving => _successors.Contains(member),
             _ => true,
         };

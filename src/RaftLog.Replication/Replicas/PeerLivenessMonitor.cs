@@ -82,11 +82,15 @@ internal sealed class PeerLivenessMonitor
     }
 
     /// <summary>
-    /// True when the broker is alive, and has neither restarted nor returned within
+    /// True when the broker is alive, and has not restarted, returned or recovered from a slow disk within
     /// <see cref="ReplicationOptions.PreferredLeaderDelay"/>.
     /// </summary>
     internal bool IsStable(NodeId broker) =>
         IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
+
+    /// <summary>Makes <see cref="IsStable"/> false until the delay has passed again.</summary>
+    internal void RestartStabilityDelay(NodeId peer) =>
+        _stableAtTick[peer] = Volatile.Read(ref _now) + (long)(_options.PreferredLeaderDelay / _options.TickInterval);
 
     /// <summary>True if a live peer has a backlog of this broker's messages.</summary>
     internal bool IsAnyPeerBacklogged() => Array.Exists(Volatile.Read(ref _alive), _transport.IsBacklogged);
@@ -106,7 +110,7 @@ internal sealed class PeerLivenessMonitor
     }
 
     /// <summary>Sends due heartbeats and detects timeouts. Called on each broker tick.</summary>
-    internal void Tick(int unquiescedReplicas)
+    internal void Tick(int unquiescedReplicas, DiskReport disk)
     {
         if (!IsWatching)
             return;
@@ -128,7 +132,7 @@ internal sealed class PeerLivenessMonitor
         var factor = _dormancy.TimeoutFactor;
         _transport.ExtendReadTimeout(factor > 1 ? factor * _options.ElectionTimeout : TimeSpan.Zero);
         foreach (var (to, digest) in _heartbeats)
-            _transport.SendHeartbeat(to, digest);
+            _transport.SendHeartbeat(to, new NodeHeartbeat(digest, disk));
         Notify(wakes, lost, changed);
     }
 
@@ -255,9 +259,6 @@ internal sealed class PeerLivenessMonitor
         Volatile.Write(ref _alive, Array.FindAll(_peers, _dormancy.IsAlive));
         return true;
     }
-
-    private void RestartStabilityDelay(NodeId peer) =>
-        _stableAtTick[peer] = _now + (long)(_options.PreferredLeaderDelay / _options.TickInterval);
 
     private void TakeWakes(ref List<Wake>? wakes)
     {

@@ -445,6 +445,7 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         _hasTicked = false;
         _listener.Ticked();
+        Backlog.Ticked();
         Handover.Ticked();
         Consumers.Ticked();
         _shipping.Ticked();

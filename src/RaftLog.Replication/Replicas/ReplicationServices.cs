@@ -98,6 +98,9 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>Tracks broker liveness and quiesced groups.</summary>
     internal required PeerLivenessMonitor Liveness { get; init; }
 
+    /// <summary>Detects slow and hung disks.</summary>
+    internal required DiskMonitor Disk { get; init; }
+
     /// <summary>The replicas that get ticks.</summary>
     internal AwakeReplicas Awake { get; } = new(options);
 

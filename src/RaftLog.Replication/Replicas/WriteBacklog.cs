@@ -12,6 +12,9 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     private volatile DiskException? _stallCause;
     private long _countedBytes;
 
+    // The log end at an earlier tick of the disk monitor.
+    private (LogIndex End, long Generation, long Tick) _sample;
+
     /// <summary>The error that stalls the log; null while it accepts writes. Thread-safe.</summary>
     internal DiskException? StallCause => _stallCause;
 
@@ -49,6 +52,19 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
         if (bytes != _countedBytes)
             services.Unwritten.Add(bytes - _countedBytes);
         _countedBytes = bytes;
+    }
+
+    /// <summary>
+    /// Reports how long appended entries have been waiting for the disk. Under steady load the disk never reaches the
+    /// current log end, so the wait is measured for a log end that was sampled earlier.
+    /// </summary>
+    internal void Ticked()
+    {
+        var log = replica.Store;
+        if (_stallCause is null && log.AckableIndex < _sample.End && log.Generation == _sample.Generation)
+            services.Disk.RecordWait(_sample.Tick, replica.IsLeader);
+        else
+            _sample = (log.LastIndex, log.Generation, services.Disk.Now);
     }
 
     /// <summary>Records and logs the start of a stall, or its end if the cause is null.</summary>

@@ -151,6 +151,14 @@ internal static class HealthRules
                     "Check the broker's disk. Its log gives the next step for each replica.",
                     id
                 );
+            if (name == "diskLatency")
+                yield return new(
+                    Severity.Warning,
+                    ProblemCodes.SlowDisk,
+                    $"The disk of broker {id} is slow or hung: {detail}.",
+                    "Check the volume for faults, and for limits on its throughput or IOPS. The broker recovers without a restart.",
+                    id
+                );
             if (name == "metadata")
                 yield return new(
                     Severity.Warning,

@@ -11,6 +11,7 @@ internal static class ProblemKinds
         (ProblemCodes.BrokerDown, "Down or unreachable"),
         (ProblemCodes.DiskOffline, "Log directory offline"),
         (ProblemCodes.DiskFull, "Disk full, produce requests are rejected"),
+        (ProblemCodes.SlowDisk, "Disk slow or hung"),
         (ProblemCodes.BrokerSilent, "Not responding"),
         (ProblemCodes.MetadataUnsound, "Metadata replica unusable"),
         (ProblemCodes.ReplicasUnsound, "Unhealthy replicas"),

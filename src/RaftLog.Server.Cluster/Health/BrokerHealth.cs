@@ -1,3 +1,4 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Node;
@@ -56,6 +57,7 @@ internal sealed class BrokerHealth : IBrokerHealth
                 member.IsCaughtUp ? "opened according to the metadata" : "the metadata is not applied yet"
             ),
             IsolationCheck.Run(node, member),
+            DiskLatency(node.Host.Disk.Report),
             .. member.Backup is { } backup ? (HealthCheck[])[backup.CheckHealth()] : [],
             // These checks do not affect readiness: one failed partition must not take the others out of service, or
             // block an orchestrator forever.
@@ -109,6 +111,19 @@ internal sealed class BrokerHealth : IBrokerHealth
             isFull ? "full: produce requests are rejected until space is freed" : "accepts produce requests",
             IsRequired: false
         );
+    }
+
+    /// <summary>Disks that are all slow do not affect readiness: clients would find no better broker.</summary>
+    private static HealthCheck DiskLatency(DiskReport disk)
+    {
+        const string Name = "diskLatency";
+        var waited = $"a write has waited {(long)disk.Latency.TotalSeconds} s";
+        return disk.State switch
+        {
+            DiskState.Failed => new(Name, false, $"{waited}, so this broker transfers its leaderships where it can"),
+            DiskState.Slow => new(Name, false, $"{waited}, and other brokers' disks are slow too", IsRequired: false),
+            _ => new(Name, true, "normal"),
+        };
     }
 
     private static HealthCheck Clock(BrokerNode node, ClusterMember member)

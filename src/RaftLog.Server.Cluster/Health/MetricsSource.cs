@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster.Balancing;
@@ -71,6 +72,9 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
             yield return new DiskSample(node.Partitions.Path, space.Free, space.Total)
             {
                 IsFull = new ReplicaHealthSnapshot(node, member).IsDiskFull(),
+                IsSlow = node.Host.Disk.Report.State != DiskState.Healthy,
+                IsFailed = node.Host.Disk.IsFailed,
+                Latency = node.Host.Disk.Report.Latency,
             };
     }
 

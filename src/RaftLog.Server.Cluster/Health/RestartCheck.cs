@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
@@ -65,6 +66,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
             .. unopened.Length > 0
                 ? [$"cannot be opened here: {ReplicaHealthSnapshot.FormatNames(unopened)}"]
                 : Array.Empty<string>(),
+            .. FailedDisks(),
             .. Metadata(),
             .. node
                 .Host.Partitions.UserTopicsFirst(static each => each.Name)
@@ -73,6 +75,12 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
                 .OfType<string>(),
         ];
     }
+
+    /// <summary>The idle replicas on a hung disk stay in the ISR, but could not vote or acknowledge.</summary>
+    private IEnumerable<string> FailedDisks() =>
+        node
+            .Host.AlivePeers.Where(peer => node.Host.Disk.StateOf(peer) == DiskState.Failed)
+            .Select(static peer => $"the disk of broker {peer} is slow or hung");
 
     private IEnumerable<string> Metadata()
     {

@@ -128,10 +128,10 @@ internal sealed class MemoryPeers
                 _ = Task.Run(() => ReadAndPost(to, group, sent, entries));
         }
 
-        public void SendHeartbeat(NodeId to, SleepDigest digest)
+        public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat)
         {
             if (network.Reach(this, to, isCall: false) is { } port)
-                Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, digest));
+                Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, heartbeat));
         }
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)

@@ -131,7 +131,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void ExtendReadTimeout(TimeSpan timeout) => _transport?.ExtendReadTimeout(timeout);
 
     /// <inheritdoc/>
-    public void SendHeartbeat(NodeId to, SleepDigest digest) => _transport?.SendHeartbeat(to, digest);
+    public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat) => _transport?.SendHeartbeat(to, heartbeat);
 
     /// <inheritdoc/>
     public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie) => _transport?.SendQuiesce(to, step, tie);

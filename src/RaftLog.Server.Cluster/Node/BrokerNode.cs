@@ -77,6 +77,7 @@ internal sealed class BrokerNode
                 Journal = storage.Journal,
                 Wal = storage.Wal,
                 Flusher = storage.Flusher,
+                DiskProbe = storage.Probe,
                 Io = storage.Io,
                 Payloads = Payloads,
                 TailBudget = TailCache,
@@ -96,6 +97,7 @@ internal sealed class BrokerNode
                         Heartbeat = options.Cluster.Heartbeat,
                         LingersAppends = options.Cluster.ReplicationLinger,
                         PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
+                        SlowDiskThreshold = options.Node.IsInMemory ? TimeSpan.Zero : options.Storage.SlowDiskThreshold,
                         FreeDiskBytesMin = options.Storage.MinFreeDisk,
                         UncommittedBytesTotalMax = Math.Min(
                             new ReplicationOptions().UncommittedBytesTotalMax,

@@ -19,6 +19,9 @@ internal sealed class BrokerStorage : IDisposable
     private readonly Flusher _flusher;
     private readonly IoWorkers _io;
 
+    // The probe has its own thread, so that it measures the disk and not the flusher's queue.
+    private readonly Flusher _probeFlusher = new(threads: 1);
+
     private BrokerStorage(
         DataDirectory directory,
         StateJournal journal,
@@ -30,6 +33,7 @@ internal sealed class BrokerStorage : IDisposable
         Generation = DirectoryGeneration.Load(directory.Disk);
         (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
         Checkpoints = ReadCheckpoints(journal, checkpoint);
+        Probe = new DiskProbe(directory.Disk, _probeFlusher);
     }
 
     internal DataDirectory Directory { get; }
@@ -42,6 +46,8 @@ internal sealed class BrokerStorage : IDisposable
 
     /// <summary>The directory's generation, used to detect a rollback.</summary>
     internal DirectoryGeneration Generation { get; }
+
+    internal DiskProbe Probe { get; }
 
     internal IFlushScheduler Flusher => _flusher;
 
@@ -167,6 +173,7 @@ internal sealed class BrokerStorage : IDisposable
         Directory.RecordBoot();
         _checkpoint.BeginRun();
         Directory.Reserve.TargetBytes = Budget.ReserveBytes;
+        Probe.Enable();
     }
 
     /// <summary>
@@ -220,6 +227,8 @@ internal sealed class BrokerStorage : IDisposable
         Directory.EndPurge();
         _io.Dispose();
         _flusher.Dispose();
+        _probeFlusher.Dispose();
+        Probe.Dispose();
         Wal.Dispose();
         Journal.Dispose();
         Directory.Dispose();

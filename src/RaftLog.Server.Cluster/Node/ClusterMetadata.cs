@@ -75,10 +75,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// A learner has no election timeout, so its replica keeps reporting the last leader even after that leader has
     /// failed.
     /// </remarks>
-    public NodeId Controller => IsStale ? NodeId.None : _group.Status.Leader;
+    public NodeId Controller => HasLostController ? NodeId.None : _group.Status.Leader;
 
     /// <inheritdoc/>
-    public bool IsStale => _registration.IsControllerUnreachable && !IsController;
+    public bool IsStale => HasLostController || (Host.Disk.IsFailed && !IsController);
 
     /// <inheritdoc/>
     public bool IsController => _group.Status.CanServe;
@@ -86,8 +86,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// <inheritdoc/>
     public StateMachineReplicaStatus Status => _group.Status;
 
-    /// <summary>The host that tracks the peers' heartbeats.</summary>
+    /// <summary>The host that tracks the peers' heartbeats and the disk.</summary>
     internal required ReplicationHost Host { private get; init; }
+
+    private bool HasLostController => _registration.IsControllerUnreachable && !IsController;
 
     /// <inheritdoc/>
     public bool IsReachable(NodeId broker) => broker == SelfId || Host.AlivePeers.Contains(broker);
@@ -103,7 +105,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     )
     {
         var result = await _decider.DecideAsync(decide, cancellationToken);
-        await _applier.AppliedAsync().WaitAsync(cancellationToken);
+        await UnlessDiskFails(_applier.AppliedAsync()).WaitAsync(cancellationToken);
         return result;
     }
 
@@ -117,14 +119,19 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         var response = await _calls.CallAsync(kind, request, RequestTimeout, cancellationToken);
         try
         {
-            await _state.ReachedAsync(response.Index).WaitAsync(RequestTimeout, cancellationToken);
+            // A forwarded response is complete without the local metadata. Other callers go on to read that metadata.
+            var reached = _state.ReachedAsync(response.Index);
+            await (kind == PeerCallKind.ForwardRequest ? UnlessDiskFails(reached) : reached).WaitAsync(
+                RequestTimeout,
+                cancellationToken
+            );
         }
         catch (TimeoutException)
         {
             throw new MetadataUnavailableException(ErrorCode.RequestTimedOut);
         }
 
-        await _applier.AppliedAsync().WaitAsync(cancellationToken);
+        await UnlessDiskFails(_applier.AppliedAsync()).WaitAsync(cancellationToken);
         return new ControllerResponse(response.Response, response.IsRetried);
     }
 
@@ -173,6 +180,9 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         var known = before.TryGetTopic(topic.Id, out var earlier) ? earlier.Partitions.Length : 0;
         return topic.Partitions.Skip(known).Select(partition => topic.GroupOf(partition.Index));
     }
+
+    /// <summary>Ends a wait for local work if the disk fails, so that a committed change is not reported as a timeout.</summary>
+    private Task UnlessDiskFails(Task local) => Task.WhenAny(local, Host.Disk.Failed).Unwrap();
 
     private async Task<ProducerIdBlock> AllocateProducerIdsAsync()
     {

@@ -441,15 +441,16 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Rejects a non-empty directory without <c>meta.json</c>. Ignores the lock file, the reserve, an unfinished
-    /// <c>meta.json</c> and <c>lost+found</c>.
+    /// Rejects a non-empty directory without <c>meta.json</c>. Ignores the lock file, the reserve, the probe, an
+    /// unfinished <c>meta.json</c> and <c>lost+found</c>.
     /// </summary>
     private static void RejectDataWithoutIdentity(IDisk disk, string location)
     {
         var found = disk.ListDirectories("").FirstOrDefault(name => name != "lost+found")
             ?? disk.ListFiles("")
                 .FirstOrDefault(name =>
-                    name is not (LockPath or DiskReserve.Path or MetaPath + AtomicFile.TemporarySuffix)
+                    name
+                        is not (LockPath or DiskReserve.Path or DiskProbe.Path or MetaPath + AtomicFile.TemporarySuffix)
                     && !AtomicFile.IsLeftover(disk, name)
                 );
         if (found is not null)

@@ -33,7 +33,10 @@ internal static class PeerCorpus
                 new BeatCodec().Write(buffer, rows);
                 break;
             case FrameType.NodeHeartbeat:
-                FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(random.Next(100), random.NextUInt64()));
+                FrameEncoder.WriteNodeHeartbeat(
+                    buffer,
+                    new NodeHeartbeat(new SleepDigest(random.Next(100), random.NextUInt64()))
+                );
                 break;
             case FrameType.Sleep:
                 FrameEncoder.WriteQuiesce(

@@ -251,7 +251,7 @@ internal sealed class PeerTarget : FuzzTarget
             message.Chunk?.Release();
         }
 
-        public void OnNodeHeartbeat(SleepDigest digest) { }
+        public void OnNodeHeartbeat(NodeHeartbeat heartbeat) { }
 
         public void OnQuiesce(QuiesceStep step, in SleepTie tie) { }
 

@@ -131,7 +131,7 @@ public class FrameLoopTests
         public void OnMessage(RaftGroupId group, in RaftMessage message, LogEntry[] entries) =>
             throw new NotSupportedException();
 
-        public void OnNodeHeartbeat(SleepDigest digest) => throw new NotSupportedException();
+        public void OnNodeHeartbeat(NodeHeartbeat heartbeat) => throw new NotSupportedException();
 
         public void OnQuiesce(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
 

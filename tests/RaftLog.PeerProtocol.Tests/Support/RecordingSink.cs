@@ -30,7 +30,10 @@ internal sealed class RecordingSink : IFrameSink
         message.Chunk?.Release();
     }
 
-    public void OnNodeHeartbeat(SleepDigest digest) => Others.Add($"heartbeat {digest.Count} {digest.Sum:x}");
+    public void OnNodeHeartbeat(NodeHeartbeat heartbeat) =>
+        Others.Add(
+            $"heartbeat {heartbeat.Digest.Count} {heartbeat.Digest.Sum:x} {heartbeat.Disk.State} {heartbeat.Disk.Latency}"
+        );
 
     public void OnQuiesce(QuiesceStep step, in SleepTie tie) =>
         Others.Add($"sleep {step} {tie.Group.TopicId} {tie.Group.Partition} {tie.Term} {tie.LastIndex}");

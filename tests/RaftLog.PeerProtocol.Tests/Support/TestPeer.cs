@@ -181,10 +181,10 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         return true;
     }
 
-    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest)
+    public void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat)
     {
         lock (_gate)
-            _heartbeats.Add((from, incarnation, digest));
+            _heartbeats.Add((from, incarnation, heartbeat.Digest));
         Pulse.Beat();
     }
 

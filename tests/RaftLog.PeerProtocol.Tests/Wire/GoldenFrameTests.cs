@@ -165,15 +165,31 @@ public class GoldenFrameTests
     }
 
     [Fact]
+    public void A_heartbeat_without_a_disk_report_counts_as_a_healthy_disk()
+    {
+        var sink = new RecordingSink();
+
+        Assert.True(Frames.TryDecode(Convert.FromHexString(Golden.NodeHeartbeat), sink));
+        Assert.Equal(["heartbeat 3 fedcba9876543210 Healthy 00:00:00"], sink.Others);
+    }
+
+    [Fact]
     public void Small_frames()
     {
         var pool = new PayloadPool();
         var tie = new SleepTie(Frames.Group, new Term(4), new LogIndex(99));
 
         Check(
-            Golden.NodeHeartbeat,
-            buffer => FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(3, 0xFEDCBA9876543210)),
-            "heartbeat 3 fedcba9876543210"
+            Golden.NodeHeartbeatWithDisk,
+            buffer =>
+                FrameEncoder.WriteNodeHeartbeat(
+                    buffer,
+                    new NodeHeartbeat(
+                        new SleepDigest(3, 0xFEDCBA9876543210),
+                        new DiskReport(DiskState.Failed, TimeSpan.FromMilliseconds(5250))
+                    )
+                ),
+            "heartbeat 3 fedcba9876543210 Failed 00:00:05.2500000"
         );
         Check(
             Golden.Sleep,

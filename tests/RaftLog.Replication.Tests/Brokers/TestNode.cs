@@ -86,12 +86,15 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
         );
         _journal = StateJournal.Open(_directory, _flushes);
         Checkpoint = RecoveryCheckpoint.Load(Disk);
+        var probe = new DiskProbe(Disk, _flushes);
+        probe.Enable();
         Host = new ReplicationHost(
             new ReplicationEnvironment
             {
                 Directory = _directory,
                 Journal = _journal,
                 Flusher = _flushes,
+                DiskProbe = probe,
                 Io = new InlineIoScheduler(),
                 Payloads = new PayloadPool(poisonOnReturn: true),
                 TailBudget = new TailCacheBudget(1 << 20),
@@ -284,11 +287,11 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
             );
         }
 
-        public void SendHeartbeat(NodeId to, SleepDigest digest)
+        public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat)
         {
             if (IsAlive)
                 cluster.Transmit(node.Id, to, "node heartbeat", host =>
-                    host.HeartbeatReceived(node.Id, Incarnation, digest)
+                    host.HeartbeatReceived(node.Id, Incarnation, heartbeat)
                 );
         }
 

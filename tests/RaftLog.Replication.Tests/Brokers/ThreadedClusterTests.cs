@@ -232,8 +232,8 @@ public sealed class ThreadedClusterTests
             _network.Post(message.To, host => host.Deliver(group, copy, taken));
         }
 
-        public void SendHeartbeat(NodeId to, SleepDigest digest) =>
-            _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, digest));
+        public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat) =>
+            _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, heartbeat));
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {

@@ -1,0 +1,10 @@
+using RaftLog.Raft;
+
+namespace RaftLog.PeerProtocol;
+
+/// <summary>A broker's periodic message to each other broker, which shows that the sender is alive.</summary>
+/// <param name="Digest">
+/// The quiesced groups that the sender leads and the recipient follows (<see cref="Dormancy.DigestTowards"/>).
+/// </param>
+/// <param name="Disk">The sender's disk. A release that does not measure its disk reports the default.</param>
+public readonly record struct NodeHeartbeat(SleepDigest Digest, DiskReport Disk = default);

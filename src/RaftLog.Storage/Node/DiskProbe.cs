@@ -1,0 +1,57 @@
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Storage.Node;
+
+/// <summary>
+/// Overwrites and fsyncs one block on request, which reveals a hung disk even on a broker that has nothing to write.
+/// The caller measures the time until <see cref="IsPending"/> is false again. Thread-safe.
+/// </summary>
+/// <param name="disk">The disk of the data directory.</param>
+/// <param name="scheduler">Runs the write. It should have no other work, which would count as disk latency.</param>
+public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler) : IFlushable, IDisposable
+{
+    /// <summary>The file's name in the data directory. The content has no meaning.</summary>
+    public const string Path = "disk.probe";
+
+    private readonly byte[] _block = new byte[IDiskFile.BlockBytes];
+    private IDiskFile? _file;
+    private volatile bool _isEnabled;
+    private volatile bool _isPending;
+
+    /// <summary>True from <see cref="Start"/> until the disk has completed or rejected the write.</summary>
+    public bool IsPending => _isPending;
+
+    FlushPriority IFlushable.Priority => FlushPriority.Urgent;
+
+    /// <summary>Allows writes, once the data directory has passed the startup checks.</summary>
+    public void Enable() => _isEnabled = true;
+
+    /// <summary>Schedules the write, if writes are enabled. Does not block.</summary>
+    public void Start()
+    {
+        if (!_isEnabled)
+            return;
+        _isPending = true;
+        scheduler.Schedule(this);
+    }
+
+    /// <summary>Closes the file. Call it after the scheduler has stopped.</summary>
+    public void Dispose() => _file?.Dispose();
+
+    bool IFlushable.Flush()
+    {
+        try
+        {
+            _file ??= disk.Open(Path, DiskOpenMode.OpenOrCreate);
+            _file.Write(_block, 0);
+            _file.SyncData();
+        }
+        catch (DiskException)
+        {
+            // An error is a response too. The logs handle a full or failing disk when their own writes fail.
+        }
+
+        _isPending = false;
+        return false;
+    }
+}

@@ -1,0 +1,62 @@
+using System.Net;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>A cluster in which the disk of the controller stops completing writes.</summary>
+[Slow(SlowBecause.RealTime)]
+public sealed class HungDiskTests
+{
+    [Fact]
+    public async Task The_broker_reports_the_disk_hands_over_the_controller_role_and_keeps_responding()
+    {
+        HangingDisk[] disks = [new(), new(), new()];
+        await using var cluster = new TestCluster(3) { OwnDisk = id => disks[id - 1].Disk };
+        await cluster.StartAllAsync(1, 2, 3);
+        var id = await cluster.ControllerAsync();
+        var (hung, other) = (cluster[id], cluster[(id % 3) + 1]);
+        using var client = await RawClient.ConnectAsync(hung.KafkaEndpoints[0]);
+        using var disk = disks[id - 1];
+
+        disk.Hang();
+        await TestCluster.EventuallyAsync(() =>
+            other.Member.Metadata.Controller is { IsNone: false } now && now.Value != id
+        );
+
+        var ready = await HealthTests.GetAsync(hung, "/readyz?verbose");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
+        Assert.Contains("[-] diskLatency: a write has waited ", ready.Text, StringComparison.Ordinal);
+        Assert.Matches(@"raftlog_disk_failed\{.*\} 1", (await HealthTests.GetAsync(hung, "/metrics")).Text);
+        Assert.Contains(
+            $"the disk of broker {id} is slow or hung",
+            (await HealthTests.GetAsync(other, "/restartz")).Text,
+            StringComparison.Ordinal
+        );
+        Assert.True(cluster.Log.HasMessage("Disk is slow or hung"));
+        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new()
+            {
+                TimeoutMs = 20_000,
+                Topics =
+                [
+                    new()
+                    {
+                        Name = "orders",
+                        NumPartitions = 3,
+                        ReplicationFactor = 3,
+                    },
+                ],
+            },
+            7
+        );
+        Assert.Equal(ErrorCode.None, created.Topics.Single().ErrorCode);
+
+        disk.Resume();
+        await cluster.EverywhereAsync("orders", static partition => partition.State.InSync.Length == 3);
+        await TestCluster.EventuallyAsync(async () =>
+            (await HealthTests.GetAsync(hung, "/readyz")).Status == HttpStatusCode.OK
+        );
+    }
+}
