@@ -3,25 +3,33 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Tests;
 
 /// <summary>An in-memory disk whose writes can be made to block, like those of a frozen file system.</summary>
-internal sealed class HangingDisk : IDisposable
+internal sealed class HangingDisk : IDiskObserver, IDisposable
 {
-    private readonly ManualResetEventSlim _isResponding = new(initialState: true);
+    private volatile TaskCompletionSource? _resumed;
+    private int _blocked;
 
-    internal HangingDisk() => Disk = new MeasuredDisk(new MemoryDisk(), new Gate(_isResponding), TimeProvider.System);
+    internal HangingDisk() => Disk = new MeasuredDisk(new MemoryDisk(), this, TimeProvider.System);
 
     internal IDisk Disk { get; }
 
-    internal void Hang() => _isResponding.Reset();
+    /// <summary>True while a thread is waiting for the disk.</summary>
+    internal bool IsBlocking => Volatile.Read(ref _blocked) > 0;
 
-    internal void Resume() => _isResponding.Set();
+    internal void Hang() => _resumed = new();
+
+    internal void Resume() => _resumed?.TrySetResult();
 
     /// <summary>Releases the blocked threads, so that the broker can stop.</summary>
     public void Dispose() => Resume();
 
-    private sealed class Gate(ManualResetEventSlim isResponding) : IDiskObserver
-    {
-        public void OnWritten(string path, TimeSpan duration) => isResponding.Wait();
+    void IDiskObserver.OnWritten(string path, TimeSpan duration) => Block();
 
-        public void OnSynced(string path, TimeSpan duration) => isResponding.Wait();
+    void IDiskObserver.OnSynced(string path, TimeSpan duration) => Block();
+
+    private void Block()
+    {
+        Interlocked.Increment(ref _blocked);
+        _resumed?.Task.Wait();
+        Interlocked.Decrement(ref _blocked);
     }
 }

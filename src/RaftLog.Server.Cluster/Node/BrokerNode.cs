@@ -240,7 +240,14 @@ internal sealed class BrokerNode
             return;
         await _rollbacks.StartAsync(Host);
         Peers!.ConnectToSeeds();
-        _generationUpdater = DirectoryGenerationUpdater.Start(_storage, PeerCalls, () => Peers.Others, Calls, Time);
+        _generationUpdater = DirectoryGenerationUpdater.Start(
+            _storage,
+            _rollbacks,
+            PeerCalls,
+            () => Peers.Others,
+            Calls,
+            Time
+        );
         _network.Start(Host, Calls);
     }
 

@@ -19,6 +19,7 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly BrokerStorage _storage;
+    private readonly IDirectoryGenerations _peerGenerations;
     private readonly IPeerCalls _calls;
     private readonly Func<IEnumerable<NodeId>> _others;
     private readonly CancellationTokenSource _stopping = new();
@@ -26,30 +27,33 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
 
     private DirectoryGenerationUpdater(
         BrokerStorage storage,
+        IDirectoryGenerations peerGenerations,
         IPeerCalls calls,
         Func<IEnumerable<NodeId>> others,
         TimeProvider time
     )
     {
-        (_storage, _calls, _others) = (storage, calls, others);
+        (_storage, _peerGenerations, _calls, _others) = (storage, peerGenerations, calls, others);
         _running = RunAsync(time, _stopping.Token);
     }
 
     /// <summary>Starts the timer and registers the RPC handler. Call once, before peers can connect.</summary>
     /// <param name="storage">The broker's storage.</param>
+    /// <param name="peerGenerations">Records the generations that peers send.</param>
     /// <param name="calls">The inter-broker RPC client.</param>
     /// <param name="others">Returns the current peers.</param>
     /// <param name="dispatcher">The dispatcher for incoming RPCs.</param>
     /// <param name="time">The clock.</param>
     internal static DirectoryGenerationUpdater Start(
         BrokerStorage storage,
+        IDirectoryGenerations peerGenerations,
         IPeerCalls calls,
         Func<IEnumerable<NodeId>> others,
         PeerCallDispatcher dispatcher,
         TimeProvider time
     )
     {
-        var generationUpdater = new DirectoryGenerationUpdater(storage, calls, others, time);
+        var generationUpdater = new DirectoryGenerationUpdater(storage, peerGenerations, calls, others, time);
         dispatcher.Register(PeerCallKind.RememberAge, generationUpdater.HandleGenerationAsync);
         return generationUpdater;
     }
@@ -134,11 +138,8 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
 
         // Rollbacks are detected in the peer handshake, not here. If the peer's directory was rolled back, ignore its
         // generation until that exceeds the generation that this broker remembers.
-        if (generation > _storage.Generation.HighestBefore(from.NodeUuid, from.Incarnation))
-            await Task.Run(
-                () => _storage.Generation.RecordPeer(from.NodeUuid, from.Incarnation, generation),
-                cancellationToken
-            );
+        if (generation > _peerGenerations.HighestBefore(from))
+            await _peerGenerations.RecordPeerGenerationAsync(from, generation).WaitAsync(cancellationToken);
         return ReadOnlyMemory<byte>.Empty;
     }
 }

@@ -32,6 +32,7 @@ internal sealed class RollbackDetector(
     private readonly Lock _gate = new();
     private ReplicationHost? _host;
     private Task _advancing = Task.CompletedTask;
+    private Task _recording = Task.CompletedTask;
     private bool _isMarkedSuspect;
     private volatile bool _isOpen;
 
@@ -84,7 +85,14 @@ internal sealed class RollbackDetector(
     public long HighestBefore(PeerIdentity peer) => generation.HighestBefore(peer.NodeUuid, peer.Incarnation);
 
     /// <inheritdoc/>
-    public Task RecordPeerGenerationAsync(PeerIdentity peer, long age) => Task.Run(() => Remember(peer, age));
+    /// <remarks>Peers keep calling while the disk hangs, so the writes queue up without a thread each.</remarks>
+    public Task RecordPeerGenerationAsync(PeerIdentity peer, long age)
+    {
+        if (generation.HasRecorded(peer.NodeUuid, age))
+            return Task.CompletedTask;
+        lock (_gate)
+            return _recording = RecordAsync(_recording, peer, age);
+    }
 
     /// <inheritdoc/>
     public Task AdvancePastAsync(PeerIdentity peer, long remembered)
@@ -93,8 +101,11 @@ internal sealed class RollbackDetector(
             return _advancing = PassAsync(_advancing, peer, remembered);
     }
 
-    private void Remember(PeerIdentity peer, long reported) =>
+    private async Task RecordAsync(Task before, PeerIdentity peer, long reported)
+    {
+        await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         generation.RecordPeer(peer.NodeUuid, peer.Incarnation, reported);
+    }
 
     /// <summary>
     /// Handles the generation that one peer remembers. Calls are serialized, because every connection reports a

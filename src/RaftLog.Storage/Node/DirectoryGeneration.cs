@@ -7,7 +7,7 @@ namespace RaftLog.Storage.Node;
 /// records. The directory's generation ("age") increases with every startup, and each broker records the highest
 /// generation seen from every peer. The file also stores its own inode and birth time, which do not match in a copy.
 /// </summary>
-/// <remarks>Thread-safe. Writes are serialised, and each blocks until it is durable.</remarks>
+/// <remarks>Thread-safe. Reads never block. Writes are serialised, and each blocks until it is durable.</remarks>
 public sealed class DirectoryGeneration
 {
     /// <summary>The file's name in the data directory.</summary>
@@ -21,7 +21,7 @@ public sealed class DirectoryGeneration
 
     private readonly Lock _gate = new();
     private readonly IDisk _disk;
-    private readonly List<PeerGeneration> _peers = [];
+    private volatile PeerGeneration[] _peers = [];
     private long _current;
 
     private DirectoryGeneration(IDisk disk) => _disk = disk;
@@ -86,7 +86,7 @@ public sealed class DirectoryGeneration
             var next = Math.Max(_current, above) + 1;
             try
             {
-                Write(next);
+                Write(next, _peers);
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
@@ -115,7 +115,7 @@ public sealed class DirectoryGeneration
             if (!MayHaveLostReplicas)
                 return;
             MayHaveLostReplicas = false;
-            Write(_current);
+            Write(_current, _peers);
         }
     }
 
@@ -124,15 +124,13 @@ public sealed class DirectoryGeneration
     /// </summary>
     /// <param name="nodeUuid">The uuid of the peer's directory.</param>
     /// <param name="incarnation">The peer's current incarnation.</param>
-    public long HighestBefore(Guid nodeUuid, Guid incarnation)
-    {
-        lock (_gate)
-        {
-            return _peers.Find(p => p.NodeUuid == nodeUuid) is not { } known ? 0
-                : known.Incarnation == incarnation ? known.Before
-                : known.Age;
-        }
-    }
+    public long HighestBefore(Guid nodeUuid, Guid incarnation) =>
+        Find(nodeUuid) is not { } known ? 0
+        : known.Incarnation == incarnation ? known.Before
+        : known.Age;
+
+    /// <summary>True if <see cref="RecordPeer"/> has completed for this generation of the peer, or a higher one.</summary>
+    public bool HasRecorded(Guid nodeUuid, long generation) => Find(nodeUuid)?.Age >= generation;
 
     /// <summary>
     /// Records the generation of a peer's directory, if it is higher than the recorded value. Durable on return. After
@@ -142,33 +140,29 @@ public sealed class DirectoryGeneration
     {
         lock (_gate)
         {
-            var known = _peers.Find(p => p.NodeUuid == nodeUuid);
-            if (known is not null && known.Age >= generation)
+            if (HasRecorded(nodeUuid, generation))
                 return;
-            if (known is not null)
-                _peers.Remove(known);
-            else if (_peers.Count == PeersMax)
-                _peers.RemoveAt(0);
-            _peers.Add(
-                new PeerGeneration
+            PeerGeneration[] peers =
+            [
+                .. _peers.Where(peer => peer.NodeUuid != nodeUuid).TakeLast(PeersMax - 1),
+                new()
                 {
                     NodeUuid = nodeUuid,
                     Incarnation = incarnation,
                     Age = generation,
-                    Before =
-                        known is null ? 0
-                        : known.Incarnation == incarnation ? known.Before
-                        : known.Age,
-                }
-            );
+                    Before = HighestBefore(nodeUuid, incarnation),
+                },
+            ];
             try
             {
-                Write(_current);
+                Write(_current, peers);
             }
             catch (DiskException)
             {
                 // A failed write is not a reason to reject the peer. Other components report a failing disk.
             }
+
+            _peers = peers;
         }
     }
 
@@ -181,16 +175,18 @@ public sealed class DirectoryGeneration
         }
 
         (_current, MayHaveLostReplicas) = (file.Age, file.IsForgetful);
-        _peers.AddRange(file.Peers);
+        _peers = [.. file.Peers];
         CanDetectCopies = actual is not null;
         if (actual is { } identity && file.Identity is { } written && written != identity)
             RollbackEvidence = $"its file {Path} is a copy of the file that the broker wrote";
     }
 
-    private void Write(long generation) =>
-        AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, identity));
+    private PeerGeneration? Find(Guid nodeUuid) => Array.Find(_peers, peer => peer.NodeUuid == nodeUuid);
 
-    private byte[] Encode(long generation, FileIdentity? identity)
+    private void Write(long generation, PeerGeneration[] peers) =>
+        AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, peers, identity));
+
+    private byte[] Encode(long generation, PeerGeneration[] peers, FileIdentity? identity)
     {
         CanDetectCopies = identity is not null;
         return new GenerationFile
@@ -199,7 +195,7 @@ public sealed class DirectoryGeneration
             IsForgetful = MayHaveLostReplicas,
             Inode = identity?.Inode,
             BornAt = identity?.BornAt,
-            Peers = [.. _peers],
+            Peers = [.. peers],
         }.Encode();
     }
 }

@@ -26,4 +26,25 @@ public sealed class DirectoryGenerationUpdaterTests
 
         Assert.True(written > 0);
     }
+
+    [Fact]
+    public async Task A_handshake_reads_the_generations_while_a_write_hangs()
+    {
+        using var disk = new HangingDisk();
+        var (generation, peer) = (DirectoryGeneration.Load(disk.Disk), Guid.NewGuid());
+        generation.RecordPeer(peer, incarnation: Guid.NewGuid(), 7);
+        disk.Hang();
+        var write = Task.Run(
+            () => generation.RecordPeer(peer, incarnation: Guid.NewGuid(), 8),
+            TestContext.Current.CancellationToken
+        );
+        await TestCluster.EventuallyAsync(() => disk.IsBlocking);
+
+        var read = Task.Run(() => (generation.HighestBefore(peer, Guid.NewGuid()), generation.HasRecorded(peer, 8)));
+
+        Assert.Equal((7, false), await read.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken));
+        disk.Resume();
+        await write;
+        Assert.True(generation.HasRecorded(peer, 8));
+    }
 }
