@@ -121,7 +121,12 @@ internal sealed class RecordCursor(
         var failure = $"{topic.Name}-{partition} cannot be read at offset {from}";
         if (response.ErrorCode != ErrorCode.None)
             throw ApiException.Of(response.ErrorCode, failure);
-        var fetched = response.Responses[0].Partitions[0];
+        if (response.Responses is not [{ Partitions: [var fetched] }])
+            throw ApiException.Of(
+                ErrorCode.OffsetNotAvailable,
+                failure,
+                "the fetch was throttled by a quota, or the broker or its object store is overloaded. Retry the request."
+            );
         if (fetched.ErrorCode != ErrorCode.None)
             throw ApiException.Of(fetched.ErrorCode, failure);
 
@@ -133,7 +138,7 @@ internal sealed class RecordCursor(
             : throw ApiException.Of(
                 ErrorCode.OffsetNotAvailable,
                 failure,
-                "the leader has just changed, or the fetch was throttled by a quota. Retry the request."
+                "the leader has just changed. Retry the request."
             );
     }
 }

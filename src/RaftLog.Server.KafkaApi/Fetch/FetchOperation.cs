@@ -39,10 +39,10 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private const int ExhaustedBytesMax = 8 << 10;
 
     /// <summary>
-    /// The longest wait of a fetch whose records do not fit in memory. It then gets an empty response, and the client
-    /// fetches again.
+    /// The longest wait for free memory or for room in the disk read queue, neither of which wakes a fetch. The fetch
+    /// then tries once more and responds.
     /// </summary>
-    private static readonly TimeSpan MemoryWait = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ResourceWait = TimeSpan.FromMilliseconds(100);
 
     private readonly FetchDependencies _dependencies;
     private readonly RequestContext _context;
@@ -60,7 +60,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private long _reservedBytes;
     private bool _hasWaitEnded;
     private bool _isParked;
-    private bool _awaitsMemory;
+    private bool _awaitsResource;
     private bool _isFinished;
     private bool _isThreadBorrowed;
 
@@ -209,13 +209,10 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         // Under memory pressure, a small response still lets the consumer make progress.
         var pressure = _context.MemoryPressure;
         if (pressure == MemoryPressure.Exhausted)
-            return ReadWithExhaustedMemory();
+            return ReadFromMemory(Math.Min(_bytesMax, ExhaustedBytesMax), hasHardByteLimit: true);
         var isMemoryShort = pressure == MemoryPressure.High;
-        var reader = new FetchReader(
-            isMemoryShort ? Math.Min(_bytesMax, LowMemoryBytesMax) : _bytesMax,
-            _onlyStable,
-            mayBlock
-        )
+        var bytesMax = isMemoryShort ? Math.Min(_bytesMax, LowMemoryBytesMax) : _bytesMax;
+        var reader = new FetchReader(bytesMax, _onlyStable, mayBlock)
         {
             HasHardByteLimit = _isThrottled,
             Operation = this,
@@ -229,11 +226,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         {
             ReleaseAll();
             Reserve(_bytesMax);
-            if (_dependencies.Blocking.TryRun(new DiskWork(this)))
-                return false;
-
-            // The disk read queue is full: return an empty response, and the client fetches again.
-            _hasWaitEnded = true;
+            return !_dependencies.Blocking.TryRun(new DiskWork(this)) && ReadFromMemory(bytesMax, _isThrottled);
         }
 
         if (_isThreadBorrowed && reader.Bytes > BorrowedBytesMax)
@@ -264,11 +257,13 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             (_maxWait, _hasWaitEnded) = (RemoteReads.WaitMin, false);
     }
 
-    private bool ReadWithExhaustedMemory()
+    /// <summary>Serves only cached batches, because memory is exhausted or the disk read queue is full.</summary>
+    private bool ReadFromMemory(int bytesMax, bool hasHardByteLimit)
     {
-        var reader = new FetchReader(Math.Min(_bytesMax, ExhaustedBytesMax), _onlyStable, mayBlock: false)
+        var reader = new FetchReader(bytesMax, _onlyStable, mayBlock: false)
         {
-            HasHardByteLimit = true,
+            HasHardByteLimit = hasHardByteLimit,
+            RetainedBytesMax = _dependencies.Options.RetainedBytesMax,
         };
         foreach (var target in _plan.Targets)
             reader.Read(target);
@@ -279,11 +274,11 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
 
         Park();
-        if (_awaitsMemory || _maxWait <= MemoryWait || (reader.BytesReady == 0 && !reader.NeedsDisk))
+        if (_awaitsResource || _maxWait <= ResourceWait || (reader.BytesReady == 0 && !reader.NeedsDisk))
             return true;
-        _awaitsMemory = true;
+        _awaitsResource = true;
         if (_dependencies.Deadlines.Cancel(this))
-            _dependencies.Deadlines.Add(this, MemoryWait);
+            _dependencies.Deadlines.Add(this, ResourceWait);
         return true;
     }
 
@@ -313,6 +308,14 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     {
         if (!ReferenceEquals(_acls, _dependencies.Cluster.Image.Acls))
             Reauthorize();
+        if (_dependencies.Taps.AreOpen)
+            ReportToTaps();
+        if (!_plan.IsIncremental && _plan.IsAllWithheld)
+        {
+            RespondAsThrottled();
+            return;
+        }
+
         var builder = new FetchResponseBuilder(
             _dependencies.Leadership,
             _dependencies.Metrics,
@@ -323,8 +326,6 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         );
         long bytes = 0,
             retainedBytes = 0;
-        if (_dependencies.Taps.AreOpen)
-            ReportToTaps();
         foreach (var target in _plan.Listed)
         {
             if (_plan.IsIncremental && !target.HasChanges)
@@ -343,6 +344,21 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             _dependencies.Quotas.RecordFetched(_context, bytes);
         Finish();
         builder.Respond(_context);
+    }
+
+    /// <summary>
+    /// Responds to a full fetch without any partition, as Kafka does for a throttled client (KIP-219). Java clients
+    /// accept no other omission from a full response, require a throttle time, and ignore the session id.
+    /// </summary>
+    private void RespondAsThrottled()
+    {
+        if (_plan.Session is { } session)
+            _sessions.Discard(session);
+        Reserve(0);
+        if (_dependencies.Quotas.AreSet)
+            _dependencies.Quotas.RecordFetched(_context, 0);
+        Finish();
+        _context.Respond(new FetchResponse { ThrottleTimeMs = 1 });
     }
 
     private void ReportToTaps()

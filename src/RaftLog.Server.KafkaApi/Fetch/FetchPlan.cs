@@ -15,6 +15,10 @@ internal sealed record FetchPlan(ErrorCode Error, List<FetchTarget> Targets, Fet
     /// <summary>The partitions that the response may list, in that order.</summary>
     internal List<FetchTarget> Listed => Requested ?? Targets;
 
+    /// <summary>True if the pass withheld records, and found nothing else that the client must act on.</summary>
+    internal bool IsAllWithheld =>
+        Targets.Exists(static target => target.IsWithheld) && !Listed.Exists(static target => target.HasContent);
+
     /// <summary>Adds the session's partitions that have stopped being idle to the targets, and returns them.</summary>
     internal FetchTarget[] ActivateWoken()
     {

@@ -70,7 +70,8 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         else if (status.CanServe && status.HighWatermark.Value == target.Query.FetchOffset)
             target.SetAtEnd(version);
         else
-            ReadBatches(partition, target);
+            target.IsWithheld =
+                !ReadBatches(partition, target) && target.Query.FetchOffset < ReadableEnd(target.Status).Value;
     }
 
     private static ErrorCode Check(in PartitionStatus status, FetchTarget target)
@@ -97,7 +98,14 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         return true;
     }
 
-    private void ReadBatches(Partition partition, FetchTarget target)
+    private readonly Offset ReadableEnd(in PartitionStatus status) =>
+        onlyStable ? status.LastStableOffset : status.HighWatermark;
+
+    /// <returns>
+    /// True if the result is conclusive: records, an error, a log without a batch at the offset, or no room left behind
+    /// the records of other partitions. Any other empty result is temporary.
+    /// </returns>
+    private bool ReadBatches(Partition partition, FetchTarget target)
     {
         var from = new Offset(target.Query.FetchOffset);
         var limit = Math.Clamp(target.Query.BytesMax, 0, Math.Max(_remaining, 0));
@@ -111,7 +119,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         if (read.Status == ReadStatus.Remote && Operation is not null && !isAlmostFull && (limit > 0 || atLeastOne))
         {
             if (Operation.RemoteReads.TryRead(target, partition, limit, atLeastOne, onlyStable) is not { } arrived)
-                return;
+                return false;
             read = arrived;
         }
 
@@ -119,21 +127,21 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         {
             case ReadStatus.Ok:
                 AddRead(target, read, limit);
-                break;
+                return Bytes > 0 || atLeastOne;
             case ReadStatus.NotInMemory or ReadStatus.Remote when isAlmostFull:
                 BytesReady += limit;
-                break;
+                return Bytes > 0;
             case ReadStatus.NotInMemory or ReadStatus.Remote:
                 // If the response has no room left for records, no disk read is needed.
                 NeedsDisk |= limit > 0 || atLeastOne;
-                break;
+                return false;
             case ReadStatus.NotYetServing:
                 target.SetResult(read.Partition, null);
-                break;
+                return false;
             default:
                 HasErrorOrDivergence = true;
                 target.Begin(ErrorOf(read), read.Partition);
-                break;
+                return true;
         }
     }
 
@@ -144,8 +152,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         // Batches is not null when bytes > 0.
         var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset;
         Bytes += bytes;
-        var readable = onlyStable ? read.Partition.LastStableOffset : read.Partition.HighWatermark;
-        BytesReady += end < readable.Value ? Math.Max(bytes, limit) : bytes;
+        BytesReady += end < ReadableEnd(read.Partition).Value ? Math.Max(bytes, limit) : bytes;
         _remaining = (int)Math.Max(_remaining - bytes, 0);
         _retainedBytes += read.Batches?.RetainedBytes ?? 0;
         if (_retainedBytes > RetainedBytesMax)

@@ -68,6 +68,16 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         }
     }
 
+    /// <summary>Closes a session whose id the client will not receive.</summary>
+    internal void Discard(FetchSession session)
+    {
+        lock (_lock)
+        {
+            if (_sessions.GetValueOrDefault(session.Id) == session)
+                Remove(session);
+        }
+    }
+
     private FetchPlan Continue(FetchRequest request, bool usesTopicIds)
     {
         if (!_sessions.TryGetValue(request.SessionId, out var session))

@@ -60,6 +60,12 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>The row of the last response if the partition was caught up; null once it is read again.</summary>
     internal FetchResponse.PartitionData? EmptyRow { get; set; }
 
+    /// <summary>
+    /// True if the partition has readable records that the broker cannot send yet, for example because of a quota,
+    /// exhausted memory or a slow store.
+    /// </summary>
+    internal bool IsWithheld { get; set; }
+
     /// <summary>Record bytes found.</summary>
     internal long Bytes => Batches?.TotalBytes ?? 0;
 
@@ -83,6 +89,7 @@ internal sealed class FetchTarget(FetchQuery query)
         Error = error;
         Status = status;
         Diverging = null;
+        IsWithheld = false;
         EmptyRow = null;
         _versionAtEnd = null;
     }
@@ -133,18 +140,21 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>
     /// False while a new leader's high watermark may be lower than the value that the previous leader reported. Clients
     /// would see the high watermark go backwards and mistake an earlier offset for the log end. They get -1 (unknown)
-    /// or no row instead (KP-23). The same applies to a follower whose high watermark is below the fetch offset.
+    /// or no row instead (KP-23). The same applies to a follower whose high watermark is below the fetch offset, and to
+    /// withheld records: a client may skip the fetch offset if an empty row has a higher high watermark (KP-35).
     /// </summary>
     internal bool HasOffsets =>
         Error == ErrorCode.None
+        && !IsWithheld
         && (Status.CanServe || (Status.CanServeAsFollower && Status.HighWatermark.Value >= Query.FetchOffset));
+
+    /// <summary>True if the client must act on the row: it has records, an error, a divergence or a redirect.</summary>
+    internal bool HasContent =>
+        Error != ErrorCode.None || Bytes > 0 || Diverging is not null || PreferredReadReplica is not null;
 
     /// <summary>True when an incremental response must include this partition (KIP-227).</summary>
     internal bool HasChanges =>
-        Error != ErrorCode.None
-        || Bytes > 0
-        || Diverging is not null
-        || PreferredReadReplica is not null
+        HasContent
         || (
             HasOffsets
             && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset)
@@ -157,7 +167,7 @@ internal sealed class FetchTarget(FetchQuery query)
     internal bool WasServed { get; set; }
 
     /// <summary>
-    /// Records the offsets sent to the client. Offsets that were withheld, for example after an error, are sent next
+    /// Records the offsets sent to the client. Offsets that were left out, for example after an error, are sent next
     /// time.
     /// </summary>
     internal void MarkSent()

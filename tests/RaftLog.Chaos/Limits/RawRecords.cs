@@ -90,7 +90,8 @@ internal static class RawRecords
         return expected
             .Zip(responses)
             .Count(pair =>
-                pair.Second.Responses[0].Partitions[0].Records.Bytes.Span.EndsWith(pair.First.Batch.AsSpan(CrcPosition))
+                pair.Second.Responses is [{ Partitions: [var row] }]
+                && row.Records.Bytes.Span.EndsWith(pair.First.Batch.AsSpan(CrcPosition))
             );
     }
 }

@@ -2,6 +2,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.AdminApi;
+using RaftLog.Storage.Objects;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
@@ -35,10 +36,29 @@ public sealed class TieringTests : IDisposable
         }
 
         await Waiting.UntilAsync(async () =>
-            (await FetchAsync(client)).TrueForAll(static row =>
-                row is { ErrorCode: ErrorCode.None, Records.Length: > 0 }
-            )
+            await FetchAsync(client) is [{ Records.Length: > 0 }, { Records.Length: > 0 }, { Records.Length: > 0 }]
         );
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_fetch_that_the_store_outlasts_omits_its_partitions()
+    {
+        var store = new MemoryObjectStore();
+        await using var broker = await StartEvictedAsync(new BrokerDependencies { ObjectStore = store });
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        var recovery = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        store.Intercept = async (_, effect, cancellationToken) =>
+        {
+            await recovery.Task.WaitAsync(cancellationToken);
+            effect();
+        };
+
+        var stalled = await FetchAsync(client);
+        recovery.SetResult();
+
+        Assert.Empty(stalled);
+        await Waiting.UntilAsync(async () => await FetchAsync(client) is [{ Records.Length: > 0 }, _, _]);
     }
 
     [Fact]
@@ -139,10 +159,11 @@ public sealed class TieringTests : IDisposable
             .Range(0, Partitions)
             .Select(static index => new FetchRequest.FetchPartition { Partition = index, PartitionMaxBytes = 1 << 20 });
         var request = new FetchRequest { Topics = [new() { Topic = "t", Partitions = [.. partitions] }] };
-        return (await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 12)).Responses[0].Partitions;
+        var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 12);
+        return [.. response.Responses.SelectMany(static topic => topic.Partitions)];
     }
 
-    private async Task<BrokerServer> StartEvictedAsync()
+    private async Task<BrokerServer> StartEvictedAsync(BrokerDependencies? dependencies = null)
     {
         var options = new BrokerOptions
         {
@@ -151,7 +172,7 @@ public sealed class TieringTests : IDisposable
             Admin = { Port = 0 },
             Tiering = { Url = new Uri(_store.FullName).AbsoluteUri, UploadInterval = TimeSpan.FromSeconds(1) },
         };
-        var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+        var broker = await BrokerServer.StartAsync(options, dependencies, TestContext.Current.CancellationToken);
         using var api = new ApiClient(broker);
         await api.SendAsync(
             "topics",

@@ -256,11 +256,6 @@ public sealed class FetchTests
             Enumerable.Range(0, 30).Select(static i => $"{i}"),
             (await FetchAsync(client, Batches.Fetch("t", 0, 0))).Only().Values()
         );
-
-        // With an overloaded disk, the client gets an immediate empty response and fetches again.
-        broker.RefusesBlockingWork = true;
-        var rejected = (await FetchAsync(client, Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000))).Only();
-        Assert.Equal((ErrorCode.None, 0, 30L), (rejected.ErrorCode, rejected.Records.Length, rejected.HighWatermark));
     }
 
     /// <summary>

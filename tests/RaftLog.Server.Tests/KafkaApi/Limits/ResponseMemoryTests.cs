@@ -17,8 +17,8 @@ public sealed class ResponseMemoryTests
         await client.ProduceAsync("t", Batches.Of("small"));
         await client.ProduceAsync("t", Batches.Of(new string('x', 100_000)));
 
-        Assert.Equal(["small"], (await FetchAsync(client, 0)).Values());
-        Assert.Empty((await FetchAsync(client, 1)).Values());
+        Assert.Equal(["small"], (await FetchAsync(client, 0)).Only().Values());
+        Assert.Empty((await FetchAsync(client, 1)).Responses);
     }
 
     [Fact]
@@ -42,11 +42,6 @@ public sealed class ResponseMemoryTests
         Assert.Equal(0, broker.Connections.UnsentBytes);
     }
 
-    private static async Task<FetchResponse.PartitionData> FetchAsync(RawClient client, long offset) =>
-        (
-            await client.RoundTripAsync<FetchRequest, FetchResponse>(
-                Batches.Fetch("t", 0, offset, maxWaitMs: 3_600_000),
-                11
-            )
-        ).Only();
+    private static Task<FetchResponse> FetchAsync(RawClient client, long offset) =>
+        client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, offset, maxWaitMs: 3_600_000), 11);
 }

@@ -77,10 +77,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
 
         using var other = await ConnectAsync();
         var nothing = await FetchAsync(other);
-        Assert.Equal(
-            (ErrorCode.None, 0, 30),
-            (nothing.Only().ErrorCode, nothing.Only().Records.Length, (int)nothing.Only().HighWatermark)
-        );
+        Assert.Empty(nothing.Responses);
         Assert.Equal(next.ThrottleTimeMs, nothing.ThrottleTimeMs);
         await AssertMutedForAsync(other, TimeSpan.FromMilliseconds(nothing.ThrottleTimeMs));
     }
