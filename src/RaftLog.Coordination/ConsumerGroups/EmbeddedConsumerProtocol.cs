@@ -24,12 +24,15 @@ public static class EmbeddedConsumerProtocol
     private const int ElementsMax = 250_000;
 
     /// <summary>The topics that any member subscribes to; null if a subscription is malformed.</summary>
+    /// <remarks>
+    /// Reads only the fields of version 0, as Kafka does. Some clients declare version 1 and omit its owned partitions.
+    /// </remarks>
     internal static HashSet<string>? TopicsOf(IEnumerable<ClassicMember> members, string protocol)
     {
         var topics = new HashSet<string>(StringComparer.Ordinal);
         foreach (var member in members)
         {
-            if (ReadSubscription(member.MetadataFor(protocol)) is not { } subscription)
+            if (Read<ConsumerProtocolSubscription>(member.MetadataFor(protocol), versionMax: 0) is not { } subscription)
                 return null;
             topics.UnionWith(subscription.Topics);
         }
@@ -62,7 +65,7 @@ public static class EmbeddedConsumerProtocol
         return output.WrittenSpan.ToArray();
     }
 
-    private static T? Read<T>(ReadOnlyMemory<byte> bytes)
+    private static T? Read<T>(ReadOnlyMemory<byte> bytes, short versionMax = short.MaxValue)
         where T : class, IWireMessage<T>
     {
         if (bytes.Length < sizeof(short))
@@ -74,7 +77,7 @@ public static class EmbeddedConsumerProtocol
         {
             // Later versions only append fields, so they can be read as the highest known version.
             var reader = new KafkaReader(bytes[sizeof(short)..]) { ElementsMax = ElementsMax };
-            return T.Read(ref reader, Math.Min(version, T.Versions.Highest));
+            return T.Read(ref reader, Math.Min(version, Math.Min(versionMax, T.Versions.Highest)));
         }
         catch (MalformedMessageException)
         {

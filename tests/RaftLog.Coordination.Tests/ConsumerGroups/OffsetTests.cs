@@ -240,6 +240,28 @@ public sealed class OffsetTests
     }
 
     [Fact]
+    public void A_version_1_subscription_without_owned_partitions_retains_only_the_offsets_of_its_topics()
+    {
+        var bench = new GroupHarness(
+            new CoordinatorSettings { OffsetsRetentionMs = 60_000, RetentionCheckMs = 10_000 }
+        );
+        var request = GroupHarness.JoinRequest(sessionMs: 600_000);
+        request.Protocols[0].Metadata = (byte[])[0, 1, .. GroupHarness.Subscription("read")[2..]];
+        var join = bench.Join(request, version: 3);
+        bench.Advance(bench.Settings.InitialRebalanceDelayMs * 3L);
+        var (member, generation) = (join.Join.MemberId, join.Join.GenerationId);
+        bench.Sync(member, generation, assignments: (member, "all"));
+        foreach (var topic in new[] { "read", "deleted", "expired" })
+            Assert.Equal(ErrorCode.None, bench.Commit(7, member, generation, topic: topic));
+
+        Assert.Equal(ErrorCode.None, bench.DeleteOffset("deleted").Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(ErrorCode.GroupSubscribedToTopic, bench.DeleteOffset("read").Topics[0].Partitions[0].ErrorCode);
+
+        bench.Advance(80_000);
+        Assert.Equal((7, -1), (bench.FetchOne("read").CommittedOffset, bench.FetchOne("expired").CommittedOffset));
+    }
+
+    [Fact]
     public void Deleting_offsets_requires_an_empty_group_or_the_consumer_protocol_type()
     {
         var bench = new GroupHarness();
