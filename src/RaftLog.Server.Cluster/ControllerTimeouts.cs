@@ -26,12 +26,9 @@ internal static class ControllerTimeouts
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
-    /// <summary>A request's timeout_ms as a time to wait; never negative.</summary>
-    internal static TimeSpan Of(int timeoutMs) => TimeSpan.FromMilliseconds(Math.Max(timeoutMs, 0));
-
     /// <summary>Returns the request's timeout, or the default if it has none.</summary>
     internal static TimeSpan Of(IWireMessage request) =>
-        Of(
+        RequestTimeout.Of(
             request switch
             {
                 CreateTopicsRequest r => r.TimeoutMs,

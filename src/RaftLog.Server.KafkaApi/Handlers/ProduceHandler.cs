@@ -97,7 +97,7 @@ internal sealed class ProduceHandler(
             verifier?.Posted();
         }
 
-        operation.Posted(TimeSpan.FromMilliseconds(Math.Max(request.TimeoutMs, 0)));
+        operation.Posted(RequestTimeout.Of(request.TimeoutMs));
     }
 
     /// <inheritdoc/>

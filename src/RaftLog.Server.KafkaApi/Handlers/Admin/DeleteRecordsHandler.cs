@@ -34,7 +34,7 @@ internal sealed class DeleteRecordsHandler(
     )
     {
         // Start all trims before awaiting any.
-        var timeout = ControllerTimeouts.Of(request.TimeoutMs);
+        var timeout = RequestTimeout.Of(request.TimeoutMs);
         var trims = request
             .Topics.Select(topic =>
                 topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, timeout)).ToList()

@@ -42,12 +42,12 @@ internal sealed class ElectLeadersHandler(
             : null;
         var results =
             type == ElectionType.Unclean
-                ? await uncleanElections.ElectAsync(requested, ControllerTimeouts.Of(request.TimeoutMs))
+                ? await uncleanElections.ElectAsync(requested, RequestTimeout.Of(request.TimeoutMs))
                 : await writer.DecideAsync(
                     machine => machine.DecideElectLeaders(requested, group => LeaderOf(machine.Image, group)),
                     request.TimeoutMs
                 );
-        var outcomes = await TransferAsync(results, ControllerTimeouts.Of(request.TimeoutMs));
+        var outcomes = await TransferAsync(results, RequestTimeout.Of(request.TimeoutMs));
 
         var response = new ElectLeadersResponse();
         foreach (var result in results)

@@ -17,7 +17,7 @@ internal sealed class MetadataWriter(IClusterMetadata cluster, TimeProvider time
         Func<MetadataMachine, Decision<TResult>> decide,
         int timeoutMs,
         Action<MetadataImage, MetadataImage, TResult>? committed = null
-    ) => CommitAsync(decide, committed).WaitAsync(ControllerTimeouts.Of(timeoutMs), time);
+    ) => CommitAsync(decide, committed).WaitAsync(RequestTimeout.Of(timeoutMs), time);
 
     /// <summary>
     /// Like <see cref="DecideAsync"/>, but also waits, within the client's timeout, for the topics' new partitions to
@@ -35,7 +35,7 @@ internal sealed class MetadataWriter(IClusterMetadata cluster, TimeProvider time
         await cluster.WaitForLeadersAsync(
             before,
             topics,
-            ControllerTimeouts.RemainingLeaderWait(ControllerTimeouts.Of(timeoutMs), time.GetElapsedTime(started))
+            ControllerTimeouts.RemainingLeaderWait(RequestTimeout.Of(timeoutMs), time.GetElapsedTime(started))
         );
         return result;
     }

@@ -43,6 +43,37 @@ public sealed class AdminTests
         Assert.All(response.Topics.Skip(1), static row => Assert.NotNull(row.ErrorMessage));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(-1)]
+    public async Task Requests_without_a_timeout_are_served(int timeoutMs)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+
+        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new() { TimeoutMs = timeoutMs, Topics = [NewTopic("t", 1, 1)] },
+            7
+        );
+        var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce("t", 0, Batches.Of("a"), timeoutMs: timeoutMs),
+            9
+        );
+        var trimmed = await client.RoundTripAsync<DeleteRecordsRequest, DeleteRecordsResponse>(
+            new() { TimeoutMs = timeoutMs, Topics = [new() { Name = "t", Partitions = [new() { Offset = 1 }] }] },
+            2
+        );
+        var listed = await client.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
+            new() { TimeoutMs = timeoutMs },
+            0
+        );
+
+        Assert.Equal(ErrorCode.None, created.Topics[0].ErrorCode);
+        Assert.Equal(ErrorCode.None, produced.Only().ErrorCode);
+        Assert.Equal(1, trimmed.Topics[0].Partitions[0].LowWatermark);
+        Assert.Equal(ErrorCode.None, listed.ErrorCode);
+    }
+
     [Fact]
     public async Task A_change_that_takes_longer_than_the_client_waits_times_out()
     {
