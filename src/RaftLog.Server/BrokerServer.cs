@@ -37,7 +37,6 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         (_node, _member, _endpoints, _health, _rateLimitedLoggers) = (node, member, endpoints, health, loggers);
         _logger = loggers.CreateLogger("RaftLog.Server");
-        _ = Task.Run(NativeLibraries.Preload);
         _reclaimer = new MemoryReclaimer(
             node.Payloads,
             node.TailCache,
@@ -94,6 +93,7 @@ public sealed class BrokerServer : IAsyncDisposable
         var errors = BrokerOptionsChecks.Of(options, new KafkaConfigRules());
         if (errors.Count > 0)
             throw new BrokerStartException(string.Join('\n', errors));
+        OpenSsl.Load();
         while (true)
         {
             try
