@@ -1,5 +1,6 @@
 using System.Collections;
-using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 using RaftLog.Server.Configuration;
@@ -8,33 +9,13 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Launcher;
 
-/// <summary>The process lifecycle: arguments, configuration, startup, ready line, drain, exit code.</summary>
+/// <summary>Reads the arguments and the configuration, runs the Generic Host, and returns the exit code.</summary>
 /// <param name="stdout">Receives the ready line and the output of --help and --version.</param>
 /// <param name="stderr">Receives error messages. Logs go directly to the process's stderr.</param>
 /// <param name="start">Starts the broker.</param>
 /// <param name="time">The clock for the drain, the logs and the broker.</param>
 internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartBroker start, TimeProvider time)
 {
-    /// <summary>
-    /// The time allowed for in-flight requests to finish. Together with <see cref="StopTimeout"/>, it keeps shutdown
-    /// within the promised 15 s.
-    /// </summary>
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
-
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(13);
-
-    /// <summary>
-    /// The drain timeout before a restart that follows a metadata recovery. It is short, because the broker serves
-    /// outdated metadata meanwhile.
-    /// </summary>
-    private static readonly TimeSpan RejoinDrainTimeout = TimeSpan.FromSeconds(2);
-
-    /// <summary>
-    /// The process's start time. It is read before the broker opens its files, because on Linux reading it needs a file
-    /// descriptor, and none may be free later.
-    /// </summary>
-    private readonly DateTime _processStart = Process.GetCurrentProcess().StartTime.ToUniversalTime();
-
     /// <summary>
     /// The stream that receives the logs, or null if unknown. A warning is logged after this stream has dropped lines.
     /// </summary>
@@ -79,131 +60,60 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
     {
         var options = configuration.Options;
         using var loggers = BrokerLogging.CreateFactory(options.Logging, options.Node.Id, time);
-        var logger = loggers.CreateLogger("RaftLog.Broker");
+        var logger = loggers.CreateLogger(Log.Category);
         if (LogOutput is not null)
             LogOutput.Restored = (failures, reason) => Log.LinesLost(logger, failures, reason);
         Log.Starting(logger, BuildIdentity.Version, options.Cluster.Name, options.Node.DataDir, Environment.ProcessId);
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(options)))
             Log.ConfigurationWarning(logger, warning);
 
-        var manager = new ServiceManager(Notifier, time, logger);
-        while (true)
-        {
-            if (await RunOnceAsync(options, loggers, logger, manager, stop) is { } exitCode)
-                return exitCode;
-        }
-    }
-
-    /// <returns>The exit code, or null if the broker has stopped and must be restarted.</returns>
-    private async Task<int?> RunOnceAsync(
-        BrokerOptions options,
-        ILoggerFactory loggers,
-        ILogger logger,
-        ServiceManager manager,
-        CancellationToken stop
-    )
-    {
-        IRunningBroker broker;
+        var host = BuildHost(options, loggers, new ServiceManager(Notifier, time, logger), stop);
+        var service = host.Services.GetRequiredService<BrokerService>();
         try
         {
-            using var extension = manager.ExtendStart();
-            broker = await start(
-                options,
-                new BrokerDependencies
-                {
-                    LoggerFactory = loggers,
-                    Time = time,
-                    OwnsProcess = true,
-                },
-                stop
-            );
+            // Disposes the host.
+            await host.RunAsync(CancellationToken.None);
+            return ExitCode.Stopped;
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.IsCancellationRequested && !service.HasStarted)
         {
             Log.StoppedBeforeReady(logger);
             return ExitCode.Stopped;
         }
         catch (Exception e)
         {
-            return await FailAsync(logger, "cannot start", e);
+            return await FailAsync(logger, service.HasStarted ? "failed" : "cannot start", e);
         }
-
-        await ReportReadyAsync(logger, options, broker);
-        manager.Notify(ServiceState.Ready);
-        return await WaitAsync(logger, manager, broker, stop);
     }
 
-    private async Task ReportReadyAsync(ILogger logger, BrokerOptions options, IRunningBroker broker)
-    {
-        var startup = time.GetUtcNow().UtcDateTime - _processStart;
-        var kafka = ReadyLine.Reachable(broker.KafkaEndpoints.First());
-        Log.Ready(logger, kafka, (int)startup.TotalMilliseconds);
-        await stdout.WriteLineAsync(
-            ReadyLine.Format(
-                broker.KafkaEndpoints,
-                broker.AdminEndpoint,
-                options.Node.Id,
-                startup,
-                options.Admin.Tls.Certificate is not null
-            )
-        );
-        await stdout.FlushAsync();
-        if (!broker.IsFirstStart)
-            return;
-        if (broker.AdminEndpoint is not null)
-            Log.FirstStartUrls(
-                logger,
-                ReadyLine.AdminUrl(broker.AdminEndpoint, options.Admin.Tls.Certificate is not null)
-            );
-        Log.FirstStartTryIt(logger, kafka);
-    }
-
-    private async Task<int?> WaitAsync(
-        ILogger logger,
+    /// <summary>
+    /// The empty builder reads neither appsettings.json nor environment variables, and watches no files. The host's own
+    /// log has no provider, because the service logs the same events in the broker's terms.
+    /// </summary>
+    private IHost BuildHost(
+        BrokerOptions options,
+        ILoggerFactory loggers,
         ServiceManager manager,
-        IRunningBroker broker,
         CancellationToken stop
     )
     {
-        var stopping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = stop.Register(() => stopping.TrySetResult());
-        if (await Task.WhenAny(broker.Completion, stopping.Task) == broker.Completion)
-        {
-            try
-            {
-                if (broker.Completion.Exception?.InnerException is MetadataSupersededException)
-                {
-                    await broker.StopAsync(RejoinDrainTimeout);
-                    return stop.IsCancellationRequested ? ExitCode.Stopped : null;
-                }
-
-                await broker.Completion;
-                return ExitCode.Stopped;
-            }
-            catch (Exception e)
-            {
-                return await FailAsync(logger, "failed", e);
-            }
-        }
-
-        manager.Notify(ServiceState.Stopping);
-        Log.Draining(logger, (int)DrainTimeout.TotalSeconds);
-        try
-        {
-            await broker.StopAsync(DrainTimeout).WaitAsync(StopTimeout, time, CancellationToken.None);
-            Log.Stopped(logger);
-        }
-        catch (TimeoutException)
-        {
-            Log.DrainTimedOut(logger, (int)StopTimeout.TotalSeconds);
-        }
-        catch (Exception e)
-        {
-            // A requested shutdown still exits with success: acknowledged records are on disk even if the drain failed.
-            Log.DrainFailed(logger, e);
-        }
-
-        return ExitCode.Stopped;
+        var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "RaftLog" });
+        builder
+            .Services.AddSingleton<IHostLifetime>(services => new BrokerLifetime(
+                services.GetRequiredService<IHostApplicationLifetime>(),
+                manager,
+                stop
+            ))
+            .AddSingleton(services => new BrokerService(
+                options,
+                start,
+                services.GetRequiredService<IHostApplicationLifetime>(),
+                stdout,
+                time,
+                loggers
+            ))
+            .AddHostedService(static services => services.GetRequiredService<BrokerService>());
+        return builder.Build();
     }
 
     private async Task<int> FailAsync(ILogger logger, string what, Exception cause)

@@ -5,6 +5,8 @@ namespace RaftLog.Server.Launcher;
 /// <summary>The log lines of the executable: event ids 1 to 99.</summary>
 internal static partial class Log
 {
+    public const string Category = "RaftLog.Broker";
+
     [LoggerMessage(
         1,
         LogLevel.Information,

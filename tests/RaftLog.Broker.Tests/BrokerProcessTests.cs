@@ -72,6 +72,36 @@ public sealed class BrokerProcessTests : IDisposable
         Assert.All(lines, line => Assert.Matches(@"^\{""ts"":"".*""\,""level"":.*\}$", line));
     }
 
+    /// <summary>A host that read any of these settings would fail to start.</summary>
+    [Fact]
+    public async Task Settings_for_dotnet_hosts_are_ignored_and_the_hosts_log_nothing()
+    {
+        var token = TestContext.Current.CancellationToken;
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "appsettings.json"), "not JSON", token);
+        using var broker = StartProgram(
+            "env",
+            [
+                "ASPNETCORE_CONTENTROOT=missing",
+                "DOTNET_CONTENTROOT=missing",
+                "ASPNETCORE_URLS=not-a-url",
+                "ASPNETCORE_PREFERHOSTINGURLS=true",
+                Path.Combine(AppContext.BaseDirectory, "raftlog-broker"),
+                .. Anywhere,
+                "--set",
+                "logging.level=debug",
+            ]
+        );
+        var stderr = broker.StandardError.ReadToEndAsync(token);
+
+        var ready = await broker.StandardOutput.ReadLineAsync(token);
+        Assert.StartsWith("RaftLog is ready", ready, StringComparison.Ordinal);
+        Assert.Equal(0, Kill(broker.Id, signal: 15));
+        await broker.WaitForExitAsync(token);
+
+        Assert.Equal(0, broker.ExitCode);
+        Assert.DoesNotMatch(@"Microsoft\.[\w.]*Hosting", await stderr);
+    }
+
     [Fact]
     public async Task A_broker_that_waits_for_its_seeds_logs_that_SIGTERM_stopped_it()
     {

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
 using RaftLog.Server.AdminApi;
@@ -14,12 +16,12 @@ namespace RaftLog.Server.Hosting;
 /// </summary>
 internal sealed class Endpoints : IAsyncDisposable
 {
-    private readonly KestrelHost _kestrel;
+    private readonly WebApplication _application;
     private readonly TaskCompletionSource<ConnectionServices> _isOpen;
     private readonly IReadOnlyList<IDisposable?> _owned;
 
     internal Endpoints(
-        KestrelHost kestrel,
+        WebApplication application,
         TaskCompletionSource<ConnectionServices> isOpen,
         IReadOnlyList<IDisposable?> owned,
         IReadOnlyList<IPEndPoint> kafka,
@@ -28,7 +30,7 @@ internal sealed class Endpoints : IAsyncDisposable
         PeerEndpoint? peer
     )
     {
-        (_kestrel, _isOpen, _owned) = (kestrel, isOpen, owned);
+        (_application, _isOpen, _owned) = (application, isOpen, owned);
         (Kafka, Admin, Advertised, Peer) = (kafka, admin, advertised, peer);
     }
 
@@ -36,7 +38,7 @@ internal sealed class Endpoints : IAsyncDisposable
 
     internal IPEndPoint Admin { get; }
 
-    internal SocketBlockPool SocketBlocks => _kestrel.SocketBlocks;
+    internal SocketBlockPool SocketBlocks => _application.Services.GetRequiredService<SocketBlockPool>();
 
     /// <summary>Access control for the admin endpoint.</summary>
     internal required AdminAccess AdminAccess { get; init; }
@@ -67,7 +69,7 @@ internal sealed class Endpoints : IAsyncDisposable
     internal async Task DrainAsync(TimeSpan drain, TimeProvider time, Func<Task> disconnectPeers)
     {
         using var deadline = new CancellationTokenSource(drain, time);
-        var stopping = _kestrel.StopAsync(deadline.Token);
+        var stopping = _application.StopAsync(deadline.Token);
         await Composition.DrainAsync(deadline.Token);
         await disconnectPeers();
         await stopping;
@@ -78,7 +80,7 @@ internal sealed class Endpoints : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _isOpen.TrySetCanceled();
-        await _kestrel.DisposeAsync();
+        await _application.DisposeAsync();
         foreach (var owned in _owned)
             owned?.Dispose();
         await Composition.DisposeAsync();

@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Security;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
@@ -35,8 +36,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private readonly List<ListenOptions> _kafka = [];
     private readonly BrokerOptions _options;
     private readonly ILoggerFactory _loggers;
-    private readonly KestrelHost _kestrel;
-    private readonly RequestDelegate _http;
+    private readonly WebApplication _application;
     private readonly List<ListenAddress> _addresses;
     private readonly List<ListenerTls?> _tls = [];
     private readonly List<SaslListenerSettings?> _sasl;
@@ -122,22 +122,18 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             _addresses.Add(_registry.Address);
         }
 
-        _kestrel = new KestrelHost(limits.Memory.Sockets, Listen, loggers);
-        var blocks = _kestrel.SocketBlocks;
+        _application = WebServer.Build(limits.Memory.Sockets, Listen, loggers);
+        var blocks = _application.Services.GetRequiredService<SocketBlockPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
-        List<Func<HttpContext, RequestDelegate, Task>> middleware = [];
         if (_registry is not null)
-            middleware.Add(_registry.InvokeAsync);
-        middleware.Add(_api.InvokeAsync); // the admin API does its own access control
+            _application.Use(_registry.InvokeAsync);
+        _application.Use(_api.InvokeAsync); // the admin API does its own access control
         if (AdminChecks.EndpointRequiresAuthentication(options.Admin))
-            middleware.Add(_access.InvokeAsync);
-        middleware.Add(files.InvokeAsync);
+            _application.Use(_access.InvokeAsync);
+        _application.Use(files.InvokeAsync);
         if (!AdminChecks.EndpointRequiresAuthentication(options.Admin) && !options.Admin.Insecure)
-            middleware.Add(new HostCheck(options).InvokeAsync);
-        middleware.Reverse();
-        _http = middleware.Aggregate(AdminEndpoints.CreateHandler(metrics, health), static (next, invoke) =>
-            context => invoke(context, next)
-        );
+            _application.Use(new HostCheck(options).InvokeAsync);
+        _application.Run(AdminEndpoints.CreateHandler(metrics, health));
         foreach (var listener in options.Listeners)
             metrics.Connections.Listening(listener.Name);
     }
@@ -157,7 +153,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var logger = _loggers.CreateLogger("RaftLog.Server");
         foreach (var address in _addresses)
             address.Open(logger);
-        await _kestrel.StartAsync(_http, cancellationToken);
+        await _application.StartAsync(cancellationToken);
         _isBound = true;
         var bound = _kafka.ConvertAll(static l => l.IPEndPoint!);
         var advertised = _options.Listeners.Select((listener, i) => AdvertisedOf(listener, bound[i])).ToList();
@@ -176,7 +172,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         {
             Registry = _registry,
         };
-        return new Endpoints(_kestrel, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer)
+        return new Endpoints(_application, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer)
         {
             Composition = composition,
             AdminAccess = _access,
@@ -189,7 +185,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     {
         if (_isBound)
             return;
-        await _kestrel.DisposeAsync();
+        await _application.DisposeAsync();
         foreach (var address in _addresses)
             address.EndPoint.Dispose();
         foreach (var owned in Owned())
