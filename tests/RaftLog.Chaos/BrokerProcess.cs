@@ -12,10 +12,7 @@ internal sealed partial class BrokerProcess : IDisposable
 {
     private const int LogLinesMax = 2000;
 
-    /// <summary>
-    /// A timeout, not a startup target: <see cref="PowerCutHost"/> needs half a minute for JIT compilation on a busy
-    /// machine.
-    /// </summary>
+    /// <summary>A timeout, not a startup target: a JIT build needs half a minute on a busy machine.</summary>
     private static readonly TimeSpan ReadyMax = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan LastWordsMax = TimeSpan.FromSeconds(5);
 
@@ -91,19 +88,15 @@ internal sealed partial class BrokerProcess : IDisposable
     /// <param name="executable">See <see cref="StartAsync"/>.</param>
     /// <param name="settings">All of its <c>--set</c> values.</param>
     /// <param name="logFile">The file that the broker's output is appended to, or null.</param>
-    /// <param name="environment">Additional environment variables.</param>
     internal static BrokerProcess Launch(
         IReadOnlyList<string> executable,
         IEnumerable<string> settings,
-        string? logFile = null,
-        IEnumerable<KeyValuePair<string, string>>? environment = null
+        string? logFile = null
     )
     {
         var start = new ProcessStartInfo(executable[0]) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var argument in executable.Skip(1).Concat(settings.SelectMany(s => (string[])["--set", s])))
             start.ArgumentList.Add(argument);
-        foreach (var (name, value) in environment ?? [])
-            start.Environment[name] = value;
         var broker = new BrokerProcess(start, logFile);
         broker._clock.Start();
         broker._process.Start();
@@ -149,9 +142,6 @@ internal sealed partial class BrokerProcess : IDisposable
 
     /// <summary>SIGCONT.</summary>
     internal void Resume() => Signal(Signals.Continue);
-
-    /// <summary>Cuts the power of a broker that runs in a <see cref="PowerCutHost"/>.</summary>
-    internal void CutPower() => Signal(PowerCutHost.CutSignal);
 
     internal Task WaitForExitAsync(TimeSpan atMost) => _process.WaitForExitAsync().WaitAsync(atMost);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using RaftLog.Chaos.Disks;
 
 namespace RaftLog.Chaos;
 
@@ -47,7 +48,7 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
             {
                 await StartAsync(disk, 0);
                 ReadInGroupWithinReserve(disk);
-                await FillAndFreeAsync(Path.Combine(disk.FromOutside, "filler"));
+                await FillAndFreeAsync(Path.Combine(disk.MountPoint, "filler"));
                 await KillWhileFullAsync(disk);
             }
             finally
@@ -63,7 +64,7 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
 
     private async Task StartAsync(PrivateTmpfs disk, int port) =>
         _process = await BrokerProcess.StartAsync(
-            disk.Enter(broker),
+            broker,
             Path.Combine(disk.MountPoint, "data"),
             port,
             "topicDefaults.segment.bytes=1MiB",
@@ -85,9 +86,9 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
 
         // The first group creates the offsets topic, for which there would be no space later.
         var before = ReadInGroup("before", GroupRecords);
-        var filler = Path.Combine(disk.FromOutside, "reserve");
+        var filler = Path.Combine(disk.MountPoint, "reserve");
         using (var file = File.Create(filler))
-            file.Write(new byte[new DriveInfo(disk.FromOutside).AvailableFreeSpace - ReserveLeftBytes]);
+            file.Write(new byte[new DriveInfo(disk.MountPoint).AvailableFreeSpace - ReserveLeftBytes]);
         var rejection = FirstRefusal(Grouped);
         var within = ReadInGroup("within", GroupRecords);
         File.Delete(filler);

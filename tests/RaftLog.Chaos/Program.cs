@@ -1,9 +1,11 @@
 using System.Globalization;
 using RaftLog.Chaos;
 using RaftLog.Chaos.Clusters;
+using RaftLog.Chaos.Disks;
 using RaftLog.Chaos.Groups;
 using RaftLog.Chaos.Limits;
 using RaftLog.Chaos.Operations;
+using RaftLog.Chaos.Power;
 using RaftLog.Chaos.Queues;
 using RaftLog.Chaos.Racks;
 using RaftLog.Chaos.Replicas;
@@ -11,14 +13,12 @@ using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-control|disk-faults|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- compare-replicas DATADIR DATADIR...
 // BROKER is the broker's executable (`dotnet publish broker -c Release -o DIR` makes one).
-if (args is [PowerCutHost.Mode, ..])
-    return await PowerCutHost.RunAsync(args[1..]);
 if (args is [ConfluentMemberHost.Mode, ..])
     return ConfluentMemberHost.Run(args[1..]);
 if (args is [ConfluentWorker.Mode, ..])
@@ -35,6 +35,7 @@ if (args.Length < 2)
 if (args[0] == "compare-replicas")
     return ReplicaComparison.Run(args[1..]);
 
+Mounts.EnterNamespace(args);
 string[] broker = [args[1]];
 var verdict = new Verdict();
 
@@ -107,8 +108,14 @@ try
         case "many-partitions":
             await new ManyPartitionsSuite(broker, Number(2, 1000), Number(3, 1), verdict).RunAsync();
             break;
+        case "power-cuts":
+            await new PowerCutsSuite(broker, Number(2, 20), Number(3, Environment.TickCount), verdict).RunAsync();
+            break;
+        case "slow-disk":
+            await new SlowDiskSuite(broker, verdict).RunAsync();
+            break;
         case "power-control":
-            await new PowerControlSuite(verdict).RunAsync();
+            await new PowerControlSuite(broker, verdict).RunAsync();
             break;
         case "disk-faults":
             await new DiskFaultsSuite(args[1], Replicas(2, least: 2), verdict).RunAsync();

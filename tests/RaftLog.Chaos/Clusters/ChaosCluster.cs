@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using RaftLog.Chaos.Disks;
 using RaftLog.Chaos.Proxies;
 
 namespace RaftLog.Chaos.Clusters;
@@ -11,6 +13,7 @@ internal sealed class ChaosCluster : IDisposable
 {
     private static readonly TimeSpan ExitMax = TimeSpan.FromSeconds(30);
 
+    private readonly IReadOnlyList<string> _command;
     private readonly IReadOnlyList<string> _settings;
     private readonly List<int> _kafkaPorts;
     private readonly List<int> _fronts;
@@ -18,15 +21,16 @@ internal sealed class ChaosCluster : IDisposable
     private readonly List<int> _adminPorts;
     private readonly BrokerProcess?[] _processes;
     private readonly Dictionary<int, IReadOnlyList<string>> _commands = [];
-    private readonly Dictionary<int, (string Inside, string Outside)> _dataDirs = [];
+    private readonly Dictionary<int, string> _dataDirs = [];
+    private readonly List<LoopDisk> _disks = [];
     private bool _keepWork;
 
-    /// <param name="command">The broker's command line; can be changed later by <see cref="Command"/>.</param>
+    /// <param name="command">The broker's command line.</param>
     /// <param name="brokers">The broker count; 1 means a standalone broker.</param>
     /// <param name="settings">Settings shared by all brokers.</param>
     internal ChaosCluster(IReadOnlyList<string> command, int brokers, params string[] settings)
     {
-        (Command, _settings) = (command, settings);
+        (_command, _settings) = (command, settings);
         Work = Directory.CreateTempSubdirectory("raftlog-cluster-").FullName;
         var ports = FreePorts.Take(4 * brokers);
         (_kafkaPorts, _fronts, _peerPorts, _adminPorts) = (
@@ -39,12 +43,6 @@ internal sealed class ChaosCluster : IDisposable
         Seeds = brokers;
         Mesh = new PeerMesh(_fronts, _peerPorts, i => _processes[i]?.Id);
     }
-
-    /// <summary>The command line for brokers started from now on.</summary>
-    internal IReadOnlyList<string> Command { get; set; }
-
-    /// <summary>The power cut mode for brokers started from now on; see <see cref="PowerCutHost"/>.</summary>
-    internal string PowerCut { get; set; } = "all";
 
     /// <summary>
     /// The number of seeds. The first brokers are the seeds, and the others join. Set before starting any broker.
@@ -71,9 +69,12 @@ internal sealed class ChaosCluster : IDisposable
     internal IReadOnlyList<int> Running =>
         [.. Enumerable.Range(0, Count).Where(i => _processes[i] is { HasExited: false })];
 
-    /// <summary>Returns a broker's data directory as seen from the test process.</summary>
-    internal string DataDir(int broker) =>
-        _dataDirs.TryGetValue(broker, out var dir) ? dir.Outside : OwnDataDir(broker);
+    /// <summary>True if the brokers have disks of their own, which can lose power.</summary>
+    internal bool HasDisks => _disks.Count > 0;
+
+    internal string DataDir(int broker) => _dataDirs.GetValueOrDefault(broker) ?? PlainDataDir(broker);
+
+    internal LoopDisk DiskOf(int broker) => _disks[broker];
 
     /// <summary>Returns the path of a broker's log file, which spans all its restarts.</summary>
     internal string LogOf(int broker) =>
@@ -97,10 +98,28 @@ internal sealed class ChaosCluster : IDisposable
             _commands[broker] = command;
     }
 
-    /// <summary>
-    /// Sets a broker's data directory from its next start, as seen by the broker and by the test process.
-    /// </summary>
-    internal void SetDataDir(int broker, string inside, string outside) => _dataDirs[broker] = (inside, outside);
+    /// <summary>Sets a broker's data directory from its next start.</summary>
+    internal void SetDataDir(int broker, string directory) => _dataDirs[broker] = directory;
+
+    /// <summary>Gives each broker a disk of its own, if possible. Call before starting any broker.</summary>
+    internal bool TryMountDisks([NotNullWhen(false)] out string? problem)
+    {
+        problem = null;
+        while (
+            _disks.Count < Count
+            && LoopDisk.TryCreate(Path.Combine(Work, $"disk-{_disks.Count + 1}"), out problem) is { } disk
+        )
+            _disks.Add(disk);
+        if (problem is not null)
+        {
+            RemoveDisks();
+            return false;
+        }
+
+        for (var broker = 0; broker < Count; broker++)
+            SetDataDir(broker, Path.Combine(_disks[broker].MountPoint, "data"));
+        return true;
+    }
 
     /// <summary>Starts all seed brokers.</summary>
     internal Task StartAllAsync() => StartAsync(Enumerable.Range(0, Seeds));
@@ -133,10 +152,9 @@ internal sealed class ChaosCluster : IDisposable
     {
         _processes[broker]?.Dispose();
         return _processes[broker] = BrokerProcess.Launch(
-            _commands.GetValueOrDefault(broker) ?? Command,
+            _commands.GetValueOrDefault(broker) ?? _command,
             SettingsOf(broker),
-            LogOf(broker),
-            [new(PowerCutHost.CutVariable, PowerCut)]
+            LogOf(broker)
         );
     }
 
@@ -152,14 +170,15 @@ internal sealed class ChaosCluster : IDisposable
 
     internal void Kill(int broker) => Kill([broker]);
 
-    /// <summary>Simulates a simultaneous power cut on the given brokers.</summary>
+    /// <summary>Cuts the power of the given brokers at once, and mounts their disks again.</summary>
     internal void CutPower(IEnumerable<int> brokers)
     {
-        var victims = brokers.Select(ProcessOf).ToList();
-        foreach (var victim in victims)
-            victim.CutPower();
-        foreach (var victim in victims)
-            victim.WaitForExitAsync(ExitMax).Wait();
+        // SIGKILL comes first, so that no broker reacts to the I/O errors. It flushes nothing.
+        var victims = brokers.ToList();
+        victims.ForEach(broker => ProcessOf(broker).Kill());
+        victims.ForEach(broker => _disks[broker].CutPower());
+        Kill(victims);
+        victims.ForEach(broker => _disks[broker].RestorePower());
     }
 
     /// <summary>Sends SIGTERM and waits for the graceful shutdown to finish.</summary>
@@ -181,13 +200,26 @@ internal sealed class ChaosCluster : IDisposable
         foreach (var process in _processes)
             process?.Dispose();
         Mesh.Dispose();
+        for (var broker = 0; _keepWork && broker < _disks.Count; broker++)
+        {
+            if (Directory.Exists(DataDir(broker)))
+                FolderHashes.Copy(DataDir(broker), PlainDataDir(broker));
+        }
+
+        RemoveDisks();
         if (_keepWork)
             Console.WriteLine($"  kept: {Work}");
         else
             Directory.Delete(Work, recursive: true);
     }
 
-    private string OwnDataDir(int broker) =>
+    private void RemoveDisks()
+    {
+        _disks.ForEach(static disk => disk.Dispose());
+        _disks.Clear();
+    }
+
+    private string PlainDataDir(int broker) =>
         Path.Combine(Work, string.Create(CultureInfo.InvariantCulture, $"data-{broker + 1}"));
 
     private IEnumerable<string> SettingsOf(int broker)
@@ -195,7 +227,7 @@ internal sealed class ChaosCluster : IDisposable
         string[] own =
         [
             string.Create(CultureInfo.InvariantCulture, $"node.id={broker + 1}"),
-            $"node.dataDir={(_dataDirs.TryGetValue(broker, out var dir) ? dir.Inside : OwnDataDir(broker))}",
+            $"node.dataDir={DataDir(broker)}",
             string.Create(CultureInfo.InvariantCulture, $"listeners.0.port={_kafkaPorts[broker]}"),
             string.Create(CultureInfo.InvariantCulture, $"admin.port={_adminPorts[broker]}"),
             .. OwnSettings(broker),

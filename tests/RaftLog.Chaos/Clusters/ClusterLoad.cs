@@ -31,6 +31,7 @@ internal sealed class ClusterLoad : IElectionLoad
     private readonly string _topic;
     private readonly int _partitions;
     private readonly int _recordsPerSecond;
+    private readonly int _paddingBytes;
     private readonly List<IProducer<Null, string>> _producers = [];
     private readonly List<Task> _tasks = [];
     private readonly TextWriter _log;
@@ -41,6 +42,7 @@ internal sealed class ClusterLoad : IElectionLoad
     private long _nextNumber;
     private long _acknowledged;
     private int _clientErrors;
+    private volatile bool _isPaused;
 
     /// <param name="bootstrap">The bootstrap addresses of all brokers.</param>
     /// <param name="topic">A topic that exists.</param>
@@ -49,6 +51,7 @@ internal sealed class ClusterLoad : IElectionLoad
     /// <param name="recordsPerSecond">The combined target rate of all producers.</param>
     /// <param name="logFile">The client library's log file, or null.</param>
     /// <param name="login">librdkafka's authentication settings; null for no authentication.</param>
+    /// <param name="paddingBytes">Added to each value, which otherwise has about 100 bytes.</param>
     internal ClusterLoad(
         string bootstrap,
         string topic,
@@ -56,13 +59,14 @@ internal sealed class ClusterLoad : IElectionLoad
         int producers,
         int recordsPerSecond,
         string? logFile = null,
-        IReadOnlyDictionary<string, string>? login = null
+        IReadOnlyDictionary<string, string>? login = null,
+        int paddingBytes = 0
     )
     {
         _log = logFile is null
             ? TextWriter.Null
             : TextWriter.Synchronized(new StreamWriter(logFile) { AutoFlush = true });
-        (_topic, _partitions, _recordsPerSecond) = (topic, partitions, recordsPerSecond);
+        (_topic, _partitions, _recordsPerSecond, _paddingBytes) = (topic, partitions, recordsPerSecond, paddingBytes);
         _clients = new Dictionary<string, string>(login ?? new Dictionary<string, string>())
         {
             ["bootstrap.servers"] = bootstrap,
@@ -116,6 +120,9 @@ internal sealed class ClusterLoad : IElectionLoad
         await Task.WhenAll(_tasks);
     }
 
+    /// <summary>Stops or resumes sending new records.</summary>
+    internal void SetPaused(bool isPaused) => _isPaused = isPaused;
+
     /// <summary>Stops all clients immediately; the outcome of in-flight records remains unknown.</summary>
     internal void Abandon()
     {
@@ -128,7 +135,7 @@ internal sealed class ClusterLoad : IElectionLoad
     }
 
     /// <inheritdoc/>
-    public void ReadFinally() => FinalReading.Read(CreateConsumer, _topic, _partitions, History);
+    public void ReadFinally() => FinalReading.Read(CreateConsumer, _topic, _partitions, History, _paddingBytes);
 
     public void Dispose()
     {
@@ -202,6 +209,9 @@ internal sealed class ClusterLoad : IElectionLoad
         var perSecond = Math.Max(1, _recordsPerSecond / _requestsInFlight.Length);
         for (long sent = 0; !_stopSending.IsCancellationRequested; sent++)
         {
+            if (_isPaused)
+                Polling.Until(() => !_isPaused || _stopSending.IsCancellationRequested, TimeSpan.MaxValue);
+
             // Sends at a fixed rate, without catching up on the backlog from an outage.
             Polling.Pace(clock, sent, perSecond);
             sent = Math.Max(sent, (long)(clock.Elapsed.TotalSeconds * perSecond) - perSecond);
@@ -236,7 +246,7 @@ internal sealed class ClusterLoad : IElectionLoad
         _producers[index]
             .Produce(
                 new TopicPartition(_topic, partition),
-                new Message<Null, string> { Value = RecordValue.Of(number) },
+                new Message<Null, string> { Value = RecordValue.Of(number, _paddingBytes) },
                 report =>
                 {
                     Report(index, partition, number, report);
@@ -282,7 +292,7 @@ internal sealed class ClusterLoad : IElectionLoad
                         number,
                         result.Partition.Value,
                         result.Offset.Value,
-                        RecordValue.NumberIn(result.Message.Value),
+                        RecordValue.NumberIn(result.Message.Value, _paddingBytes),
                         FinalReading.EpochOf(result)
                     )
                 );

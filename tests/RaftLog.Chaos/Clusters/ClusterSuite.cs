@@ -28,6 +28,10 @@ internal sealed class ClusterSuite(
     private const int InFlightMin = 5;
     private const double AcksPerSecondMin = 1000;
     private const long OperationsMin = 100_000;
+
+    /// <summary>So small that power cuts often hit checkpoints. The <c>power-cuts</c> suite has the default.</summary>
+    private const string SmallWal = "storage.walSize=256KiB";
+
     private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan WholeRestartMax = TimeSpan.FromSeconds(5);
 
@@ -52,7 +56,7 @@ internal sealed class ClusterSuite(
     /// The remaining full-cluster kills run between power cuts, so that a cut can lose data that was written before a
     /// kill and never fsynced.
     /// </summary>
-    private int WholeKillsAsShipped => (faults.WholeKills + 1) / 2;
+    private int TimedWholeKills => (faults.WholeKills + 1) / 2;
 
     internal async Task RunAsync()
     {
@@ -65,6 +69,8 @@ internal sealed class ClusterSuite(
         _cluster = new ChaosCluster(broker, brokers, "topicDefaults.segment.bytes=256KiB", "logging.level=info");
         try
         {
+            if (faults.PowerCuts > 0 && !Cluster.TryMountDisks(out var problem))
+                verdict.Skip("power cuts", problem);
             await Cluster.StartAllAsync();
             _view = new ClusterView(Cluster.Bootstrap);
             await View.CreateTopicAsync(Topic, Partitions, replicas);
@@ -79,7 +85,7 @@ internal sealed class ClusterSuite(
             RequireRecovery("the start");
             await ReassignAndRestoreAsync();
             await OneByOneAsync();
-            for (var i = 0; i < WholeKillsAsShipped; i++)
+            for (var i = 0; i < TimedWholeKills; i++)
                 _wholeRestarts.Add(await EndAllAsync(Cluster.Kill));
             await RollAsync();
             await CutPowerAsync();
@@ -251,32 +257,20 @@ internal sealed class ClusterSuite(
         );
     }
 
-    /// <summary>
-    /// Runs the brokers in <see cref="PowerCutHost"/>, which JIT-compiles for seconds at each start. So all brokers
-    /// start together while the load is stalled, and the published broker recovers from the last fault.
-    /// </summary>
     private async Task CutPowerAsync()
     {
         List<Action<IEnumerable<int>>> ends =
         [
-            .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.Kill, faults.WholeKills - WholeKillsAsShipped),
-            .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.CutPower, faults.PowerCuts),
+            .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.Kill, faults.WholeKills - TimedWholeKills),
+            .. Enumerable.Repeat<Action<IEnumerable<int>>>(Cluster.CutPower, Cluster.HasDisks ? faults.PowerCuts : 0),
         ];
         if (ends.Count == 0)
             return;
         Cluster.Kill(Cluster.Running);
-        Cluster.Command = [Programs.Self, PowerCutHost.Mode];
-        await StartAllAsync("the switch to disks that can lose power");
-        var cuts = 0;
+        Cluster.OwnSettings = static _ => [SmallWal];
+        await StartAllAsync("the switch to a small WAL");
         foreach (var end in ends.OrderBy(_ => _random.Next()).ToList())
-        {
-            // Every second power cut loses all unsynced data; the others keep part of it.
-            Cluster.PowerCut =
-                ++cuts % 2 == 0 ? "all" : string.Create(CultureInfo.InvariantCulture, $"{_random.Next(1, 99_999)}");
-            if (cuts == ends.Count)
-                Cluster.Command = broker;
             await EndAllAsync(end);
-        }
     }
 
     /// <summary>

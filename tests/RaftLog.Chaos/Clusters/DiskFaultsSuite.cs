@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using RaftLog.Chaos.Disks;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Storage.Node;
 
@@ -16,18 +17,31 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
     private const int Partitions = 6;
     private const int Victim = 1;
     private const int Mebibytes = 64;
+
+    /// <summary>The default for the small disk, to which the data directory is copied.</summary>
+    private const string SmallWal = "storage.walSize=1MiB";
+
     private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan FaultFor = TimeSpan.FromSeconds(6);
 
     internal async Task RunAsync()
     {
-        using var cluster = new ChaosCluster([broker], 3, "topicDefaults.segment.bytes=1MiB", "logging.level=info");
+        using var cluster = new ChaosCluster(
+            [broker],
+            3,
+            "topicDefaults.segment.bytes=1MiB",
+            SmallWal,
+            "logging.level=info"
+        );
+        if (!cluster.TryMountDisks(out var problem))
+            verdict.Skip("syncs that lie", problem);
         await cluster.StartAllAsync();
         using var view = new ClusterView(cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, Partitions, replicas);
         using var load = new ClusterLoad(cluster.Bootstrap, Topic, Partitions, producers: 2, recordsPerSecond: 1000);
         await ByStraceAsync(cluster, view, load);
-        await LyingAsync(cluster, view, load);
+        if (cluster.HasDisks)
+            await LyingAsync(cluster, view, load);
         await FullAsync(cluster, view, load);
         await load.StopAsync();
         load.ReadFinally();
@@ -124,30 +138,24 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
     }
 
     /// <summary>
-    /// Makes segment fsyncs no-ops and then cuts the power, so the replica loses records that it acknowledged. The
-    /// other replicas form a majority that has those records and elects a leader before the broker returns.
+    /// Makes the disk ignore cache flushes and then cuts the power, so the replica loses records that it acknowledged.
+    /// The other replicas form a majority that has those records and elects a leader before the broker returns.
     /// </summary>
     private async Task LyingAsync(ChaosCluster cluster, ClusterView view, ClusterLoad load)
     {
         const string What = "syncs that lie";
-        cluster.Kill(Victim);
-        cluster.SetCommand(Victim, [Programs.Self, PowerCutHost.Mode]);
-        cluster.PowerCut = PowerCutHost.Lie;
-        await cluster.StartAsync(Victim);
-        JudgeReturn(view, "a start on a disk that lies");
         await RequireLeadershipAsync(view, What);
+        cluster.DiskOf(Victim).IgnoreFlushes();
         JudgeService(load, What);
         cluster.CutPower([Victim]);
         JudgeService(load, $"{What}, and a power cut");
-        cluster.SetCommand(Victim, null);
         await cluster.StartAsync(Victim);
         JudgeReturn(view, $"{What}, and a power cut");
     }
 
     private async Task FullAsync(ChaosCluster cluster, ClusterView view, ClusterLoad load)
     {
-        var mountPoint = Directory.CreateDirectory(Path.Combine(cluster.Work, "small")).FullName;
-        using var disk = PrivateTmpfs.TryMount(mountPoint, Mebibytes, out var problem);
+        using var disk = PrivateTmpfs.TryMount(Path.Combine(cluster.Work, "small"), Mebibytes, out var problem);
         if (disk is null)
         {
             verdict.Skip("a full disk", $"no tmpfs can be mounted here: {problem}");
@@ -155,15 +163,15 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         }
 
         cluster.Kill(Victim);
-        File.Delete(Path.Combine(cluster.DataDir(Victim), DiskReserve.Path)); // it is sized for the large disk
-        FolderHashes.Copy(cluster.DataDir(Victim), Path.Combine(disk.FromOutside, "data"));
-        cluster.SetDataDir(Victim, Path.Combine(disk.MountPoint, "data"), Path.Combine(disk.FromOutside, "data"));
-        cluster.SetCommand(Victim, disk.Enter([broker]));
+        var home = cluster.DataDir(Victim);
+        File.Delete(Path.Combine(home, DiskReserve.Path)); // it is sized for the large disk
+        cluster.SetDataDir(Victim, Path.Combine(disk.MountPoint, "data"));
+        FolderHashes.Copy(home, cluster.DataDir(Victim));
         await cluster.StartAsync(Victim);
         JudgeReturn(view, "the move to a small disk");
 
         await RequireLeadershipAsync(view, "a full disk");
-        var filler = Path.Combine(disk.FromOutside, "filler");
+        var filler = Path.Combine(disk.MountPoint, "filler");
         Fill(filler);
         JudgeService(load, "a full disk");
         verdict.Check(
@@ -178,14 +186,9 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
 
         // The data disappears with the tmpfs, so copy it back for the replica comparison.
         cluster.Kill(Victim);
-        Directory.Delete(Path.Combine(cluster.Work, $"data-{Victim + 1}"), recursive: true);
-        FolderHashes.Copy(cluster.DataDir(Victim), Path.Combine(cluster.Work, $"data-{Victim + 1}"));
-        cluster.SetDataDir(
-            Victim,
-            Path.Combine(cluster.Work, $"data-{Victim + 1}"),
-            Path.Combine(cluster.Work, $"data-{Victim + 1}")
-        );
-        cluster.SetCommand(Victim, null);
+        Directory.Delete(home, recursive: true);
+        FolderHashes.Copy(cluster.DataDir(Victim), home);
+        cluster.SetDataDir(Victim, home);
         await cluster.StartAsync(Victim);
         JudgeReturn(view, "the move back");
     }

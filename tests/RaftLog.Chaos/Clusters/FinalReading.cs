@@ -12,7 +12,14 @@ internal static class FinalReading
     /// <param name="topic">The topic.</param>
     /// <param name="partitions">The topic's partition count.</param>
     /// <param name="history">Receives the records that are read.</param>
-    internal static void Read(Func<IConsumer<Ignore, byte[]>> create, string topic, int partitions, History history)
+    /// <param name="paddingBytes">The padding that the producers added to each value.</param>
+    internal static void Read(
+        Func<IConsumer<Ignore, byte[]>> create,
+        string topic,
+        int partitions,
+        History history,
+        int paddingBytes = 0
+    )
     {
         using var consumer = create();
         for (var partition = 0; partition < partitions; partition++)
@@ -35,7 +42,7 @@ internal static class FinalReading
                     HistoryEvent.FinallyRead(
                         partition,
                         result.Offset.Value,
-                        RecordValue.NumberIn(result.Message.Value),
+                        RecordValue.NumberIn(result.Message.Value, paddingBytes),
                         EpochOf(result)
                     )
                 );

@@ -10,6 +10,16 @@ internal sealed class PartitionGaps(int partitions)
     private readonly long[] _longest = new long[partitions];
     private readonly int[] _acks = new int[partitions];
 
+    /// <summary>Each partition's acknowledgements since the last reset.</summary>
+    internal int[] Acknowledgements
+    {
+        get
+        {
+            lock (_gate)
+                return [.. _acks];
+        }
+    }
+
     internal void OnAcknowledged(int partition)
     {
         var now = Stopwatch.GetTimestamp();

@@ -47,7 +47,9 @@ internal sealed class TransactionFaults(
         random.Shuffle(steps);
         foreach (
             var step in steps.Concat(
-                Enumerable.Range(0, 1 + counts.PowerCuts).Select(n => (Func<Task>)(() => EndAllAsync(n)))
+                Enumerable
+                    .Range(0, 1 + (cluster.HasDisks ? counts.PowerCuts : 0))
+                    .Select(n => (Func<Task>)(() => EndAllAsync(n)))
             )
         )
         {
@@ -130,10 +132,7 @@ internal sealed class TransactionFaults(
         }
     }
 
-    /// <summary>
-    /// Crashes all brokers. The first crash uses SIGKILL, after which the brokers restart on disks that simulate power
-    /// cuts by losing some or all unsynced data.
-    /// </summary>
+    /// <summary>Crashes all brokers: the first time by SIGKILL, and then by power cuts.</summary>
     private async Task EndAllAsync(int number)
     {
         var from = AwaitMoment(WorkerOf(number));
@@ -142,8 +141,6 @@ internal sealed class TransactionFaults(
         else
             cluster.CutPower(cluster.Running);
         Say(number == 0 ? "Kill all brokers" : "All brokers lose power");
-        cluster.Command = [Programs.Self, PowerCutHost.Mode];
-        cluster.PowerCut = number % 2 == 0 ? "all" : $"{random.Next()}";
         await cluster.StartAllAsync();
         await AwaitWholeAsync(from);
     }

@@ -49,7 +49,7 @@ internal sealed class TransactionsSuite(
         // The proxies share the thread pool with blocking waits.
         ThreadPool.SetMinThreads(workerThreads: 8, completionPortThreads: 1);
 
-        // Workers and hosts run for seconds under light load, so tiered recompilation and spin-waiting would cost more
+        // Workers run for seconds under light load, so tiered recompilation and spin-waiting would cost more
         // CPU time than their work.
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCounting", "0");
         Environment.SetEnvironmentVariable("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
@@ -57,6 +57,8 @@ internal sealed class TransactionsSuite(
         try
         {
             using var workforce = new WorkerGroups(cluster, verdict);
+            if (!cluster.TryMountDisks(out var problem))
+                verdict.Skip("power cuts", problem);
             await cluster.StartAllAsync();
             using var view = new ClusterView(cluster.Bootstrap);
             await view.CreateTopicAsync(Pipeline.Input, Pipeline.Partitions, cluster.Count);
