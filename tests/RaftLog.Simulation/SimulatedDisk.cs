@@ -229,15 +229,17 @@ public sealed class SimulatedDisk : IDisk
         }
     }
 
-    /// <summary>A folder that cannot be listed, and whose files appear to be missing, as after EACCES.</summary>
+    /// <summary>A folder in which listing and looking up files fail, as with EACCES.</summary>
     public string? DeniedDirectory { get; set; }
 
     /// <inheritdoc/>
     public bool FileExists(string path)
     {
         DiskPath.Check(path);
+        if (DiskPath.DirectoryOf(path) == DeniedDirectory)
+            throw Refused(path, "permission denied");
         lock (_gate)
-            return _tree.Find(path) is SimulatedFile && DiskPath.DirectoryOf(path) != DeniedDirectory;
+            return _tree.Find(path) is SimulatedFile;
     }
 
     /// <inheritdoc/>

@@ -5,7 +5,8 @@ namespace RaftLog.Storage.Disks;
 /// <summary>Translates .NET exceptions and system call errors into a classified <see cref="DiskException"/>.</summary>
 internal static class DiskErrors
 {
-    private const int Eio = 5;
+    public const int Eio = 5;
+
     private const int Enomem = 12;
     private const int Eacces = 13;
     private const int Enfile = 23;

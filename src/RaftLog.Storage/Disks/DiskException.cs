@@ -9,4 +9,7 @@ public sealed class DiskException(DiskFailure failure, string path, string messa
 
     /// <summary>The file or folder concerned.</summary>
     public string Path { get; } = path;
+
+    /// <summary>The message without the path.</summary>
+    internal string Reason { get; } = message;
 }

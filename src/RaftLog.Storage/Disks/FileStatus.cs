@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
@@ -17,13 +19,16 @@ internal static class FileStatus
     /// Returns null if the file system does not record birth times, libc or the kernel lacks statx, or a container
     /// blocks the call.
     /// </summary>
+    /// <exception cref="DiskException">An I/O error.</exception>
     public static FileIdentity? Identify(string path)
     {
         Span<byte> status = stackalloc byte[StatusBytes];
         try
         {
             if (PosixCalls.Statx(CurrentDirectory, path, flags: 0, InodeAndBirth, status) != 0)
-                return null;
+                return Marshal.GetLastPInvokeError() == DiskErrors.Eio
+                    ? throw DiskErrors.FromLastError(path, "statx")
+                    : null;
         }
         catch (EntryPointNotFoundException)
         {

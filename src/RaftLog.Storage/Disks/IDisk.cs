@@ -18,6 +18,7 @@ public interface IDisk
     IDiskFile Open(string path, DiskOpenMode mode);
 
     /// <summary>True when a file of this name exists.</summary>
+    /// <exception cref="DiskException">The lookup failed. An error never counts as a missing file.</exception>
     bool FileExists(string path);
 
     /// <summary>

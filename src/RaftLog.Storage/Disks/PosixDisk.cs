@@ -51,7 +51,12 @@ public sealed class PosixDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public bool FileExists(string path) => File.Exists(FullPath(path));
+    public bool FileExists(string path)
+    {
+        // File.Exists returns false after any error. Attributes throws, and has all bits set for a missing file.
+        var full = FullPath(path);
+        return WrapErrors(full, () => !new FileInfo(full).Attributes.HasFlag(FileAttributes.Directory));
+    }
 
     /// <inheritdoc/>
     public IReadOnlyList<string> ListFiles(string directory) => List(directory, Directory.GetFiles);

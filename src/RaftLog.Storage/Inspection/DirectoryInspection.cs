@@ -10,7 +10,7 @@ namespace RaftLog.Storage.Inspection;
 /// </summary>
 public sealed class DirectoryInspection(IDisk disk)
 {
-    private readonly RecoveryCheckpoint _checkpoint = RecoveryCheckpoint.Load(disk);
+    private readonly (RecoveryCheckpoint? File, Finding[] Findings) _checkpoint = LoadCheckpoint(disk);
     private readonly PayloadPool _pool = new();
     private readonly HashSet<RaftGroupId> _seen = [];
     private readonly WalInspection _wal = new(disk);
@@ -31,7 +31,7 @@ public sealed class DirectoryInspection(IDisk disk)
     /// </param>
     public LogSummary Inspect(string folder, Func<StoredEntry, ReadOnlySpan<byte>, bool> visit)
     {
-        var log = new LogInspection(disk, folder, _pool, _checkpoint, visit);
+        var log = new LogInspection(disk, folder, _pool, _checkpoint.File, visit);
         var summary = log.Run();
         if (log.Group is { } group)
             _seen.Add(group);
@@ -42,7 +42,20 @@ public sealed class DirectoryInspection(IDisk disk)
     /// Checks the node's identity file, state journal and WAL, and that every log in the journal was found. Call after
     /// inspecting all logs.
     /// </summary>
-    public IReadOnlyList<Finding> CheckNodeFiles() => [.. CheckIdentityAndJournal(), .. _wal.Findings];
+    public IReadOnlyList<Finding> CheckNodeFiles() =>
+        [.. CheckIdentityAndJournal(), .. _checkpoint.Findings, .. _wal.Findings];
+
+    private static (RecoveryCheckpoint?, Finding[]) LoadCheckpoint(IDisk disk)
+    {
+        try
+        {
+            return (RecoveryCheckpoint.Load(disk), []);
+        }
+        catch (DiskException e)
+        {
+            return (null, [new Finding(RecoveryCheckpoint.Path, null, e.Message)]);
+        }
+    }
 
     private IReadOnlyList<Finding> CheckIdentityAndJournal()
     {

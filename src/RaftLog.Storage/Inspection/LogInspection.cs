@@ -13,7 +13,7 @@ internal sealed class LogInspection(
     IDisk disk,
     string folder,
     PayloadPool pool,
-    RecoveryCheckpoint checkpoint,
+    RecoveryCheckpoint? checkpoint,
     Func<StoredEntry, ReadOnlySpan<byte>, bool> visit
 )
 {
@@ -29,7 +29,9 @@ internal sealed class LogInspection(
     internal RaftGroupId? Group { get; private set; }
 
     private LogIndex CheckpointedIndex =>
-        Group is { } group && checkpoint.TryGet(group, out var synced) ? synced.SyncedIndex : LogIndex.Zero;
+        Group is { } group && checkpoint is not null && checkpoint.TryGet(group, out var synced)
+            ? synced.SyncedIndex
+            : LogIndex.Zero;
 
     internal LogSummary Run()
     {
@@ -195,7 +197,7 @@ internal sealed class LogInspection(
         || reader.HasUnreadable
         || CheckpointedIndex >= bad.Index
         || Indexed(header) >= bad.Index
-        || TornTailScan.FindFsyncEvidence(file, bad, reader.LastTerm, header.ChainSeed, length) is not null;
+        || TornTailScan.FindFsyncEvidence(file, bad, reader.LastTerm, header.ChainSeed, length, out _) is not null;
 
     /// <summary>
     /// Returns the last log index covered by a segment's index file. Those entries were synced before the file was

@@ -19,13 +19,20 @@ internal readonly struct HeaderReconstruction(
 {
     /// <summary>
     /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours.
-    /// Returns null if the base offset cannot be determined.
+    /// Returns null if the base offset cannot be determined, or if a read error hides the last segment's chain seed.
     /// </summary>
     /// <param name="position">The segment's position in the list.</param>
     /// <param name="file">The segment's file.</param>
     /// <param name="fallbackTerm">The previous term if no file records it.</param>
+    /// <param name="isHeaderReadable">False if the header had a read error.</param>
     /// <param name="chainSeed">The seed of the segment's CRC chain; 0 if unknown.</param>
-    internal SegmentHeader? Reconstruct(int position, IDiskFile file, Term fallbackTerm, out uint chainSeed)
+    internal SegmentHeader? Reconstruct(
+        int position,
+        IDiskFile file,
+        Term fallbackTerm,
+        bool isHeaderReadable,
+        out uint chainSeed
+    )
     {
         var first = segments[position].FirstIndex;
         var snapshot = new SnapshotReader(files, group).Read(
@@ -34,7 +41,7 @@ internal readonly struct HeaderReconstruction(
             out _
         );
         Span<byte> bytes = stackalloc byte[EntryHeader.Length];
-        var isRead = BlockwiseRead.Read(file, bytes, SegmentHeader.Length, out _) == bytes.Length;
+        var isRead = BlockwiseRead.Read(file, bytes, SegmentHeader.Length, out var isComplete) == bytes.Length;
         var entry = EntryHeader.Read(bytes);
         chainSeed = Crc32C.SeedOf(entry.HeaderCrc, bytes[4..]);
         var isValid =
@@ -47,6 +54,10 @@ internal readonly struct HeaderReconstruction(
         if (!isValid)
             chainSeed = IndexFile.TryReadChainSeed(files.Disk, files.PathOf(first, SegmentNames.IndexSuffix), first)
                 ?? 0;
+
+        // Without the seed, every entry fails its CRC check, and the last segment would be truncated as a torn tail.
+        if (chainSeed == 0 && !(isHeaderReadable && isComplete) && position + 1 == segments.Count)
+            return null;
         var before =
             position > 0
             && SegmentScan.LoadIndexFiles(files, segments[position - 1]) is { } hints

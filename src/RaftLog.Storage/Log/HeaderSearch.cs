@@ -29,6 +29,9 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
     /// <summary>The found entry's term.</summary>
     public Term Term { get; private set; }
 
+    /// <summary>True if the search has skipped an unreadable block, so it may have missed entries.</summary>
+    public bool HasUnreadable { get; private set; }
+
     /// <summary>Moves to the next entry; false when there is none.</summary>
     /// <param name="syncedMin">Matches only entries whose header records a synced index of at least this value.</param>
     public bool MoveNext(LogIndex syncedMin)
@@ -69,12 +72,7 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
         _next = 0;
         if (end - _bufferStart < EntryHeader.Length)
             return false;
-        _bufferLength = BlockwiseRead.Read(
-            file,
-            _buffer.AsSpan(0, (int)Math.Min(_buffer.Length, end - _bufferStart)),
-            _bufferStart,
-            out _
-        );
+        _bufferLength = Read(_buffer.AsSpan(0, (int)Math.Min(_buffer.Length, end - _bufferStart)), _bufferStart);
         return _bufferLength >= EntryHeader.Length;
     }
 
@@ -99,7 +97,14 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
     {
         var header = EntryHeader.Read(bytes);
         var payload = new byte[header.PayloadLength];
-        return BlockwiseRead.Read(file, payload, _bufferStart + _next + EntryHeader.Length, out _) == payload.Length
+        return Read(payload, _bufferStart + _next + EntryHeader.Length) == payload.Length
             && header.PayloadProblem(payload) is null;
+    }
+
+    private int Read(Span<byte> buffer, long position)
+    {
+        var length = BlockwiseRead.Read(file, buffer, position, out var isComplete);
+        HasUnreadable |= !isComplete;
+        return length;
     }
 }

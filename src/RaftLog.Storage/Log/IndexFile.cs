@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -106,9 +107,13 @@ internal sealed record IndexFile
     /// Reads the whole file. The file is only a hint, so this returns null if it is missing, invalid or from another
     /// segment.
     /// </summary>
-    public static IndexFile? TryLoad(IDisk disk, string path, LogIndex firstIndex, uint chainSeed)
+    public static IndexFile? TryLoad(IDisk disk, string path, LogIndex firstIndex, uint chainSeed) =>
+        TryDecode(WholeFile.TryRead(disk, path), firstIndex, chainSeed);
+
+    /// <summary>Parses a whole file. Returns null if it is invalid or from another segment.</summary>
+    public static IndexFile? TryDecode(byte[]? bytes, LogIndex firstIndex, uint chainSeed)
     {
-        if (WholeFile.TryRead(disk, path) is not { } bytes || bytes.Length < HeaderLength)
+        if (bytes is not { Length: >= HeaderLength })
             return null;
         ReadOnlySpan<byte> from = bytes;
         if (!IsHeaderValid(from, firstIndex, chainSeed))
@@ -160,7 +165,7 @@ internal sealed record IndexFile
     /// </summary>
     public static uint? TryReadChainSeed(IDisk disk, string path, LogIndex firstIndex)
     {
-        if (WholeFile.TryRead(disk, path) is not { Length: >= HeaderLength } bytes)
+        if (AtomicFile.TryRead(disk, path, int.MaxValue) is not { Length: >= HeaderLength } bytes)
             return null;
         var seed = BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(72));
         return IsHeaderValid(bytes, firstIndex, seed) ? seed : null;

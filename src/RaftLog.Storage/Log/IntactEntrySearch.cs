@@ -29,8 +29,20 @@ internal static class IntactEntrySearch
         uint segmentSeed,
         long end,
         SparseRow? known
+    ) => Find(file, pool, bad, segmentSeed, end, known, out _);
+
+    /// <summary>Also reports whether a read error may be the reason that no entry was found.</summary>
+    public static SparseRow? Find(
+        IDiskFile file,
+        PayloadPool pool,
+        in SparseRow bad,
+        uint segmentSeed,
+        long end,
+        SparseRow? known,
+        out bool hasUnreadable
     )
     {
+        hasUnreadable = false;
         if (FindByLength(file, bad, end) is { } next)
             return next;
         var search = new HeaderSearch(file, bad, segmentSeed, bad.Position + 1, known?.Position ?? end);
@@ -40,6 +52,7 @@ internal static class IntactEntrySearch
                 return search.Found;
         }
 
+        hasUnreadable = search.HasUnreadable;
         return known?.Position < end ? known : null;
     }
 

@@ -22,6 +22,7 @@ internal sealed class LastSegmentRecovery(
 
     // The start of each term, taken from an index file that covers more bytes than the segment has.
     private EpochTable _terms = EpochTable.Empty;
+    private bool _isIndexLoaded;
 
     /// <summary>
     /// True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.
@@ -53,7 +54,8 @@ internal sealed class LastSegmentRecovery(
     {
         var path = files.LogPath(segment);
         var length = segment.WrittenBytes;
-        Content = SegmentScan.LoadIndexFiles(files, segment) ?? Content;
+        if (SegmentScan.LoadIndexFiles(files, segment) is { } indexed)
+            (Content, _isIndexLoaded) = (indexed, true);
         if (Content.Bytes > length && !TryDiscardIndex(length))
             return false;
         var isKnownSynced = Content.Bytes == length && _synced?.SyncedIndex >= Content.LastIndex;
@@ -153,13 +155,21 @@ internal sealed class LastSegmentRecovery(
 
         // A tail that contains only zeros may be unused preallocated space.
         var isBlank = TornTailScan.IsBlank(file, bad.Position, length);
+        var hasUnreadable = false;
         var proof = isBlank
             ? null
-            : TornTailScan.FindFsyncEvidence(file, bad, Content.LastTerm, segment.ChainSeed, length);
+            : TornTailScan.FindFsyncEvidence(file, bad, Content.LastTerm, segment.ChainSeed, length, out hasUnreadable);
 
         // Unreadable blocks also appear as zeros, so zeros prove nothing after an I/O error.
-        if (proof is null && reader.HasUnreadable)
+        if (proof is null && (reader.HasUnreadable || hasUnreadable))
             return IsUnreadable(bad);
+        if (proof is null && !_isIndexLoaded && IndexFileCovers(bad))
+            return FailCorrupt(
+                CorruptionKind.BadEntry,
+                bad.Position,
+                bad.Index,
+                reader.Problem + "; the index file shows that the entry had been fsynced"
+            );
         if (isBlank)
             return true;
         BytesTruncated = length - bad.Position;
@@ -171,6 +181,13 @@ internal sealed class LastSegmentRecovery(
             bad.Index,
             $"{reader.Problem}; the entry at byte {proof} shows that the corrupt entry had been fsynced"
         );
+    }
+
+    /// <summary>Reads the index file again, because the first attempt treats a read error as a missing file.</summary>
+    private bool IndexFileCovers(in SparseRow bad)
+    {
+        var bytes = AtomicFile.TryRead(Disk, files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix), int.MaxValue);
+        return IndexFile.TryDecode(bytes, segment.FirstIndex, segment.ChainSeed)?.LastIndex >= bad.Index;
     }
 
     /// <summary>
@@ -186,12 +203,13 @@ internal sealed class LastSegmentRecovery(
         )
             return false;
         var bad = Content.End;
+        var hasUnreadable = false;
         var nextIntact = reader.HasEntry
             ? reader.Following
-            : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
+            : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null, out hasUnreadable);
 
-        // The I/O error may be transient. The unreadable entries' offsets must not be reassigned in the meantime.
-        if (nextIntact is null && reader.HasUnreadable && tolerance == CorruptionTolerance.ContinueAfterLostTail)
+        // The read error may be transient, and this replica may have the only copy of the tail.
+        if (nextIntact is null && (reader.HasUnreadable || hasUnreadable))
             return IsUnreadable(bad);
         if (nextIntact is not { } next)
             return TryAcceptLostTail(reader.Problem);
@@ -266,7 +284,12 @@ internal sealed class LastSegmentRecovery(
     }
 
     private bool IsUnreadable(in SparseRow end) =>
-        FailCorrupt(CorruptionKind.UnreadableEnd, end.Position, end.Index, "the end of the log cannot be read");
+        FailCorrupt(
+            CorruptionKind.UnreadableEnd,
+            end.Position,
+            end.Index,
+            $"the end of the log cannot be read starting at byte {end.Position}. {BlockwiseRead.Advice}"
+        );
 
     private bool FailCorrupt(CorruptionKind kind, long position, LogIndex index, string problem)
     {

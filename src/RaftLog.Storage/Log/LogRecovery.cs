@@ -100,7 +100,11 @@ internal sealed class LogRecovery(
         catch (DiskException exception)
         {
             _active?.Dispose();
-            throw new StorageFailedException(exception.Path, "the log cannot be opened", exception);
+            throw new StorageFailedException(
+                exception.Path,
+                $"the log cannot be opened: {exception.Reason}",
+                exception
+            );
         }
         catch (LogCorruptException exception)
         {
@@ -257,7 +261,8 @@ internal sealed class LogRecovery(
                 // A header is durable before the first entry is written. So a last segment with a bad header and no
                 // entries was never used, unless the checkpoint shows that it had synced entries.
                 var unused =
-                    kind == CorruptionKind.BadSegmentHeader
+                    isComplete
+                    && kind == CorruptionKind.BadSegmentHeader
                     && i == _segments.Count - 1
                     && file.Length <= SegmentHeader.Length
                     && !(checkpoint?.SyncedIndex >= first);
@@ -271,14 +276,20 @@ internal sealed class LogRecovery(
                         i,
                         file,
                         term,
+                        isComplete,
                         out chainSeed
                     );
                 }
 
                 // The segment cannot be read without its header. An I/O error is reported separately, because it may be
                 // transient.
+                if (!isComplete)
+                    (kind, problem) = (
+                        CorruptionKind.UnreadableEnd,
+                        $"the header cannot be read. {BlockwiseRead.Advice}"
+                    );
                 if (header is null)
-                    return FailCorrupt(isComplete ? kind : CorruptionKind.UnreadableEnd, path, 0, first, problem);
+                    return FailCorrupt(kind, path, 0, first, problem);
                 _skippedRanges.Add(corruption);
             }
 
@@ -456,14 +467,17 @@ internal sealed class LogRecovery(
                 break;
             if (_latestSnapshot is not null && i > 0)
                 continue;
-            var snapshot = _snapshots.Read(segment, out var problem);
+            var snapshot = _snapshots.TryRead(segment, out var kind, out var problem);
             segment.HasSnapshot = snapshot is not null;
             _latestSnapshot ??= snapshot;
             if (snapshot is not null || i > 0)
                 continue;
+
+            // After a read error, the log opens only if a later snapshot provides the state.
             var path = files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix);
-            var kind = _snapshots.KindOf(path);
-            if (kind == CorruptionKind.UnsupportedFormat)
+            if (kind == CorruptionKind.UnreadableEnd && _latestSnapshot is not null)
+                kind = CorruptionKind.BadSnapshot;
+            if (kind != CorruptionKind.BadSnapshot)
                 return FailCorrupt(kind, path, 0, segment.FirstIndex, problem);
             if (!TrySkipCorruptRange(new LogCorruption(kind, path, 0, segment.FirstIndex, problem)))
                 return false;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -42,7 +43,7 @@ internal sealed class SidecarFile(string name, bool isDurable)
     {
         try
         {
-            if (WholeFile.TryRead(files.Disk, PathOf(files)) is not { Length: > CrcBytes } bytes)
+            if (AtomicFile.TryRead(files.Disk, PathOf(files), int.MaxValue) is not { Length: > CrcBytes } bytes)
                 return null;
 
             // The process may have crashed between the rename and the directory fsync.

@@ -1,12 +1,14 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>Reads and validates the snapshot files of a log that is being recovered.</summary>
+/// <summary>Reads and validates the snapshot files of a log that is being recovered. Read errors throw.</summary>
 internal readonly struct SnapshotReader(SegmentFiles files, RaftGroupId group)
 {
     /// <summary>
-    /// Reads the snapshot that a segment starts from. Returns null if it is unreadable or does not match the segment.
+    /// Reads the snapshot that a segment starts from. Returns null if it is invalid or does not match the segment.
     /// </summary>
     internal LogSnapshot? Read(Segment segment, out string problem)
     {
@@ -21,17 +23,31 @@ internal readonly struct SnapshotReader(SegmentFiles files, RaftGroupId group)
         return null;
     }
 
-    /// <summary>Classifies a snapshot that could not be read.</summary>
-    internal CorruptionKind KindOf(string snapshotPath) =>
-        WholeFile.TryRead(files.Disk, snapshotPath) is { } bytes && LogSnapshot.IsOfLaterVersion(bytes)
-            ? CorruptionKind.UnsupportedFormat
-            : CorruptionKind.BadSnapshot;
+    /// <summary>Reads the snapshot that a segment starts from, and classifies a failure instead of throwing.</summary>
+    internal LogSnapshot? TryRead(Segment segment, out CorruptionKind kind, out string problem)
+    {
+        kind = CorruptionKind.BadSnapshot;
+        try
+        {
+            if (Read(segment, out problem) is { } snapshot)
+                return snapshot;
+            var path = files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix);
+            if (AtomicFile.TryRead(files.Disk, path, int.MaxValue) is { } bytes && LogSnapshot.IsOfLaterVersion(bytes))
+                kind = CorruptionKind.UnsupportedFormat;
+        }
+        catch (DiskException e) when (e.Failure == DiskFailure.Io)
+        {
+            (kind, problem) = (CorruptionKind.UnreadableEnd, e.Reason);
+        }
 
-    /// <summary>Reads the snapshot of the entries before <paramref name="first"/>; null if unreadable.</summary>
+        return null;
+    }
+
+    /// <summary>Reads the snapshot of the entries before <paramref name="first"/>; null if invalid.</summary>
     internal LogSnapshot? Read(string path, LogIndex first, out string problem)
     {
         problem = "the snapshot is missing";
-        if (WholeFile.TryRead(files.Disk, path) is not { } bytes)
+        if (AtomicFile.TryRead(files.Disk, path, int.MaxValue) is not { } bytes)
             return null;
         if (LogSnapshot.TryDecode(bytes, group, out problem) is not { } snapshot)
             return null;

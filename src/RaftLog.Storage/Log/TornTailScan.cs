@@ -42,8 +42,17 @@ internal static class TornTailScan
     /// <param name="lastTerm">The term of the previous entry.</param>
     /// <param name="segmentSeed">The segment's seed.</param>
     /// <param name="end">The file's length.</param>
-    public static long? FindFsyncEvidence(IDiskFile file, in SparseRow bad, Term lastTerm, uint segmentSeed, long end)
+    /// <param name="hasUnreadable">True if a read error may be the reason that no entry was found.</param>
+    public static long? FindFsyncEvidence(
+        IDiskFile file,
+        in SparseRow bad,
+        Term lastTerm,
+        uint segmentSeed,
+        long end,
+        out bool hasUnreadable
+    )
     {
+        hasUnreadable = false;
         var search = new HeaderSearch(file, bad, segmentSeed, PositionAfter(file, bad), end);
         while (search.MoveNext(syncedMin: bad.Index))
         {
@@ -51,6 +60,7 @@ internal static class TornTailScan
                 return search.Found.Position;
         }
 
+        hasUnreadable = search.HasUnreadable;
         return null;
     }
 

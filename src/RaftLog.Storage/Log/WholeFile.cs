@@ -6,7 +6,8 @@ namespace RaftLog.Storage.Log;
 internal static class WholeFile
 {
     /// <summary>
-    /// Reads the whole file. Returns null if it is missing, too large for an array, or has unreadable blocks.
+    /// Reads a file that the caller can do without. Returns null if it is missing, too large for an array, or has
+    /// unreadable blocks. To tell a read error from a missing file, use <see cref="Node.AtomicFile.TryRead"/>.
     /// </summary>
     public static byte[]? TryRead(IDisk disk, string path)
     {

@@ -86,7 +86,7 @@ internal static class AtomicFile
                 $"is {length} bytes long; expected at most {bytesMax}"
             );
         var content = new byte[length];
-        var read = file.Read(content, 0);
+        var read = BlockwiseRead.ReadOrThrow(file, content, 0);
         return read == length ? content : content[..read];
     }
 }

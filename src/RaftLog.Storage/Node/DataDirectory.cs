@@ -94,6 +94,7 @@ public sealed class DataDirectory : IDisposable
     /// <exception cref="DataDirectoryException">
     /// The directory is in use, belongs to another node or cluster, is corrupt, or is not writable.
     /// </exception>
+    /// <exception cref="DiskException">An I/O error.</exception>
     public static DataDirectory Open(IDisk disk, DataDirectoryOptions options)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -415,7 +416,7 @@ public sealed class DataDirectory : IDisposable
             );
             return AtomicFile.TryRead(disk, MetaPath, NodeMeta.BytesMax);
         }
-        catch (DiskException e) when (e.Failure is DiskFailure.Io or DiskFailure.Resources)
+        catch (DiskException e) when (e.Failure == DiskFailure.Resources)
         {
             throw DataDirectoryErrors.Corrupt(location, $"it cannot be read: {e.Message}", e);
         }

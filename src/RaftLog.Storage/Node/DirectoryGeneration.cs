@@ -45,24 +45,17 @@ public sealed class DirectoryGeneration
     /// <summary>
     /// Reads the file. A missing file, as in a directory from an earlier release, does not indicate a rollback.
     /// </summary>
+    /// <exception cref="DiskException">A read error.</exception>
     public static DirectoryGeneration Load(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
         var generation = new DirectoryGeneration(disk);
-        try
-        {
-            AtomicFile.FinishReplacing(disk, Path, temporary =>
-                AtomicFile.TryRead(disk, temporary, int.MaxValue) is { } next
-                && GenerationFile.TryDecode(next, out _) is not null
-            );
-            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content)
-                generation.LoadContent(content, disk.Identify(Path));
-        }
-        catch (DiskException e)
-        {
-            generation.RollbackEvidence = $"its file {Path} cannot be read ({e.Message})";
-        }
-
+        AtomicFile.FinishReplacing(disk, Path, temporary =>
+            AtomicFile.TryRead(disk, temporary, int.MaxValue) is { } next
+            && GenerationFile.TryDecode(next, out _) is not null
+        );
+        if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content)
+            generation.LoadContent(content, disk.Identify(Path));
         return generation;
     }
 

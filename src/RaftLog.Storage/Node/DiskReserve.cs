@@ -101,7 +101,7 @@ public sealed class DiskReserve
         {
             if (TargetBytes == 0 || spareBytes <= 0)
                 return 0;
-            if (_bytes > 0 && !_disk.FileExists(Path))
+            if (_bytes > 0 && WasDeleted())
                 Volatile.Write(ref _bytes, 0);
 
             // The file of an earlier run is allocated again, because a restored copy may be sparse.
@@ -119,6 +119,18 @@ public sealed class DiskReserve
                 Volatile.Write(ref _largestBytes, _bytes);
             _isInUse &= _bytes < TargetBytes;
             return _bytes - before;
+        }
+    }
+
+    private bool WasDeleted()
+    {
+        try
+        {
+            return !_disk.FileExists(Path);
+        }
+        catch (DiskException)
+        {
+            return false;
         }
     }
 

@@ -70,26 +70,16 @@ internal sealed class JournalRecovery
     /// </exception>
     public static bool IsComplete(IDisk disk, string path, Guid nodeUuid) => !Run(disk, path, nodeUuid).HasTornTail;
 
-    public static StateJournalCorruptException Corrupt(string path, string problem, Exception? cause = null) =>
+    public static StateJournalCorruptException Corrupt(string path, string problem) =>
         new(
             $"{path} is corrupt: {problem}. It stores this broker's Raft votes, and losing a vote can lose acknowledged records, so the "
                 + "broker does not start. Move the data directory away and start with an empty one: the broker rejoins as a new node and is "
-                + "refilled from the other brokers. Restoring an older copy of this file is not safe.",
-            cause
+                + "refilled from the other brokers. Restoring an older copy of this file is not safe."
         );
 
-    private static byte[] Read(IDisk disk, string path)
-    {
-        try
-        {
-            return AtomicFile.TryRead(disk, path, int.MaxValue)
-                ?? throw Corrupt(path, "the file is missing, although it is created with the data directory");
-        }
-        catch (DiskException e) when (e.Failure == DiskFailure.Io)
-        {
-            throw Corrupt(path, $"it cannot be read ({e.Message})", e);
-        }
-    }
+    private static byte[] Read(IDisk disk, string path) =>
+        AtomicFile.TryRead(disk, path, int.MaxValue)
+        ?? throw Corrupt(path, "the file is missing, although it is created with the data directory");
 
     private JournalContent Scan(long generation)
     {

@@ -41,7 +41,7 @@ public sealed class RecoveryCheckpoint
     private Dictionary<RaftGroupId, LogCheckpoint> _onDisk = [];
     private long _writes;
 
-    /// <summary>True if the file's content is unknown, because a read, write or delete failed.</summary>
+    /// <summary>True if the file is corrupt, or its content is unknown because a write or delete failed.</summary>
     private bool _isUncertain;
 
     private RecoveryCheckpoint(IDisk disk) => _disk = disk;
@@ -57,21 +57,14 @@ public sealed class RecoveryCheckpoint
     /// </summary>
     public string? Problem { get; private set; }
 
-    /// <summary>Reads the file. A missing or unusable file counts as empty.</summary>
+    /// <summary>Reads the file. A missing or corrupt file counts as empty.</summary>
+    /// <exception cref="DiskException">A read error. The file may be the only evidence of a lost tail.</exception>
     public static RecoveryCheckpoint Load(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
         var checkpoint = new RecoveryCheckpoint(disk);
-        try
-        {
-            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content)
-                checkpoint.Problem = checkpoint.Decode(content);
-        }
-        catch (DiskException e)
-        {
-            checkpoint.Problem = e.Message;
-        }
-
+        if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content)
+            checkpoint.Problem = checkpoint.Decode(content);
         checkpoint._isUncertain = checkpoint.Problem is not null;
         return checkpoint;
     }

@@ -113,7 +113,8 @@ public sealed class DirectoryObjectStore(string root) : IObjectStore
         {
             foreach (var child in new DirectoryInfo(PathOf(folder)).EnumerateFileSystemInfos())
             {
-                if (child.Exists)
+                // Unlike Exists, Attributes throws after an error. It is -1 for an object that was just deleted.
+                if ((int)child.Attributes != -1)
                     children.Add(child is FileInfo file ? new(file.Name, file.Length) : new(child.Name + "/", 0));
             }
         }

@@ -115,12 +115,12 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void An_unreadable_identity_is_corruption()
+    public void An_unreadable_identity_is_a_read_error_and_not_corruption()
     {
         var disk = new SimulatedDisk(1);
         Open(disk).Dispose();
-        disk.Inject(new SimulatedFault(DiskOperation.Read, DataDirectory.MetaPath));
-        Refused(disk, DataDirectoryProblem.Corrupt);
+        disk.Inject(new SimulatedFault(DiskOperation.Read, DataDirectory.MetaPath, Times: int.MaxValue));
+        Assert.Equal(DataDirectory.MetaPath, Assert.Throws<DiskException>(() => Open(disk)).Path);
     }
 
     [Fact]

@@ -52,9 +52,6 @@ public sealed class RecoveryCheckpointTests
             AssertUseless(cut);
         }
 
-        disk.Inject(new SimulatedFault(DiskOperation.Read));
-        AssertUseless(disk);
-
         static void AssertUseless(SimulatedDisk disk)
         {
             var read = RecoveryCheckpoint.Load(disk);

@@ -77,19 +77,13 @@ internal sealed class WalFile : IDisposable
     }
 
     /// <summary>True if the directory has a WAL, or should have one.</summary>
-    internal static bool IsExpected(IDisk disk) => !IsMissing(disk, WriteAheadLog.Path) || disk.FileExists(MarkerPath);
-
-    /// <summary>
-    /// True if a file is known not to exist. <see cref="IDisk.FileExists"/> also returns false after EACCES or EIO.
-    /// </summary>
-    /// <exception cref="DiskException">The file's folder cannot be read.</exception>
-    internal static bool IsMissing(IDisk disk, string path) =>
-        !disk.FileExists(path) && !disk.ListFiles(DiskPath.DirectoryOf(path)).Contains(DiskPath.NameOf(path));
+    internal static bool IsExpected(IDisk disk) => disk.FileExists(WriteAheadLog.Path) || disk.FileExists(MarkerPath);
 
     /// <summary>Returns null if the file is missing, or both copies of its header are corrupt.</summary>
+    /// <exception cref="DiskException">A read error.</exception>
     internal static WalFile? TryOpen(IDisk disk, DiskOpenMode mode)
     {
-        if (IsMissing(disk, WriteAheadLog.Path))
+        if (!disk.FileExists(WriteAheadLog.Path))
             return null;
         var (first, second) = (ReadHeader(disk, 0), ReadHeader(disk, 1));
         var isSecondNewer = first is null || second?.SyncedEnd > first?.SyncedEnd || second?.Start > first?.Start;
@@ -130,11 +124,12 @@ internal sealed class WalFile : IDisposable
         Header = header;
     }
 
-    /// <summary>Reads at most one capacity of bytes. Returns false if some are unreadable or missing.</summary>
+    /// <summary>Reads at most one capacity of bytes. Returns false if the file is too short.</summary>
+    /// <exception cref="DiskException">A read error.</exception>
     internal bool TryRead(Span<byte> buffer, long lsn)
     {
         var (position, count) = Locate(lsn, buffer.Length);
-        var isRead = BlockwiseRead.Read(_file, buffer[..count], position, out var isComplete) == count && isComplete;
+        var isRead = BlockwiseRead.ReadOrThrow(_file, buffer[..count], position) == count;
         return (count == buffer.Length || TryRead(buffer[count..], lsn + count)) && isRead;
     }
 
@@ -157,7 +152,7 @@ internal sealed class WalFile : IDisposable
     {
         using var file = disk.Open(WriteAheadLog.Path, DiskOpenMode.Read);
         Span<byte> bytes = stackalloc byte[WalHeader.Length];
-        return WalHeader.TryRead(bytes[..BlockwiseRead.Read(file, bytes, copy * IDiskFile.BlockBytes, out _)]);
+        return WalHeader.TryRead(bytes[..BlockwiseRead.ReadOrThrow(file, bytes, copy * IDiskFile.BlockBytes)]);
     }
 
     /// <summary>Returns the file position of an LSN, and how many bytes fit before the ring wraps.</summary>

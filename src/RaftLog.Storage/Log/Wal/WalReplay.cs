@@ -41,7 +41,7 @@ internal sealed class WalReplay(IDisk disk, WalFile wal, WalScan scan)
     private static byte[] ReadStored(IDiskFile file, WalRecord record)
     {
         var bytes = new byte[record.Length];
-        return bytes[..BlockwiseRead.Read(file, bytes, record.Position, out _)];
+        return bytes[..BlockwiseRead.ReadOrThrow(file, bytes, record.Position)];
     }
 
     /// <summary>Leaves out the records of another segment of this name, which an operator has replaced.</summary>
@@ -56,6 +56,6 @@ internal sealed class WalReplay(IDisk disk, WalFile wal, WalScan scan)
         var bytes = new byte[record.Length];
         return wal.TryRead(bytes, record.Lsn)
             ? bytes
-            : throw new DiskException(DiskFailure.Io, WriteAheadLog.Path, "a frame cannot be read");
+            : throw new DiskException(DiskFailure.Io, WriteAheadLog.Path, "the file ends within a frame");
     }
 }

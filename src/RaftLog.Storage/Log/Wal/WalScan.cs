@@ -3,7 +3,7 @@ namespace RaftLog.Storage.Log.Wal;
 /// <summary>Reads the WAL's frames, and distinguishes a torn last frame from corruption.</summary>
 /// <remarks>
 /// A frame is written only after its predecessor is durable. An invalid frame is therefore corrupt if a valid frame
-/// follows it, or if the header shows that it was durable.
+/// follows it, or if the header shows that it was durable. A read error throws, because the frame may be intact.
 /// </remarks>
 internal sealed class WalScan
 {
@@ -40,7 +40,7 @@ internal sealed class WalScan
     /// <summary>The LSN after the last frame.</summary>
     internal long End { get; private set; }
 
-    /// <summary>The LSN at which the last corrupt or unreadable range ends; null if there is none.</summary>
+    /// <summary>The LSN at which the last corrupt range ends; null if there is none.</summary>
     internal long? CorruptionEnd { get; private set; }
 
     private void AddRecords(ReadOnlySpan<byte> frame)
@@ -94,7 +94,7 @@ internal sealed class WalScan
         return null;
     }
 
-    /// <summary>An unreadable frame counts as corruption even at the end, because it may have been durable.</summary>
+    /// <summary>A frame beyond the end of the file counts as corruption, because it may have been durable.</summary>
     private bool Read(Span<byte> buffer, long lsn)
     {
         if (_file.TryRead(buffer, lsn))

@@ -95,7 +95,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// Opens the WAL and replays it. Call before opening any log. If a segment cannot be written, its records are kept,
     /// and only its log fails to open.
     /// </summary>
-    /// <exception cref="DiskException">The WAL's file cannot be opened.</exception>
+    /// <exception cref="DiskException">The WAL's file cannot be read. It is left unchanged.</exception>
     public static WriteAheadLog Open(
         DataDirectory directory,
         StateJournal journal,
@@ -357,12 +357,12 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         {
             try
             {
-                if (!WalFile.IsMissing(Disk, segment.Path))
+                if (Disk.FileExists(segment.Path))
                 {
                     var replay = new WalReplay(Disk, file, scan ??= new WalScan(file, file.End));
                     _directory.Reserve.RunWithReserve(() => replay.Replay(segment.Path));
                     if (scan.CorruptionEnd is not null && scan != _recovered && !toleratesCorruption)
-                        throw new DiskException(DiskFailure.Io, Path, "a frame is corrupt or cannot be read");
+                        throw new DiskException(DiskFailure.Io, Path, "a frame is corrupt");
                 }
 
                 segment.IsSynced = true;

@@ -51,11 +51,23 @@ internal sealed class WalNode
     internal bool IsSuspect =>
         _journal.ListReplicas().Any(static each => each.Value.Flags.HasFlag(ReplicaFlags.Suspect));
 
-    internal static string FirstSegment(int partition) =>
-        $"t-{partition}/{SegmentNames.Of(new LogIndex(1), SegmentNames.LogSuffix)}";
+    internal static string Folder(int partition) => $"t-{partition}.{LogHarness.Group.TopicId.ToKafkaString()}";
 
-    internal LogHarness Open(int partition) =>
-        new(Disk, group: GroupOf(partition), scheduler: _scheduler, wal: Wal, directory: $"t-{partition}");
+    internal static string FirstSegment(int partition) =>
+        $"{Folder(partition)}/{SegmentNames.Of(new LogIndex(1), SegmentNames.LogSuffix)}";
+
+    internal LogHarness Open(int partition) => Open(partition, CorruptionTolerance.None);
+
+    internal LogHarness Open(int partition, CorruptionTolerance tolerance, LogCheckpoint? checkpoint = null) =>
+        new(
+            Disk,
+            checkpoint: checkpoint,
+            group: GroupOf(partition),
+            tolerance: tolerance,
+            scheduler: _scheduler,
+            wal: Wal,
+            directory: Folder(partition)
+        );
 
     /// <summary>Creates a log with one entry. A log's first write never uses the WAL.</summary>
     internal LogHarness Create(int partition)

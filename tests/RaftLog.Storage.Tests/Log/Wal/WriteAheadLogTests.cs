@@ -131,7 +131,7 @@ public sealed class WriteAheadLogTests
     public void A_recreated_log_does_not_get_the_entries_of_the_deleted_log()
     {
         _logs[0].Log.Discard();
-        _node.Disk.DeleteDirectory("t-0");
+        _node.Disk.DeleteDirectory(WalNode.Folder(0));
         _node.AssertDurable(_node.Create(0), _logs[1]);
     }
 
@@ -185,7 +185,7 @@ public sealed class WriteAheadLogTests
     public void The_records_of_an_inaccessible_folder_stay_in_the_WAL()
     {
         var disk = _node.DiskAfterPowerCut();
-        disk.DeniedDirectory = "t-0";
+        disk.DeniedDirectory = WalNode.Folder(0);
         var restarted = new WalNode(disk);
 
         disk.DeniedDirectory = null;
@@ -294,15 +294,12 @@ public sealed class WriteAheadLogTests
 
     [Theory]
     [InlineData("deleted")]
-    [InlineData("unreadable")]
     [InlineData("truncated")]
     public void A_lost_WAL_makes_the_replicas_suspect(string loss)
     {
         var disk = _node.DiskAfterPowerCut();
         if (loss == "deleted")
             disk.DeleteFile(WriteAheadLog.Path);
-        else if (loss == "unreadable")
-            disk.LoseSector(WriteAheadLog.Path, WalFile.RingPosition / 512);
         else
         {
             using var file = disk.Open(WriteAheadLog.Path, DiskOpenMode.ReadWrite);
@@ -335,7 +332,9 @@ public sealed class WriteAheadLogTests
         _logs[0].Log.RequestCheckpoint();
         _node.Flusher.FlushAll();
         var finding = Assert.Single(
-            new DirectoryInspection(_node.DiskAfterPowerCut()).Inspect("t-0", static (_, _) => true).Findings
+            new DirectoryInspection(_node.DiskAfterPowerCut())
+                .Inspect(WalNode.Folder(0), static (_, _) => true)
+                .Findings
         );
         Assert.False(finding.IsCorruption);
         Assert.Contains("write-ahead log", finding.Problem, StringComparison.Ordinal);
