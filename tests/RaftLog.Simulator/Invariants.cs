@@ -360,6 +360,10 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             && group.Node is { IsSuspect: false, Configuration: { IsJoint: true, Voters.Count: 1 } }
         )
             return;
+
+        // The same holds after a torn WAL frame, which recovery cannot tell from corruption.
+        if (!MayLoseEntries(at) && nodes.Any(static each => each.HasTornWal))
+            return;
         if (!MayLoseEntries(at))
             throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");
         var committed = Committed[group.Id];

@@ -81,6 +81,9 @@ internal sealed class Node
     /// <summary>Flushes are slow until this time.</summary>
     internal long SlowUntil { get; set; }
 
+    /// <summary>True once a start has found a torn WAL frame, which makes the replicas suspect without a loss.</summary>
+    internal bool HasTornWal { get; private set; }
+
     /// <summary>The wall clock's skew. The monotonic clock never jumps.</summary>
     internal TimeSpan WallOffset { get; set; }
 
@@ -537,6 +540,7 @@ internal sealed class Node
         _checkpoint = _swarm.Checkpoints ? RecoveryCheckpoint.Load(Disk) : null;
         var checkpoints = Checkpoints(journal);
         var wal = SimulatedWal.Open(_world, _swarm, directory, journal, workers);
+        HasTornWal |= wal is { HadInvalidEnd: true };
         DistrustAfterPowerCut(directory, journal);
         _checkpoint?.Invalidate();
         (_workers, _journal) = (workers, journal);

@@ -39,6 +39,7 @@ internal static class Points
         "disk rolled back",
         "WAL I/O failed",
         "WAL corrupt",
+        "WAL end invalid",
         "log that went back filled up",
         "replica created late",
         "group created one by one",

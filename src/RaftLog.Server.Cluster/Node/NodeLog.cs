@@ -46,7 +46,7 @@ internal static partial class NodeLog
     [LoggerMessage(
         6000,
         LogLevel.Warning,
-        "Write-ahead log I/O failed: {Reason}. No acknowledged record is lost. Until a retry succeeds, small appends may be slower, and a replica whose records cannot be replayed stays offline. Check the disk"
+        "Write-ahead log write failed: {Reason}. No acknowledged record is lost. Small appends are slower until the file is recreated. Check the disk"
     )]
     internal static partial void WalFailed(ILogger logger, string reason);
 
@@ -56,4 +56,32 @@ internal static partial class NodeLog
         "Write-ahead log {Path} is corrupt or missing after an unclean shutdown. The local replicas are suspect until they have caught up with their leaders. After a power loss, partitions without another replica may lack their latest records. Check the disk"
     )]
     internal static partial void WalCorrupt(ILogger logger, string path);
+
+    [LoggerMessage(
+        6002,
+        LogLevel.Warning,
+        "Write-ahead log replay or checkpoint failed: {Reason}. The records stay in the write-ahead log, and the broker retries. A replica whose records cannot be replayed stays offline. Check the disk"
+    )]
+    internal static partial void WalCheckpointFailed(ILogger logger, string reason);
+
+    [LoggerMessage(
+        6003,
+        LogLevel.Warning,
+        "Write-ahead log {Path} ends in a torn or corrupt frame. A torn frame is normal after a power loss, and was never acknowledged. Corruption looks the same, so the local replicas are suspect until they have caught up with their leaders, and partitions without another replica may lack their latest records"
+    )]
+    internal static partial void WalEndInvalid(ILogger logger, string path);
+
+    [LoggerMessage(
+        6004,
+        LogLevel.Warning,
+        "Write-ahead log quarantined as {Path}, because it may hold records that were not replayed. The broker does not read this file again. Delete it once all partitions are online and complete"
+    )]
+    internal static partial void WalQuarantined(ILogger logger, string path);
+
+    [LoggerMessage(
+        6005,
+        LogLevel.Error,
+        "Write-ahead log records cannot be replayed into {Folder}, because their segment is missing or was replaced. The records are kept in {Path}. If the folder is missing, restore it and restart the broker to replay them"
+    )]
+    internal static partial void WalRecordsOrphaned(ILogger logger, string folder, string path);
 }

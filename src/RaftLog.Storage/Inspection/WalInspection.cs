@@ -52,6 +52,10 @@ internal sealed class WalInspection
         var scan = new WalScan(file, knownEnd: null);
         if (scan.CorruptionEnd is not null)
             Findings.Add(new Finding(WriteAheadLog.Path, null, "a frame that had been fsynced is corrupt"));
+        else if (!scan.HasValidEnd())
+            Findings.Add(
+                new Finding(WriteAheadLog.Path, null, "the last frame is torn or corrupt", IsCorruption: false)
+            );
         var replay = new WalReplay(disk, file, scan);
         foreach (var (path, records) in scan.Records.Where(each => replay.IsNeededBy(each.Key)))
             _replayedFrom[path] = records[0].Position;

@@ -40,8 +40,12 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
     /// <inheritdoc cref="WriteAheadLog.Revoke"/>
     public void RevokeWalRecords() => Wal?.Revoke(directory);
 
-    /// <summary>Makes the log's folder, durably.</summary>
-    public void CreateDirectory() => _folders.Create(directory);
+    /// <summary>Makes the log's folder, durably. Precedes the first write of a new log.</summary>
+    public void CreateDirectory()
+    {
+        Wal?.SupersedeOrphanedRecords(directory);
+        _folders.Create(directory);
+    }
 
     /// <summary>Returns a reference to a segment's file, for reading. The caller disposes the reference.</summary>
     public SharedFile Acquire(Segment segment)

@@ -45,7 +45,8 @@ internal sealed class GroupsWithTheirDataElect(Swarm swarm, IReadOnlyList<Node> 
 
         // An uncommitted configuration is in force at the replicas that have it.
         var intact = running.FindAll(node =>
-            !node.Replicas[group].Node.IsSuspect || !(swarm.MemoryGroups[group] || node.IsCorruptionExpected[group])
+            !node.Replicas[group].Node.IsSuspect
+            || !(swarm.MemoryGroups[group] || node.IsCorruptionExpected[group] || node.HasTornWal)
         );
         return complete
             .Select(node => node.Replicas[group].Node.Configuration)

@@ -47,7 +47,7 @@ internal sealed class WalFile : IDisposable
     /// <summary>Creates an empty WAL; durable on return.</summary>
     internal static WalFile Create(IDisk disk, long capacity, uint salt)
     {
-        var header = new WalHeader(capacity, salt, Start: 0, SyncedEnd: 0);
+        var header = new WalHeader(capacity, salt, Start: 0, SyncedEnd: 0) { HasEndMarker = true };
         try
         {
             using var draft = disk.Open(TemporaryPath, DiskOpenMode.OpenOrCreate);
@@ -60,6 +60,7 @@ internal sealed class WalFile : IDisposable
 
             draft.Write(header.Encode(), 0);
             draft.Write(header.Encode(), IDiskFile.BlockBytes);
+            draft.Write(WalFrame.EndMarker, RingPosition);
             draft.SyncData();
             draft.DropCachedPages(0, RingPosition + capacity);
         }
@@ -76,39 +77,54 @@ internal sealed class WalFile : IDisposable
         return new WalFile(disk.Open(WriteAheadLog.Path, DiskOpenMode.ReadWrite), header, nextCopy: 0);
     }
 
+    /// <summary>Returns the content of a file that holds exactly these frames, and accepts no appends.</summary>
+    internal static byte[] Encode(List<WalFrame> frames)
+    {
+        var end = frames.Sum(static frame => frame.Length);
+        var header = new WalHeader(Capacity: end, Salt: 0, Start: 0, SyncedEnd: end).Encode();
+        var content = new byte[RingPosition + end];
+        header.CopyTo(content, 0);
+        header.CopyTo(content, IDiskFile.BlockBytes);
+        var lsn = 0;
+        foreach (var frame in frames)
+        {
+            frame.Seal(lsn, salt: 0)[..frame.Length].CopyTo(content.AsMemory(RingPosition + lsn));
+            lsn += frame.Length;
+        }
+
+        return content;
+    }
+
     /// <summary>True if the directory has a WAL, or should have one.</summary>
     internal static bool IsExpected(IDisk disk) => disk.FileExists(WriteAheadLog.Path) || disk.FileExists(MarkerPath);
 
     /// <summary>Returns null if the file is missing, or both copies of its header are corrupt.</summary>
     /// <exception cref="DiskException">A read error.</exception>
-    internal static WalFile? TryOpen(IDisk disk, DiskOpenMode mode)
+    internal static WalFile? TryOpen(IDisk disk, DiskOpenMode mode, string path = WriteAheadLog.Path)
     {
-        if (!disk.FileExists(WriteAheadLog.Path))
+        if (!disk.FileExists(path))
             return null;
-        var (first, second) = (ReadHeader(disk, 0), ReadHeader(disk, 1));
+        var (first, second) = (ReadHeader(disk, path, 0), ReadHeader(disk, path, 1));
         var isSecondNewer = first is null || second?.SyncedEnd > first?.SyncedEnd || second?.Start > first?.Start;
         return (isSecondNewer ? second : first) is { } header
-            ? new WalFile(disk.Open(WriteAheadLog.Path, mode), header, nextCopy: isSecondNewer ? 0 : 1)
+            ? new WalFile(disk.Open(path, mode), header, nextCopy: isSecondNewer ? 0 : 1)
             : null;
-    }
-
-    /// <summary>Deletes the WAL's files; durable on return.</summary>
-    internal static void Delete(IDisk disk)
-    {
-        AtomicFile.Delete(disk, MarkerPath);
-        AtomicFile.Delete(disk, WriteAheadLog.Path);
     }
 
     /// <summary>Appends a frame; durable on return. After a failure, the next frame overwrites this one.</summary>
     internal void Append(WalFrame frame)
     {
         var bytes = frame.Seal(End, Header.Salt);
+
+        // A full ring from release 0.2.0 has no room for the end marker.
+        if (!Header.HasEndMarker)
+            bytes = bytes[..frame.Length];
         var count = Locate(End, bytes.Length).Count;
         Write(bytes[..count], End);
         if (count < bytes.Length)
             Write(bytes[count..], End + count);
         _file.SyncData();
-        End += bytes.Length;
+        End += frame.Length;
     }
 
     /// <summary>Durably records the current end, and frees the frames before <paramref name="start"/>.</summary>
@@ -148,9 +164,9 @@ internal sealed class WalFile : IDisposable
         _file.WriteDirect(_pieces, position);
     }
 
-    private static WalHeader? ReadHeader(IDisk disk, int copy)
+    private static WalHeader? ReadHeader(IDisk disk, string path, int copy)
     {
-        using var file = disk.Open(WriteAheadLog.Path, DiskOpenMode.Read);
+        using var file = disk.Open(path, DiskOpenMode.Read);
         Span<byte> bytes = stackalloc byte[WalHeader.Length];
         return WalHeader.TryRead(bytes[..BlockwiseRead.ReadOrThrow(file, bytes, copy * IDiskFile.BlockBytes)]);
     }

@@ -14,9 +14,12 @@ internal sealed class WalFrame
     internal const int RecordHeaderBytes = 18;
     internal const int BytesMax = 1 << 20;
 
-    private byte[] _bytes = new byte[HeaderBytes];
+    private byte[] _bytes = new byte[HeaderBytes + EndMarker.Length];
 
     internal static ReadOnlySpan<byte> Magic => "RLWF"u8;
+
+    /// <summary>Follows the last frame, to show that no later frame exists. The next frame overwrites it.</summary>
+    internal static ReadOnlySpan<byte> EndMarker => "/END"u8;
 
     internal int Length { get; private set; } = HeaderBytes;
 
@@ -60,10 +63,14 @@ internal sealed class WalFrame
         }
     }
 
+    /// <summary>Adds a copy of a record from another frame.</summary>
+    internal void AddCopy(string path, WalRecord record, ReadOnlySpan<byte> bytes) =>
+        bytes.CopyTo(AddRecord(new WalSegment(path, record.ChainSeed, sync: null), record.Position, bytes.Length));
+
     /// <summary>Adds a record that cancels all earlier records of the segment.</summary>
     internal void AddRevocation(WalSegment segment) => AddRecord(segment, position: 0, length: 0);
 
-    /// <summary>Completes the header and returns the frame, which is valid until the next change.</summary>
+    /// <summary>Completes the header. Returns the frame and the end marker, valid until the next change.</summary>
     internal ReadOnlyMemory<byte> Seal(long lsn, uint salt)
     {
         var frame = _bytes.AsSpan(0, Length);
@@ -71,7 +78,8 @@ internal sealed class WalFrame
         BinaryPrimitives.WriteInt64LittleEndian(frame[8..], lsn);
         BinaryPrimitives.WriteInt32LittleEndian(frame[16..], Length);
         BinaryPrimitives.WriteUInt32LittleEndian(frame[4..], Crc32C.Append(salt, frame[8..]));
-        return _bytes.AsMemory(0, Length);
+        EndMarker.CopyTo(_bytes.AsSpan(Length));
+        return _bytes.AsMemory(0, Length + EndMarker.Length);
     }
 
     internal void Clear() => Length = HeaderBytes;
@@ -80,7 +88,7 @@ internal sealed class WalFrame
     {
         var start = Length;
         Length += segment.RecordOverhead + length;
-        if (Length > _bytes.Length)
+        if (Length + EndMarker.Length > _bytes.Length)
             Array.Resize(ref _bytes, Math.Min(2 * Length, BytesMax));
         var record = _bytes.AsSpan(start..Length);
         BinaryPrimitives.WriteInt64LittleEndian(record, position);

@@ -13,10 +13,17 @@ namespace RaftLog.Storage.Log.Wal;
 /// <param name="SyncedEnd">All frames before this LSN were durable when the header was written.</param>
 internal readonly record struct WalHeader(long Capacity, uint Salt, long Start, long SyncedEnd)
 {
-    internal const int Length = 40;
+    internal const int Length = 44;
+    private const int CheckedLength = 40;
     private const int Version = 1;
 
     private static ReadOnlySpan<byte> Magic => "RLWRAHED"u8;
+
+    /// <summary>
+    /// True if the last frame is followed by <see cref="WalFrame.EndMarker"/>; false for a file from release 0.2.0. The
+    /// flag is outside the CRC, where that release ignores it.
+    /// </summary>
+    internal bool HasEndMarker { get; init; }
 
     /// <summary>Returns null if the bytes are corrupt.</summary>
     /// <exception cref="DiskException">A later release wrote the header.</exception>
@@ -25,7 +32,7 @@ internal readonly record struct WalHeader(long Capacity, uint Salt, long Start, 
         if (
             bytes.Length < Length
             || !bytes.StartsWith(Magic)
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]) != Crc32C.Compute(bytes[12..Length])
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]) != Crc32C.Compute(bytes[12..CheckedLength])
         )
             return null;
         if (BinaryPrimitives.ReadInt32LittleEndian(bytes[12..]) != Version)
@@ -35,7 +42,10 @@ internal readonly record struct WalHeader(long Capacity, uint Salt, long Start, 
             BinaryPrimitives.ReadUInt32LittleEndian(bytes[20..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[32..])
-        );
+        )
+        {
+            HasEndMarker = bytes[CheckedLength..].StartsWith(WalFrame.EndMarker),
+        };
     }
 
     internal byte[] Encode()
@@ -47,7 +57,9 @@ internal readonly record struct WalHeader(long Capacity, uint Salt, long Start, 
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(20), Salt);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), Start);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(32), SyncedEnd);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Crc32C.Compute(bytes.AsSpan(12)));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Crc32C.Compute(bytes.AsSpan(12..CheckedLength)));
+        if (HasEndMarker)
+            WalFrame.EndMarker.CopyTo(bytes.AsSpan(CheckedLength));
         return bytes;
     }
 }

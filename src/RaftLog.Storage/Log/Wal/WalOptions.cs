@@ -17,8 +17,20 @@ public sealed record WalOptions
     /// </summary>
     public int AppendsBeforeCreation { get; init; }
 
-    /// <summary>Receives I/O errors, after which logs may fall back to their own fsyncs. Must not block.</summary>
+    /// <summary>Receives write errors, after which the logs fsync their own files. Must not block.</summary>
     public Action<DiskException>? OnFailure { get; init; }
+
+    /// <summary>Receives the errors of a replay or checkpoint, which is retried later. Must not block.</summary>
+    public Action<DiskException>? OnCheckpointFailure { get; init; }
+
+    /// <summary>Receives the path of a quarantined file whose records will not be replayed. Must not block.</summary>
+    public Action<string>? OnQuarantined { get; init; }
+
+    /// <summary>
+    /// Receives a replica's folder that lacks a segment, and the path of the file that keeps its records until the
+    /// folder is restored. Must not block.
+    /// </summary>
+    public Action<string, string>? OnRecordsOrphaned { get; init; }
 
     /// <summary>Generates the salt of a new file.</summary>
     public Func<uint> NewSalt { get; init; } =

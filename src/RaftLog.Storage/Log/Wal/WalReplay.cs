@@ -6,27 +6,52 @@ namespace RaftLog.Storage.Log.Wal;
 /// <summary>Copies the WAL's records into their segment files.</summary>
 internal sealed class WalReplay(IDisk disk, WalFile wal, WalScan scan)
 {
-    /// <summary>Writes a segment's records and fsyncs the file.</summary>
+    /// <summary>True if no record may replace different bytes in a segment.</summary>
+    internal bool FillsZerosOnly { get; init; }
+
+    /// <summary>Writes a segment's records and fsyncs the file. Returns false if any record was left out.</summary>
     /// <remarks>
     /// Bytes that the file already shows are written too. After a failed fsync they may exist only in clean pages.
     /// </remarks>
-    internal void Replay(string path)
+    internal bool Replay(string path)
     {
-        if (!scan.Records.ContainsKey(path))
-            return;
+        if (!scan.Records.TryGetValue(path, out var records))
+            return true;
         using var file = disk.Open(path, DiskOpenMode.ReadWrite);
-        foreach (var record in RecordsOf(path, file))
+        var chainSeed = SegmentHeader.TryRead(file)?.ChainSeed;
+        var written = 0;
+        foreach (var record in RecordsOf(path, chainSeed))
         {
-            // A corrupt frame may have held the revocation of an earlier record, which must not replace newer entries.
+            // Without its header, the file may be another segment. A corrupt frame may have held the revocation of an
+            // earlier record. In both cases, the record must not replace other entries.
             var bytes = Read(record);
             if (
-                !(record.Lsn < scan.CorruptionEnd)
-                || ReadStored(file, record).Zip(bytes).All(static pair => pair.First == 0 || pair.First == pair.Second)
+                (FillsZerosOnly || chainSeed is null || record.Lsn < scan.CorruptionEnd)
+                && ReadStored(file, record).Zip(bytes).Any(static pair => pair.First != 0 && pair.First != pair.Second)
             )
-                file.Write(bytes, record.Position);
+                continue;
+            file.Write(bytes, record.Position);
+            written++;
         }
 
         FailedSync.Sync(disk, path, file);
+        return written == records.Count;
+    }
+
+    /// <summary>Copies each record of a log into a frame.</summary>
+    internal List<WalFrame> ReadFrames(string folder)
+    {
+        List<WalFrame> frames = [];
+        foreach (var (path, records) in scan.Records.Where(each => DiskPath.DirectoryOf(each.Key) == folder))
+        {
+            foreach (var record in records)
+            {
+                frames.Add(new WalFrame());
+                frames[^1].AddCopy(path, record, Read(record));
+            }
+        }
+
+        return frames;
     }
 
     /// <summary>True if replay would change the segment file.</summary>
@@ -35,7 +60,8 @@ internal sealed class WalReplay(IDisk disk, WalFile wal, WalScan scan)
         if (!disk.FileExists(path))
             return false;
         using var file = disk.Open(path, DiskOpenMode.Read);
-        return RecordsOf(path, file).Any(record => !ReadStored(file, record).SequenceEqual(Read(record)));
+        return RecordsOf(path, SegmentHeader.TryRead(file)?.ChainSeed)
+            .Any(record => !ReadStored(file, record).SequenceEqual(Read(record)));
     }
 
     private static byte[] ReadStored(IDiskFile file, WalRecord record)
@@ -45,11 +71,8 @@ internal sealed class WalReplay(IDisk disk, WalFile wal, WalScan scan)
     }
 
     /// <summary>Leaves out the records of another segment of this name, which an operator has replaced.</summary>
-    private IEnumerable<WalRecord> RecordsOf(string path, IDiskFile file)
-    {
-        var chainSeed = SegmentHeader.TryRead(file)?.ChainSeed;
-        return scan.Records[path].Where(record => chainSeed is null || record.ChainSeed == chainSeed);
-    }
+    private IEnumerable<WalRecord> RecordsOf(string path, uint? chainSeed) =>
+        scan.Records[path].Where(record => chainSeed is null || record.ChainSeed == chainSeed);
 
     private byte[] Read(WalRecord record)
     {

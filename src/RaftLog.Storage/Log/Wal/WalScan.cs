@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Log.Wal;
 
-/// <summary>Reads the WAL's frames, and distinguishes a torn last frame from corruption.</summary>
+/// <summary>Reads the WAL's frames, and detects corruption.</summary>
 /// <remarks>
 /// A frame is written only after its predecessor is durable. An invalid frame is therefore corrupt if a valid frame
 /// follows it, or if the header shows that it was durable. A read error throws, because the frame may be intact.
@@ -42,6 +42,19 @@ internal sealed class WalScan
 
     /// <summary>The LSN at which the last corrupt range ends; null if there is none.</summary>
     internal long? CorruptionEnd { get; private set; }
+
+    /// <summary>
+    /// True if no frame was written after the last valid frame. Otherwise a frame is either torn, or was acknowledged
+    /// and is corrupt now. Recovery cannot tell these cases apart.
+    /// </summary>
+    internal bool HasValidEnd()
+    {
+        var bytes = _frame.AsSpan(0, WalFrame.HeaderBytes);
+        return _file.TryRead(bytes, End)
+            && (
+                _file.Header.HasEndMarker ? bytes.StartsWith(WalFrame.EndMarker) : WalFrame.ReadLength(bytes, End) == 0
+            );
+    }
 
     private void AddRecords(ReadOnlySpan<byte> frame)
     {

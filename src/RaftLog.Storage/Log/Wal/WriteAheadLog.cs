@@ -29,6 +29,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private readonly IFlushScheduler _scheduler;
     private readonly WalOptions _options;
     private readonly PacedFlush _pacedFlush;
+    private readonly OrphanedRecords _orphans;
 
     // The segments that may have records. There is one for each folder, except after a revocation was lost to
     // corruption.
@@ -44,17 +45,19 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     // The space that is kept free so that every segment can be revoked.
     private long _revocationBytes;
     private volatile bool _mustReplaceFile;
+    private bool _mustQuarantineFile;
     private volatile bool _isCheckpointStalled;
     private volatile bool _isClosed;
     private int _missedAppends;
     private int _idleRounds;
     private int _backoffRounds;
 
-    private WriteAheadLog(DataDirectory directory, IFlushScheduler scheduler, WalOptions options)
+    private WriteAheadLog(DataDirectory directory, StateJournal journal, IFlushScheduler scheduler, WalOptions options)
     {
         (_directory, _scheduler, _options) = (directory, scheduler, options);
         Committer = new GroupCommitter(this, scheduler);
         _pacedFlush = new PacedFlush(this);
+        _orphans = new OrphanedRecords(directory, journal, options);
     }
 
     /// <summary>Allows new appends. Set it only once a downgrade to a release without a WAL is ruled out.</summary>
@@ -62,6 +65,12 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     /// <summary>True if the WAL was corrupt or missing at startup, so acknowledged entries may be lost.</summary>
     public bool WasCorrupt { get; private set; }
+
+    /// <summary>
+    /// True if the WAL was intact at startup except for its end, which was either a torn write or corrupt. In the second
+    /// case, acknowledged entries may be lost.
+    /// </summary>
+    public bool HadInvalidEnd { get; private set; }
 
     /// <summary>The size of the frames that recovery would replay.</summary>
     public long UsedBytes => _file?.UsedBytes ?? 0;
@@ -73,7 +82,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>The bytes that frames may still use. Without the WAL's lock, this is an estimate.</summary>
     internal long FreeBytes =>
         IsEnabled && !_mustReplaceFile && !_isClosed && _file is { } file
-            ? file.Header.Capacity - file.UsedBytes - _revocationBytes
+            ? file.Header.Capacity - file.UsedBytes - _revocationBytes - WalFrame.EndMarker.Length
             : 0;
 
     private IDisk Disk => _directory.Disk;
@@ -105,11 +114,12 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     {
         ArgumentNullException.ThrowIfNull(directory);
         ArgumentNullException.ThrowIfNull(journal);
-        var wal = new WriteAheadLog(directory, scheduler, options);
+        var wal = new WriteAheadLog(directory, journal, scheduler, options);
         try
         {
             if (directory.Disk.FileExists(WalFile.TemporaryPath))
                 directory.Disk.DeleteFile(WalFile.TemporaryPath);
+            wal._orphans.Load();
             if (WalFile.IsExpected(directory.Disk))
                 wal.Recover(journal);
             return wal;
@@ -204,6 +214,15 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <exception cref="DiskException">An I/O error. The caller must leave the log's files unchanged.</exception>
     internal void Revoke(string directory)
     {
+        RevokeFrames(directory);
+        _orphans.Restore(directory);
+    }
+
+    /// <inheritdoc cref="OrphanedRecords.Supersede"/>
+    internal void SupersedeOrphanedRecords(string directory) => _orphans.Supersede(directory);
+
+    private void RevokeFrames(string directory)
+    {
         lock (_gate)
         {
             if (_file is not { } file || !_segments.TryGetValue(directory, out var segments))
@@ -253,22 +272,27 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         }
 
         var isIntact = _recovered is { CorruptionEnd: null };
+        var hasValidEnd = isIntact && _recovered!.HasValidEnd();
         _mustReplaceFile =
-            !isIntact
+            !hasValidEnd
             || _file?.Header.Capacity != _options.Bytes
+            || !_file.Header.HasEndMarker
             || _file.IsTruncated
             || !Disk.FileExists(WalFile.MarkerPath);
         WasCorrupt = !isIntact && !_directory.WasStoppedCleanly;
-        if (WasCorrupt)
+        HadInvalidEnd = isIntact && !hasValidEnd && !_directory.WasStoppedCleanly;
+        if (WasCorrupt || HadInvalidEnd)
         {
-            // The lost frames may have belonged to any partition. The checkpoint below destroys the evidence.
+            // Any replica may have had records in the lost frames, whose paths cannot be trusted. The flags must be
+            // durable before the checkpoint below removes the evidence.
+            _mustQuarantineFile = true;
             foreach (var (group, _) in journal.ListReplicas().Where(static each => Covers(each.Key)))
                 journal.AddFlags(group, ReplicaFlags.Suspect);
             journal.MakeDurable();
         }
 
         if (_file is null)
-            DeleteFile();
+            RemoveFile();
 
         // If the first checkpoint cannot write the header, the second one deletes the file.
         if (TryCheckpoint() || (_recovered is null && TryCheckpoint()))
@@ -297,7 +321,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         catch (DiskException exception)
         {
             (_isCheckpointStalled, _backoffRounds) = (true, BackoffRounds);
-            _options.OnFailure?.Invoke(exception);
+            _options.OnCheckpointFailure?.Invoke(exception);
         }
 
         return !_isCheckpointStalled;
@@ -339,7 +363,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
                 Replay(source, checkpoint.WithoutWriter, toleratesCorruption: false);
             _recovered = null;
             if (checkpoint.DeletesFile)
-                DeleteFile();
+                RemoveFile();
             else if (_file is { } file && checkpoint.End > file.Header.Start)
                 Free(file, checkpoint.End);
             _isCheckpointStalled = false;
@@ -357,14 +381,18 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         {
             try
             {
+                var isReplayed = false;
                 if (Disk.FileExists(segment.Path))
                 {
                     var replay = new WalReplay(Disk, file, scan ??= new WalScan(file, file.End));
-                    _directory.Reserve.RunWithReserve(() => replay.Replay(segment.Path));
+                    _directory.Reserve.RunWithReserve(() => isReplayed = replay.Replay(segment.Path));
                     if (scan.CorruptionEnd is not null && scan != _recovered && !toleratesCorruption)
                         throw new DiskException(DiskFailure.Io, Path, "a frame is corrupt");
                 }
 
+                // While the broker runs, a segment is missing only if the broker has removed its log.
+                if (!isReplayed && _recovered is { } recovered)
+                    _orphans.Save(segment.Directory, new WalReplay(Disk, file, recovered));
                 segment.IsSynced = true;
             }
             catch (DiskException exception)
@@ -396,13 +424,23 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         }
     }
 
-    private void DeleteFile()
+    private void RemoveFile()
     {
-        WalFile.Delete(Disk);
+        AtomicFile.Delete(Disk, WalFile.MarkerPath);
+        if (_mustQuarantineFile && Disk.FileExists(Path))
+        {
+            _directory.Reserve.RunWithReserve(() =>
+            {
+                var quarantined = WalQuarantine.Add(Disk, Path);
+                _options.OnQuarantined?.Invoke(quarantined);
+            });
+        }
+
+        AtomicFile.Delete(Disk, Path);
         _file?.Dispose();
         foreach (var directory in _segments.Keys)
             Untrack(directory);
-        (_file, _mustReplaceFile) = (null, false);
+        (_file, _mustReplaceFile, _mustQuarantineFile) = (null, false, false);
     }
 
     private void CreateFile()

@@ -51,6 +51,8 @@ internal sealed class WalNode
     internal bool IsSuspect =>
         _journal.ListReplicas().Any(static each => each.Value.Flags.HasFlag(ReplicaFlags.Suspect));
 
+    internal IReadOnlyList<string> Quarantined => Disk.ListFiles(DataDirectory.QuarantineDirectory);
+
     internal static string Folder(int partition) => $"t-{partition}.{LogHarness.Group.TopicId.ToKafkaString()}";
 
     internal static string FirstSegment(int partition) =>
@@ -79,6 +81,15 @@ internal sealed class WalNode
         var log = Open(partition);
         Append([log]);
         return log;
+    }
+
+    /// <summary>Deletes a log's folder and its record in the state journal, as the deletion of a topic does.</summary>
+    internal void Delete(LogHarness log)
+    {
+        log.Log.Discard();
+        _directory.MoveToTrash(Folder(log.Log.Group.Partition));
+        _journal.Delete(log.Log.Group);
+        _journal.MakeDurable();
     }
 
     /// <summary>Appends one entry to each log, and flushes.</summary>
@@ -114,7 +125,7 @@ internal sealed class WalNode
     internal void AssertDurable(params LogHarness[] logs)
     {
         var restarted = new WalNode(DiskAfterPowerCut());
-        Assert.False(restarted.Wal.WasCorrupt);
+        Assert.False(restarted.Wal.WasCorrupt || restarted.Wal.HadInvalidEnd);
         foreach (var log in logs)
         {
             Assert.Equal(log.Log.LastIndex, log.Log.AckableIndex);
