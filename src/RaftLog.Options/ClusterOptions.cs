@@ -20,7 +20,8 @@ public sealed class ClusterOptions
     /// </summary>
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>Whether leaders batch small appends for the one of two followers that a commit does not need.</summary>
+    /// <summary>Has no effect: a leader sends each append to all followers at once.</summary>
+    [Obsolete("Has no effect; remove the assignment")]
     public bool ReplicationLinger { get; set; } = true;
 
     /// <summary>

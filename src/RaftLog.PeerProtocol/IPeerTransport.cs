@@ -17,15 +17,6 @@ public interface IPeerTransport
     void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries);
 
     /// <summary>
-    /// Like <see cref="Send"/>, for an AppendEntries that may wait for the next entries to the same broker, or for
-    /// <see cref="FlushLingering"/>. The appends to one broker stay in order.
-    /// </summary>
-    void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) => Send(group, append, entries);
-
-    /// <summary>Sends the appends that <see cref="SendLingering"/> has queued.</summary>
-    void FlushLingering() { }
-
-    /// <summary>
     /// Sends a broker heartbeat. It omits this broker's incarnation id, which the recipient knows from the connection's
     /// handshake.
     /// </summary>

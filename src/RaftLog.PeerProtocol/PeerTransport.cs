@@ -144,21 +144,13 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
 
     /// <inheritdoc/>
-    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
-        Send(group, message, entries, lingers: false);
-
-    /// <inheritdoc/>
-    public void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) =>
-        Send(group, append, entries, lingers: true);
-
-    /// <inheritdoc/>
-    /// <remarks>
-    /// Skips a peer that has just been sent entries, because its next turn is a few milliseconds away.
-    /// </remarks>
-    public void FlushLingering()
+    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
     {
-        foreach (var link in Links.Values)
-            link.Urgent.Current?.Sender.FlushLingering(pauseMin: TimeSpan.FromMilliseconds(10));
+        Invariant.Check(message.From == _context.Options.SelfId);
+        if (Links.TryGetValue(message.To.Value, out var link))
+            link.Send(group, message, entries);
+        else
+            Interlocked.Increment(ref _unknownPeerCounters.Dropped);
     }
 
     /// <inheritdoc/>
@@ -167,15 +159,6 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 
     /// <inheritdoc/>
     public void ExtendReadTimeout(TimeSpan timeout) => _context.ReadTimeout = timeout;
-
-    private void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries, bool lingers)
-    {
-        Invariant.Check(message.From == _context.Options.SelfId);
-        if (Links.TryGetValue(message.To.Value, out var link))
-            link.Send(group, message, entries, lingers);
-        else
-            Interlocked.Increment(ref _unknownPeerCounters.Dropped);
-    }
 
     /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat)

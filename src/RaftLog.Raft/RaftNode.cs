@@ -163,6 +163,7 @@ public sealed class RaftNode
     /// True for a leader of three full replicas that can commit with either follower: both have acknowledged every
     /// committed entry, and neither <see cref="WantsCommits"/>.
     /// </summary>
+    [Obsolete("Compare the AckableIndex of each follower with CommitIndex")]
     public bool HasSpareFollower => IsLeader && _leader.Peers.HasSpareFollower();
 
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>

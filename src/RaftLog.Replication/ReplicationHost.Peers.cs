@@ -117,7 +117,6 @@ public sealed partial class ReplicationHost
             return;
         try
         {
-            _environment.Transport.FlushLingering();
             if (Disk.Tick(_liveness.Alive))
                 OnDiskStateChanged();
             _liveness.Tick(_services.Awake.Count + _services.FirstElections.WaitingCount, Disk.Report);

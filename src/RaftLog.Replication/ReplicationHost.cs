@@ -79,7 +79,6 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             CatchUpBytesPerTick = environment.Options.PerTick(environment.Options.CatchUpBytesPerSecond),
             Journal = environment.Journal,
             Transport = environment.Transport,
-            Linger = LingerPolicy.Of(environment.Options, environment.Time),
             Io = environment.Io,
             Random = environment.Random,
             Time = environment.Time,

@@ -14,9 +14,6 @@ public sealed record ReplicationOptions
     /// </summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>Batches small appends for the follower that a commit does not need (ADR 0037).</summary>
-    public bool LingersAppends { get; init; } = true;
-
     /// <summary>Interval of heartbeats.</summary>
     public TimeSpan Heartbeat { get; init; } = TimeSpan.FromMilliseconds(100);
 

@@ -121,8 +121,6 @@ public sealed class StateMachineReplica
 
         bool IReplicaListener.MayQuiesce => true;
 
-        bool IReplicaListener.NeedsOnlyMajority => false;
-
         bool IReplicaListener.NeedsTicks => false;
 
         void IReplicaListener.Ticked()

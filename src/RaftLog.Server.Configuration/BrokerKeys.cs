@@ -227,9 +227,11 @@ internal static class BrokerKeys
             new ValueKey<ClusterOptions, bool>(
                 "replicationLinger",
                 new TrueOrFalse(),
+#pragma warning disable CS0618 // A released key stays accepted.
                 o => o.ReplicationLinger,
                 (o, v) => o.ReplicationLinger = v,
-                "With three replicas and frequent small appends, one follower gets each append at once, and the other in a batch, usually within 10 ms and at most 60 ms later. This saves CPU time and fsyncs. It pauses by itself while a replica is slow."
+#pragma warning restore CS0618
+                "Obsolete, and has no effect: a leader sends each append to all followers at once."
             ),
             new ValueKey<ClusterOptions, TimeSpan>(
                 "preferredLeaderDelay",

@@ -24,7 +24,6 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     /// </summary>
     internal const int FrameBytesTarget = 256 * 1024;
 
-    private const int LingeringBytesMax = 32 << 10;
     private const int ControlMessagesPerPing = 2048;
     private const int InlineRoundsMax = 4;
     private const int BeatBytes = 24;
@@ -48,15 +47,11 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private NodeHeartbeat? _heartbeat;
     private long _queuedBytes;
     private long _lastWriteAt;
-    private long _lastDataAt;
     private long _controlMessages;
     private bool _isWriting;
     private bool _isClosed;
     private bool _wasHalfFull;
     private bool _roundHasBeats;
-
-    // True while all queued data may wait. Control messages are written without it.
-    private bool _isLingering;
 
     internal FrameSender(
         SenderLimits limits,
@@ -97,7 +92,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private long DataBytes => _queuedBytes + (_openData?.Length ?? 0);
 
     /// <summary>True when there is data that may be written now.</summary>
-    private bool HasData => !_isClosed && DataBytes > 0 && !_isLingering && _window.IsOpen;
+    private bool HasData => !_isClosed && DataBytes > 0 && _window.IsOpen;
 
     private long ControlBytes => (_control?.Length ?? 0) + ((long)_beats.Count * BeatBytes);
 
@@ -134,9 +129,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     /// <summary>
     /// Queues an AppendEntries and takes ownership of the entries' payload references. Returns false if it was dropped.
-    /// With <paramref name="lingers"/>, it waits for other data or <see cref="FlushLingering"/>.
     /// </summary>
-    internal bool TryAppend(RaftGroupId group, in RaftMessage message, List<LogEntry> entries, bool lingers = false)
+    internal bool TryAppend(RaftGroupId group, in RaftMessage message, List<LogEntry> entries)
     {
         bool isFirst;
         lock (_gate)
@@ -151,35 +145,17 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
                 return Reject();
             }
 
-            lingers &= _isLingering || DataBytes == 0;
             var data = Data(FrameType.Appends);
             RaftMessageCodec.Write(data, group, message);
             EntryCodec.Write(data, message, entries);
             data.Count++;
             Queued(data);
-            _isLingering = lingers && DataBytes < LingeringBytesMax;
-            isFirst = HasData && BeginWriting();
+            isFirst = _window.IsOpen && BeginWriting();
         }
 
         if (isFirst)
             Write(mayWriteInline: true);
         return true;
-    }
-
-    /// <summary>Sends the lingering appends, unless other data was sent within <paramref name="pauseMin"/>.</summary>
-    internal void FlushLingering(TimeSpan pauseMin = default)
-    {
-        bool isFirst;
-        lock (_gate)
-        {
-            if (Stopwatch.GetElapsedTime(_lastDataAt) < pauseMin)
-                return;
-            _isLingering = false;
-            isFirst = HasData && BeginWriting();
-        }
-
-        if (isFirst)
-            Write(mayWriteInline: true);
     }
 
     /// <summary>
@@ -400,7 +376,6 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     private void Queued(FrameBuffer data)
     {
-        _isLingering = false;
         _wasHalfFull |= DataBytes > _limits.DataBytesMax / 2;
         if (data.Length < FrameBytesTarget)
             return;
@@ -515,7 +490,6 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     private void TakeData()
     {
-        _lastDataAt = Stopwatch.GetTimestamp();
         var bytes = 0;
         for (; bytes < FrameBytesTarget && _data.TryDequeue(out var next); bytes += next.Length)
         {

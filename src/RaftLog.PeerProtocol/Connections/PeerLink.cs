@@ -60,12 +60,12 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         await Bulk.DisposeAsync();
     }
 
-    internal void Send(RaftGroupId group, in RaftMessage message, IEntrySource source, bool lingers)
+    internal void Send(RaftGroupId group, in RaftMessage message, IEntrySource source)
     {
         switch (message.Kind)
         {
             case RaftMessageKind.AppendEntries:
-                SendAppend(group, message, source, lingers);
+                SendAppend(group, message, source);
                 break;
             case RaftMessageKind.InstallSnapshot or RaftMessageKind.RepairResponse:
                 if (Bulk.RaftConnection is not { } bulk)
@@ -230,7 +230,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
     }
 
-    private void SendAppend(RaftGroupId group, in RaftMessage message, IEntrySource source, bool lingers)
+    private void SendAppend(RaftGroupId group, in RaftMessage message, IEntrySource source)
     {
         if (Urgent.RaftConnection is not { } connection)
         {
@@ -239,7 +239,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
 
         var rest = message;
-        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source, lingers))
+        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source))
             return;
         if (Bulk.RaftConnection is null)
             CountDropped(1);
@@ -254,8 +254,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         OutboundConnection connection,
         RaftGroupId group,
         ref RaftMessage rest,
-        IEntrySource source,
-        bool lingers
+        IEntrySource source
     )
     {
         var entries = Interlocked.Exchange(ref _spareEntries, null) ?? [];
@@ -281,7 +280,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                 }
 
                 var (last, lastTerm) = (entries[^1].LastIndex, entries[^1].Term);
-                if (!connection.Sender.TryAppend(group, rest with { LastIndex = last }, entries, lingers))
+                if (!connection.Sender.TryAppend(group, rest with { LastIndex = last }, entries))
                 {
                     OnDropped();
                     return true;

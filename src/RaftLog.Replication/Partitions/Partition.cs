@@ -430,8 +430,6 @@ public sealed class Partition : IReplicaListener
 
     bool IReplicaListener.MayQuiesce => _produces.IsEmpty && !_reassignment.IsInProgress;
 
-    bool IReplicaListener.NeedsOnlyMajority => Settings.MinInSyncReplicas <= 2;
-
     bool IReplicaListener.NeedsTicks => _reassignment.NeedsTicks || _produces.NeedsTicks;
 
     void IReplicaListener.Committed(LogIndex index)

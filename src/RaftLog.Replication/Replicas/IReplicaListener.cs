@@ -20,9 +20,6 @@ internal interface IReplicaListener
     /// <summary>True while the listener needs ticks, which a single-replica leader does not otherwise get.</summary>
     bool NeedsTicks { get; }
 
-    /// <summary>True if no request waits for more than two of three replicas.</summary>
-    bool NeedsOnlyMajority { get; }
-
     /// <summary>A tick has been processed.</summary>
     void Ticked();
 

@@ -29,7 +29,6 @@ internal sealed partial class RaftReplica : ILogObserver
     private readonly SnapshotShipping _shipping;
     private readonly SnapshotInstallation _installation;
     private readonly ElectionReporter _elections;
-    private readonly AppendLinger _linger;
     private readonly PostponedTicks _postponedTicks;
     private readonly TickOperation _tick = new();
     private readonly BorrowedPayloads _borrowed = new();
@@ -59,7 +58,6 @@ internal sealed partial class RaftReplica : ILogObserver
         _shipping = new SnapshotShipping(this, services, _entries, recovered.Initial);
         _installation = new SnapshotInstallation(this, services, recovered.Incoming, _log);
         _elections = new ElectionReporter(this, services);
-        _linger = new AppendLinger(Node, listener, services.Linger);
         _postponedTicks = new PostponedTicks(this);
         Members = new RaftMembers(this, services.Liveness);
         Handover = new LeadershipHandover(this, services);
@@ -296,26 +294,15 @@ internal sealed partial class RaftReplica : ILogObserver
         else if (WitnessId.IsWitness(message.ToReplica))
             _services.Transport.Send(Id, message, _terms);
         else if (readsLog && _log.CleanedByAll is { Value: > 0 } end)
-            SendFromLog(message with { CleanedEnd = end });
-        else if (readsLog)
-            SendFromLog(message);
+            _services.Transport.Send(Id, message with { CleanedEnd = end }, _entries);
         else
             _services.Transport.Send(Id, message, _entries);
-    }
-
-    private void SendFromLog(in RaftMessage append)
-    {
-        if (_linger.Lingers(append))
-            _services.Transport.SendLingering(Id, append, _entries);
-        else
-            _services.Transport.Send(Id, append, _entries);
     }
 
     /// <summary>Advances the commit index to <paramref name="index"/> and completes the waiting requests.</summary>
     internal void Commit(LogIndex index)
     {
         _log.Commit(index);
-        _linger.Committed(index);
         Campaigns.EndFirstElection();
         _listener.Committed(index);
         Commands.Complete();
@@ -467,7 +454,6 @@ internal sealed partial class RaftReplica : ILogObserver
                 Truncate(from, ready.Entries);
             _log.Append(ready.Entries);
             _nodeGeneration = ready.LogGeneration;
-            _linger.Choose(ready.Messages);
             SendOrHold(ready.Messages);
             if (!ready.SnapshotChunks.IsEmpty)
                 _installation.Write(ready.SnapshotChunks);

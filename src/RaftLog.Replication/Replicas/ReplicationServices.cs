@@ -24,9 +24,6 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     internal required IPeerTransport Transport { get; init; }
 
-    /// <summary>Null if <see cref="ReplicationOptions.LingersAppends"/> is off.</summary>
-    internal LingerPolicy? Linger { get; init; }
-
     /// <summary>See <see cref="ReplicationOptions.DrainRoundsMax"/>.</summary>
     internal int DrainRoundsMax { get; } = options.DrainRoundsMax;
 

@@ -118,13 +118,6 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         _transport?.Send(group, message, entries);
 
     /// <inheritdoc/>
-    public void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries) =>
-        _transport?.SendLingering(group, append, entries);
-
-    /// <inheritdoc/>
-    public void FlushLingering() => _transport?.FlushLingering();
-
-    /// <inheritdoc/>
     public bool IsBacklogged(NodeId peer) => _transport?.IsBacklogged(peer) == true;
 
     /// <inheritdoc/>

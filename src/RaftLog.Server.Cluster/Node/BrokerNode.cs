@@ -95,7 +95,6 @@ internal sealed class BrokerNode
                     {
                         ElectionTimeout = options.Cluster.ElectionTimeout,
                         Heartbeat = options.Cluster.Heartbeat,
-                        LingersAppends = options.Cluster.ReplicationLinger,
                         PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
                         SlowDiskThreshold = options.Node.IsInMemory ? TimeSpan.Zero : options.Storage.SlowDiskThreshold,
                         FreeDiskBytesMin = options.Storage.MinFreeDisk,

@@ -39,23 +39,6 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     [Fact]
-    public async Task Lingering_appends_skip_control_writes_and_leave_in_order_with_the_next_append()
-    {
-        var sender = New();
-        _output.Let(2);
-        Append(sender, 0, 100, lingers: true);
-        Append(sender, 1, 100, lingers: true);
-        sender.TrySend(Frames.Group, Vote);
-        await UntilAsync(() => _output.Count == 1);
-        Assert.Equal(0, AppendsWritten());
-
-        Append(sender, 2, 100);
-        await UntilAsync(() => _output.Count == 2);
-
-        Assert.Equal([0, 1, 2], Decode(_output.Writes[1]).Messages.Select(static each => each.Message.PrevIndex.Value));
-    }
-
-    [Fact]
     public async Task A_flood_of_votes_includes_pings()
     {
         var sender = New();
@@ -73,39 +56,6 @@ public sealed class FrameSenderTests : IDisposable
             GatedOutput.TypesOf(_output.Writes[0])
         );
         Assert.True(sender.TryTakePong(LastPing()));
-    }
-
-    [Fact]
-    public async Task Lingering_ends_with_a_flush_or_a_full_batch()
-    {
-        var sender = New();
-        _output.Let(2);
-        Append(sender, 0, 100, lingers: true);
-        sender.FlushLingering();
-        await UntilAsync(() => _output.Count == 1);
-        for (var prev = 1; prev <= 4; prev++)
-        {
-            Append(sender, prev, 8 << 10, lingers: true);
-            sender.FlushLingering(pauseMin: TimeSpan.FromHours(1));
-        }
-
-        await UntilAsync(() => _output.Count == 2);
-
-        Assert.Equal([1, 4], Written().Select(static write => Decode(write).Messages.Count));
-    }
-
-    [Fact]
-    public async Task A_lingering_append_does_not_hold_back_earlier_appends()
-    {
-        var sender = New();
-        sender.TrySend(Frames.Group, Vote);
-        await UntilAsync(() => _output.Begun == 1);
-        Append(sender, 0, 100);
-        Append(sender, 1, 100, lingers: true);
-        _output.Let(2);
-        await UntilAsync(() => _output.Count == 2);
-
-        Assert.Equal(2, AppendsWritten());
     }
 
     [Fact]
@@ -326,8 +276,8 @@ public sealed class FrameSenderTests : IDisposable
             null
         );
 
-    private bool Append(FrameSender sender, long prev, int bytes, bool lingers = false) =>
-        sender.TryAppend(Frames.Group, AppendMessage(prev), [Entry(prev + 1, _payloads.Rent(bytes))], lingers);
+    private bool Append(FrameSender sender, long prev, int bytes) =>
+        sender.TryAppend(Frames.Group, AppendMessage(prev), [Entry(prev + 1, _payloads.Rent(bytes))]);
 
     private FrameSender New(SenderLimits? limits = null) =>
         new(

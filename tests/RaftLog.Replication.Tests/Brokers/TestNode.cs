@@ -58,9 +58,6 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     /// <summary>How far this machine's wall clock is ahead of the others'.</summary>
     internal TimeSpan ClockOffset { get; set; }
 
-    /// <summary>The appends that linger. While this is null, they are sent at once.</summary>
-    internal List<(RaftGroupId Group, RaftMessage Append, IEntrySource Entries)>? Lingering { get; set; }
-
     internal bool Has(int partition) => Host is { } host && host.TryGet(ReplicationTestCluster.Group(partition), out _);
 
     internal Partition Partition(int partition = 0) =>
@@ -233,33 +230,9 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
                 period
             );
 
-        public void SendLingering(RaftGroupId group, in RaftMessage append, IEntrySource entries)
-        {
-            if (node.Lingering is { } lingering)
-                lingering.Add((group, append, entries));
-            else
-                Send(group, append, entries);
-        }
-
         public void ExtendReadTimeout(TimeSpan timeout) => node.ReadTimeout = timeout;
 
-        public void FlushLingering() => FlushLingering(static _ => true);
-
         public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
-        {
-            if (message is { Kind: RaftMessageKind.AppendEntries, To: var to })
-                FlushLingering(follower => follower == to);
-            Transmit(group, message, entries);
-        }
-
-        private void FlushLingering(Func<NodeId, bool> includes)
-        {
-            foreach (var (group, append, entries) in node.Lingering?.FindAll(each => includes(each.Append.To)) ?? [])
-                Transmit(group, append, entries);
-            node.Lingering?.RemoveAll(each => includes(each.Append.To));
-        }
-
-        private void Transmit(RaftGroupId group, in RaftMessage message, IEntrySource entries)
         {
             if (!IsAlive)
                 return;

@@ -137,7 +137,7 @@ public sealed class TickTests
 
     private static ReplicationTestCluster OpenBusyPartition()
     {
-        var cluster = new ReplicationTestCluster(options: NeverQuiescing with { LingersAppends = false });
+        var cluster = new ReplicationTestCluster(options: NeverQuiescing);
         cluster.Open();
         cluster.Run(1000);
         cluster.Produce();
