@@ -8,8 +8,7 @@ namespace RaftLog.Net.Polling;
 
 /// <summary>
 /// Two socket threads that wait on one epoll instance (ADR 0039). A thread handles all ready sockets in one
-/// <see cref="SendBatch"/>. Afterwards it may block as a <see cref="SpareThread"/>, while the other thread serves the
-/// sockets. Thread-safe.
+/// <see cref="SendBatch"/>. Thread-safe.
 /// </summary>
 internal sealed partial class SocketPoller : IDisposable
 {
@@ -27,7 +26,6 @@ internal sealed partial class SocketPoller : IDisposable
     private readonly Epoll _epoll = new();
 #pragma warning restore CA2213
     private readonly ConcurrentDictionary<int, PolledSocket> _sockets = [];
-    private readonly SpareThread _spare = new();
     private readonly PollModeration _moderation;
     private readonly ILogger _logger;
     private int _lastKey;
@@ -84,7 +82,6 @@ internal sealed partial class SocketPoller : IDisposable
         {
             round = new Round { Count = _epoll.Wait(events) };
             while (!TryHandleBatch(events, ref round) || round.Next < round.Count) { }
-            _spare.EndOffer();
             if (_moderation.EndRound(round.Count, round.Sockets) is { Ticks: > 0 } pause)
                 _ = SleepMicroseconds((uint)pause.TotalMicroseconds);
         }
@@ -112,8 +109,6 @@ internal sealed partial class SocketPoller : IDisposable
                     return true;
             }
 
-            // Only the last batch may claim this thread, or the claimed work would wait for the remaining sockets.
-            _spare.BeginOffer();
             return true;
         }
 #pragma warning disable CA1031 // The thread's exception boundary: the other sockets must still be served.

@@ -5,7 +5,7 @@ namespace RaftLog.Storage.Disks;
 
 /// <summary>
 /// The process's aligned buffers for direct I/O on Linux. The pool grows to the number of concurrent writers, which the
-/// flusher threads and one socket thread bound. Thread-safe.
+/// flusher threads bound. Thread-safe.
 /// </summary>
 /// <remarks>
 /// The buffers are parts of transparent huge pages, and therefore physically contiguous. A virtual disk may process

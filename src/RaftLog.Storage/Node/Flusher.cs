@@ -1,12 +1,10 @@
-using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Node;
 
 /// <summary>
 /// Flushes dirty logs and the state journal on dedicated threads. Group commit needs no timer, because new writes
-/// accumulate during the previous fsync. <c>LogWriteScheduler</c> decides which appends come here. The
-/// WAL's rounds may run on a <see cref="SpareThread"/> instead.
+/// accumulate during the previous fsync. <c>LogWriteScheduler</c> decides which appends come here.
 /// </summary>
 /// <remarks>
 /// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads.
@@ -37,8 +35,6 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private readonly Stack<WorkerThread<IFlushable>> _idle = new();
     private readonly IFlushObserver? _observer;
     private readonly WriteStallPredictor _stallPredictor;
-    private readonly Action _flushOnSpareThread;
-    private IFlushable? _onSpareThread;
     private IFlushable? _runningBacklogged;
     private TimeSpan _backloggedStartedAt;
     private int _inBackground;
@@ -57,8 +53,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         _workers = new WorkerThread<IFlushable>[
             threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))
         ];
-        _stallPredictor = new WriteStallPredictor(pages, clock, _workers.Length + 1);
-        _flushOnSpareThread = FlushOnSpareThread;
+        _stallPredictor = new WriteStallPredictor(pages, clock, _workers.Length);
         for (var i = 0; i < _workers.Length; i++)
         {
             var number = i;
@@ -120,26 +115,6 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         idle.Wake(next);
     }
 
-    /// <inheritdoc/>
-    public void ScheduleOnSpareThread(IFlushable flushable)
-    {
-        lock (_gate)
-        {
-            if (
-                _onSpareThread is null
-                && !_stopping
-                && !_states.ContainsKey(flushable)
-                && SpareThread.TryClaim(_flushOnSpareThread)
-            )
-            {
-                _states.Add(_onSpareThread = flushable, FlushState.Running);
-                return;
-            }
-        }
-
-        Schedule(flushable);
-    }
-
     /// <summary>
     /// Drains the queues, including repeated flushes, and stops the threads. Writers must have stopped, or the drain
     /// lasts as long as they keep writing. Must not be called on a flusher thread.
@@ -169,31 +144,11 @@ public sealed class Flusher : IFlushScheduler, IDisposable
                     _runningBacklogged = null;
 
                 // A requeued flushable needs no wake-up, because this thread takes the next flushable immediately.
-                EndFlush(flushable, again);
+                _states.Remove(flushable, out var state);
+                if (again || state == FlushState.RunningAndDirty)
+                    Enqueue(flushable);
             }
         }
-    }
-
-    /// <summary>Runs one flush, and leaves a repetition to the flusher threads.</summary>
-    private void FlushOnSpareThread()
-    {
-        // _onSpareThread is not null: this thread set it when it was claimed.
-        var flushable = _onSpareThread!;
-        var again = FlushOne(flushable, thread: _workers.Length);
-        lock (_gate)
-        {
-            _onSpareThread = null;
-            EndFlush(flushable, again);
-            WakeIdle();
-            EndIdleWhenDrained();
-        }
-    }
-
-    private void EndFlush(IFlushable flushable, bool again)
-    {
-        _states.Remove(flushable, out var state);
-        if (again || state == FlushState.RunningAndDirty)
-            Enqueue(flushable);
     }
 
     private void WakeIdle()

@@ -11,12 +11,6 @@ public interface IFlushScheduler
     /// </summary>
     void Schedule(IFlushable flushable);
 
-    /// <summary>
-    /// Like <see cref="Schedule"/>, but a <see cref="Primitives.SpareThread"/> runs the flush itself once it has
-    /// handled its events. For short, urgent flushes.
-    /// </summary>
-    void ScheduleOnSpareThread(IFlushable flushable) => Schedule(flushable);
-
     /// <summary>The fair fsync scheduler; null if fair scheduling is off.</summary>
     FsyncScheduler? FsyncScheduler => null;
 

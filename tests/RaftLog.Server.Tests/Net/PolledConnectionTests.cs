@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Net;
 using RaftLog.Net.Polling;
-using RaftLog.Primitives;
 
 namespace RaftLog.Server.Tests.Net;
 
@@ -159,23 +158,6 @@ public sealed class PolledConnectionTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<IOException>(() => write);
     }
 
-    [Fact]
-    public async Task Sockets_are_served_while_a_spare_thread_blocks_and_the_other_thread_cannot_be_claimed()
-    {
-        await using var connection = await ConnectAsync();
-        var disk = new TaskCompletionSource();
-        foreach (var expected in (bool[])[true, false])
-        {
-            var claim = new ClaimingSend(() => disk.Task.Wait(Stop));
-            while (!connection.Socket.Readable.TryWait(() => SendBatch.TryDefer(claim))) { }
-            await _client.SendAsync("x"u8.ToArray(), Stop);
-            Assert.Equal(expected, await claim.Task.WaitAsync(Stop));
-            connection.Socket.TryReceive(new byte[1], out _, out _);
-        }
-
-        disk.SetResult();
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -203,12 +185,5 @@ public sealed class PolledConnectionTests : IAsyncDisposable
     {
         await _client.ConnectAsync(_listener.EndPoint, Stop);
         return Assert.IsType<PolledConnection>(await _listener.AcceptAsync(Stop));
-    }
-
-    private sealed class ClaimingSend(Action work)
-        : TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously),
-            IBatchedSend
-    {
-        public void Send() => SetResult(SpareThread.TryClaim(work));
     }
 }

@@ -34,25 +34,6 @@ public sealed class FlusherTests
     }
 
     [Fact]
-    public void A_spare_thread_flushes_at_the_end_of_its_offer_and_leaves_repetitions_to_the_flusher()
-    {
-        var (spare, flushable) = (new SpareThread(), new RepeatingFlushable(3));
-        using (var flusher = new Flusher(threads: 1))
-        {
-            using var gated = new Gated();
-            flusher.ScheduleOnSpareThread(gated);
-            Assert.True(gated.Entered.WaitOne(WaitTimeout));
-            spare.BeginOffer();
-            flusher.ScheduleOnSpareThread(flushable);
-            var before = flushable.Flushes;
-            spare.EndOffer();
-            Assert.Equal((0, 1), (before, flushable.Flushes));
-        }
-
-        Assert.Equal(3, flushable.Flushes);
-    }
-
-    [Fact]
     public void Writes_accumulate_during_a_flush()
     {
         using var flusher = new Flusher(threads: 1);

@@ -29,7 +29,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
             scheduler.Schedule(this);
     }
 
-    void IBatchedSend.Send() => scheduler.ScheduleOnSpareThread(this);
+    void IBatchedSend.Send() => scheduler.Schedule(this);
 
     public bool Flush()
     {
