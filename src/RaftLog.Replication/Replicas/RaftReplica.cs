@@ -1,7 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas.Repair;
-using RaftLog.Replication.Time;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -479,7 +478,7 @@ internal sealed partial class RaftReplica : ILogObserver
             _shipping.ReportUnavailable();
         }
 
-        Store.WriteAppended(mayWriteInline: !TickThread.IsCurrent);
+        Store.WriteAppended();
     }
 
     /// <summary>

@@ -9,9 +9,6 @@ namespace RaftLog.Replication.Time;
 /// </remarks>
 internal sealed class TickThread : IDisposable
 {
-    [ThreadStatic]
-    private static bool _isCurrent;
-
     private readonly Action _tick;
     private readonly TimeSpan _interval;
     private readonly object _gate = new();
@@ -36,9 +33,6 @@ internal sealed class TickThread : IDisposable
             ? new TickThread(tick, interval)
             : time.CreateTimer(static tick => ((Action)tick!)(), tick, interval, interval);
 
-    /// <summary>True on a tick thread. While that thread blocks, none of the broker's groups gets ticks.</summary>
-    internal static bool IsCurrent => _isCurrent;
-
     /// <summary>Stops further calls. Does not wait for a call in progress.</summary>
     public void Dispose()
     {
@@ -51,7 +45,6 @@ internal sealed class TickThread : IDisposable
 
     private void Run()
     {
-        _isCurrent = true;
         var last = TimeProvider.System.GetTimestamp();
         while (WaitUntilDue(last))
         {

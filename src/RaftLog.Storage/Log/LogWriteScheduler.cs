@@ -1,12 +1,11 @@
-using System.Diagnostics;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// Chooses the thread that writes a log's pending operations. Small appends are written by the pump in memory mode, and
-/// otherwise by the WAL's <see cref="GroupCommitter"/>. Everything else gets a flush of its own.
+/// Chooses how a log's pending operations are written. Small appends that need an fsync go to the WAL's
+/// <see cref="GroupCommitter"/>. Everything else gets a flush of its own.
 /// </summary>
 /// <param name="log">The log, as the flusher knows it.</param>
 /// <param name="writer">The log's writer.</param>
@@ -26,10 +25,9 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock f
     private Func<bool> SyncForCheckpoint => field ??= TrySyncSegment;
 
     /// <summary>See <see cref="PartitionLog.WriteAppended"/>.</summary>
-    internal void StartWrite(bool mayWriteInline)
+    internal void StartWrite()
     {
-        if (!mayWriteInline || !TryWriteInline())
-            Schedule();
+        Schedule();
         ScheduleBackgroundSync();
     }
 
@@ -95,22 +93,6 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock f
         if (!Interlocked.Exchange(ref _isInCommitQueue, true))
             wal.Committer.Add(this);
         return true;
-    }
-
-    private bool TryWriteInline()
-    {
-        if (!writer.MayWriteInline || !services.Scheduler.AllowsInlineWrites || !flushGate.TryEnter())
-            return false;
-        var began = Stopwatch.GetTimestamp();
-        try
-        {
-            return !writer.WriteAppends();
-        }
-        finally
-        {
-            flushGate.Exit();
-            services.Scheduler.RecordInlineWrite(Stopwatch.GetElapsedTime(began));
-        }
     }
 
     private bool TrySyncSegment()

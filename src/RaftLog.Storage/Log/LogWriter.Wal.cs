@@ -66,7 +66,8 @@ internal sealed partial class LogWriter
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
             _isTruncationPending = true;
-            LeaveToFlusher();
+            lock (state.Gate)
+                state.Queue.PutBack();
         }
         catch (Exception exception)
         {

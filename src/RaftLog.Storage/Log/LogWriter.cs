@@ -20,7 +20,6 @@ internal sealed partial class LogWriter(
 )
 {
     private const long FlushBytesMax = 8 << 20;
-    private const long InlineWriteBytesMax = 64 << 10;
 
     private ILogObserver? _observer;
     private long _bytesSinceCheckpoint;
@@ -34,10 +33,6 @@ internal sealed partial class LogWriter(
 
     /// <summary>Bytes written and not yet synced.</summary>
     public long UnsyncedBytes => Volatile.Read(ref _unsyncedBytes);
-
-    /// <summary>True if the pending data is small and needs no fsync, so that the pump may write it.</summary>
-    public bool MayWriteInline =>
-        options.Current.SyncMode == SyncMode.Memory && state.Queue.PendingBytes <= InlineWriteBytesMax;
 
     /// <summary>As <see cref="IFlushable.BacklogBytes"/>.</summary>
     public long BacklogBytes => store.Pacer.IsHighVolume ? state.Queue.PendingBytes : 0;
@@ -76,25 +71,17 @@ internal sealed partial class LogWriter(
     /// <summary>
     /// Runs pending operations. Returns true if work remains. Never throws: failures go to the observer.
     /// </summary>
-    public bool Flush() => Run(appendsOnly: false);
-
-    /// <summary>
-    /// In memory mode, writes pending appends but does nothing that waits for the disk. Returns true if work remains
-    /// for a flusher thread. Never throws.
-    /// </summary>
-    public bool WriteAppends() => Run(appendsOnly: true);
-
-    private bool Run(bool appendsOnly)
+    public bool Flush()
     {
         if (state.Failure is not null || state.IsClosed)
             return false;
         try
         {
-            return appendsOnly ? WriteAppendsOrThrow() : FlushOrThrow();
+            return FlushOrThrow();
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            return appendsOnly ? LeaveToFlusher() : StallWrites(full);
+            return StallWrites(full);
         }
         catch (Exception exception)
         {
@@ -206,25 +193,6 @@ internal sealed partial class LogWriter(
         var mayTrimMore = store.Trim(segmentsMax: 1) > 0;
         lock (state.Gate)
             return mayTrimMore || (!state.Queue.IsEmpty && !state.HoldsWrites);
-    }
-
-    private bool WriteAppendsOrThrow()
-    {
-        if (!store.HasActive || store.IsActiveEvicted || _isDiskFull)
-            return true;
-        while (TakeAppend() is { } append)
-            Execute(append);
-        if (_mustSyncBeforeAck)
-            return true;
-        ReportAckable();
-        lock (state.Gate)
-            return SyncIsDue() || !state.Queue.IsEmpty || state.TrimTarget is not null;
-    }
-
-    private LogOperation? TakeAppend()
-    {
-        lock (state.Gate)
-            return !state.HoldsWrites && state.Queue.StartsWithAppend ? state.Queue.Take() : null;
     }
 
     private LogOperation? TakeOperation()
@@ -368,14 +336,6 @@ internal sealed partial class LogWriter(
         }
 
         _observer?.Ackable(ackable, term, generation);
-    }
-
-    /// <summary>Requeues the operation for a flusher thread, because the pump must not wait for the disk.</summary>
-    private bool LeaveToFlusher()
-    {
-        lock (state.Gate)
-            state.Queue.PutBack();
-        return true;
     }
 
     /// <summary>

@@ -11,9 +11,8 @@ namespace RaftLog.Storage.Log;
 /// <remarks>
 /// The log has two sides. The <em>logical</em> side, whose members are marked "(pump)", runs on one thread at a time
 /// and updates memory without waiting for the disk. The <em>physical</em> side, <see cref="Flush"/>, later applies
-/// those changes on a flusher thread and reports to the <see cref="ILogObserver"/>. In memory mode the pump writes
-/// small appends itself (<see cref="WriteAppended"/>). Reads are thread-safe: the <c>Try…</c> methods read only memory,
-/// and the others may block on the disk.
+/// those changes on a flusher thread and reports to the <see cref="ILogObserver"/>. Reads are thread-safe: the
+/// <c>Try…</c> methods read only memory, and the others may block on the disk.
 /// </remarks>
 public sealed partial class PartitionLog : IFlushable
 {
@@ -348,18 +347,13 @@ public sealed partial class PartitionLog : IFlushable
         _hasAppended = true;
     }
 
-    /// <summary>
-    /// Starts writing the appended entries (pump). In memory mode, small appends are copied to the page cache inline,
-    /// because waking a flusher thread costs several times more. If the kernel might throttle the write, a flusher
-    /// thread performs the write instead.
-    /// </summary>
-    /// <param name="mayWriteInline">False on a thread that must never risk blocking.</param>
-    public void WriteAppended(bool mayWriteInline = true)
+    /// <summary>Schedules the write of the appended entries (pump).</summary>
+    public void WriteAppended()
     {
         if (!_hasAppended)
             return;
         _hasAppended = false;
-        _writes.StartWrite(mayWriteInline);
+        _writes.StartWrite();
     }
 
     /// <summary>

@@ -47,11 +47,9 @@ internal sealed partial class SegmentStore(
 
     public bool HasActive => _file is not null;
 
-    /// <summary>True when the next write has to reopen the active segment, which a pump must not wait for.</summary>
-    public bool IsActiveEvicted => _file?.File is CachedSegmentFile { IsEvicted: true };
-
     /// <summary>True if an append needs no more than a write to an open file.</summary>
-    public bool IsReadyToAppend => HasActive && !IsActiveEvicted && _swapped is null;
+    public bool IsReadyToAppend =>
+        HasActive && _file?.File is not CachedSegmentFile { IsEvicted: true } && _swapped is null;
 
     /// <summary>The active segment as the WAL knows it; null if it has no records there.</summary>
     public WalSegment? WalSegment { get; set; }

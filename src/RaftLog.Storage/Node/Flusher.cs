@@ -1,5 +1,3 @@
-using RaftLog.Storage.Disks;
-
 namespace RaftLog.Storage.Node;
 
 /// <summary>
@@ -34,7 +32,6 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private readonly WorkerThread<IFlushable>[] _workers;
     private readonly Stack<WorkerThread<IFlushable>> _idle = new();
     private readonly IFlushObserver? _observer;
-    private readonly WriteStallPredictor _stallPredictor;
     private IFlushable? _runningBacklogged;
     private TimeSpan _backloggedStartedAt;
     private int _inBackground;
@@ -44,20 +41,15 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     /// <param name="threads">The number of threads; 0 for min(8, max(2, 4 per processor)).</param>
     /// <param name="observer">Receives exceptions that escape from a flush.</param>
     public Flusher(int threads = 0, IFlushObserver? observer = null)
-        : this(threads, observer, static () => Environment.TickCount64, new DirtyPages()) { }
-
-    internal Flusher(int threads, IFlushObserver? observer, Func<long> clock, DirtyPages pages)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(threads);
         _observer = observer;
         _workers = new WorkerThread<IFlushable>[
             threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))
         ];
-        _stallPredictor = new WriteStallPredictor(pages, clock, _workers.Length);
         for (var i = 0; i < _workers.Length; i++)
         {
-            var number = i;
-            _workers[i] = new WorkerThread<IFlushable>(worker => Work(worker, number), $"raftlog-flusher-{i}");
+            _workers[i] = new WorkerThread<IFlushable>(Work, $"raftlog-flusher-{i}");
             _workers[i].Start();
         }
     }
@@ -81,12 +73,6 @@ public sealed class Flusher : IFlushScheduler, IDisposable
 
     /// <inheritdoc/>
     public FsyncScheduler? FsyncScheduler { get; init; }
-
-    /// <inheritdoc/>
-    public bool AllowsInlineWrites => _stallPredictor.IsFast();
-
-    /// <inheritdoc/>
-    public void RecordInlineWrite(TimeSpan time) => _stallPredictor.RecordWrite(time);
 
     /// <inheritdoc/>
     /// <remarks>After <see cref="Dispose"/> this does nothing, because no thread is waiting for a flush.</remarks>
@@ -131,11 +117,11 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             worker.Dispose();
     }
 
-    private void Work(WorkerThread<IFlushable> worker, int number)
+    private void Work(WorkerThread<IFlushable> worker)
     {
         while (Take(worker) is { } flushable)
         {
-            var again = FlushOne(flushable, number);
+            var again = FlushOne(flushable);
             lock (_gate)
             {
                 if (flushable.Priority == FlushPriority.Background)
@@ -157,9 +143,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             _idle.Pop().Wake(next);
     }
 
-    private bool FlushOne(IFlushable flushable, int thread)
+    private bool FlushOne(IFlushable flushable)
     {
-        _stallPredictor.FlushStarted(thread);
         try
         {
             return flushable.Flush();
@@ -169,10 +154,6 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             // Catch every exception here, so that one failing flush does not stop the thread and the other flushes.
             _observer?.OnEscapedException(flushable, e);
             return false;
-        }
-        finally
-        {
-            _stallPredictor.FlushEnded(thread);
         }
     }
 

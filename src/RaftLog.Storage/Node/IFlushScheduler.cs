@@ -13,13 +13,4 @@ public interface IFlushScheduler
 
     /// <summary>The fair fsync scheduler; null if fair scheduling is off.</summary>
     FsyncScheduler? FsyncScheduler => null;
-
-    /// <summary>
-    /// True if a small write to the page cache is unlikely to block, so a pump may write inline. A blocked pump would
-    /// stall the connections or ticks that its thread serves. Never blocks.
-    /// </summary>
-    bool AllowsInlineWrites => true;
-
-    /// <summary>Reports the duration of a pump's inline write.</summary>
-    void RecordInlineWrite(TimeSpan time) { }
 }

@@ -28,7 +28,7 @@ public sealed class BackgroundSyncTests
                 return;
             disk.BeforeChange = null;
             log.AppendData(1, valueBytes: 1000);
-            log.Log.WriteAppended();
+            log.Flush();
             Assert.Equal(3, log.Log.AckableIndex.Value);
         };
         log.AppendData(1, valueBytes: 3000);

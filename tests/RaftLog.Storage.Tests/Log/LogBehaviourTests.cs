@@ -211,36 +211,25 @@ public class LogBehaviourTests
     }
 
     [Fact]
-    public void Memory_mode_does_small_writes_inline_and_leaves_the_rest_to_the_flusher()
+    public void Memory_mode_leaves_every_write_to_the_flusher_and_syncs_a_configuration_entry()
     {
         var disk = new SimulatedDisk(3);
         var log = new LogHarness(disk, new LogOptions { SyncMode = SyncMode.Memory, BackgroundSyncBytes = 100 << 10 });
         log.AppendData(1);
         log.Flush();
-        disk.BeforeChange = static (operation, path) =>
-            Assert.False(operation == DiskOperation.SyncData, $"{path} is synced by the pump");
+        List<DiskOperation> changes = [];
+        disk.BeforeChange = (operation, _) => changes.Add(operation);
+
         log.AppendData(1);
         log.Log.WriteAppended();
+        Assert.Equal((0, 1, true), (changes.Count, log.Log.AckableIndex.Value, log.IsScheduled));
+        log.Flush();
         Assert.Equal(2, log.Log.AckableIndex.Value);
-        Assert.False(log.IsScheduled);
+        Assert.DoesNotContain(DiskOperation.SyncData, changes);
 
-        // Large writes, and writes that need an fsync, are left to the flusher thread.
-        log.AppendData(1, valueBytes: 65 << 10);
-        log.Log.WriteAppended();
-        Assert.Equal((2, true), (log.Log.AckableIndex.Value, log.IsScheduled));
-        disk.BeforeChange = null;
-        log.Flush();
-        disk.BeforeChange = static (operation, path) =>
-            Assert.False(operation == DiskOperation.SyncData, $"{path} is synced by the pump");
-        log.AppendData(1, valueBytes: 50 << 10);
-        log.Log.WriteAppended();
-        Assert.Equal((4, true), (log.Log.AckableIndex.Value, log.IsScheduled));
         log.AppendConfiguration(1, 1, 2, 3);
-        log.Log.WriteAppended();
-        Assert.Equal(4, log.Log.AckableIndex.Value);
-        disk.BeforeChange = null;
         log.Flush();
-        Assert.Equal((5, 0), (log.Log.AckableIndex.Value, log.Log.UnflushedBytes));
+        Assert.Equal((3, 0), (log.Log.AckableIndex.Value, log.Log.UnflushedBytes));
     }
 
     [Fact]
