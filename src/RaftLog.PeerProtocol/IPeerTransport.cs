@@ -26,10 +26,10 @@ public interface IPeerTransport
     /// Makes connections wait at least this long for a silent peer. A broker with many replicas tolerates longer
     /// silences, and a closed connection would start elections sooner.
     /// </summary>
-    void ExtendReadTimeout(TimeSpan timeout) { }
+    void ExtendReadTimeout(TimeSpan timeout);
 
     /// <summary>True if a connected peer is so far behind with its messages that a pong is overdue.</summary>
-    bool IsBacklogged(NodeId peer) => false;
+    bool IsBacklogged(NodeId peer);
 
     /// <summary>Sends one step of the quiescence protocol.</summary>
     void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie);

@@ -4,7 +4,7 @@ using RaftLog.Raft;
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// The transport of a broker without peers. A single-voter group sends nothing, so any call is a bug.
+/// The transport of a broker without peers. A single-voter group sends nothing, so any send is a bug.
 /// </summary>
 public sealed class NoPeers : IPeerTransport
 {
@@ -23,4 +23,13 @@ public sealed class NoPeers : IPeerTransport
         throw new InvariantBrokenException(
             $"Group {tie.Group} has a quiescence message for node {to}, but this broker has no peers."
         );
+
+    /// <inheritdoc/>
+    public void ExtendReadTimeout(TimeSpan timeout)
+    {
+        // There are no connections.
+    }
+
+    /// <inheritdoc/>
+    public bool IsBacklogged(NodeId peer) => false;
 }

@@ -272,5 +272,13 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             ReadOnlyMemory<byte> request,
             CancellationToken cancellationToken
         ) => network.Ask(node, to, kind, request, cancellationToken);
+
+        public void ExtendReadTimeout(TimeSpan timeout)
+        {
+            // Simulated links break only by injected faults.
+        }
+
+        // A backlog affects only a broker with over a thousand awake groups; a simulated node has a few.
+        public bool IsBacklogged(NodeId peer) => false;
     }
 }

@@ -12,18 +12,10 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     IReadOnlyCollection<NodeId> Connected { get; }
 
     /// <summary>The other brokers that are known to be down, because their hosts refuse connections.</summary>
-    IReadOnlyCollection<NodeId> Refusing => [];
+    IReadOnlyCollection<NodeId> Refusing { get; }
 
     /// <summary>The status of the links to other brokers. A broker that is not listed is unreachable.</summary>
-    IReadOnlyList<LinkStatus> Links =>
-        [
-            .. Connected.Select(static broker => new LinkStatus(
-                broker.Value,
-                IsUp: true,
-                RoundTrip: null,
-                Failure: null
-            )),
-        ];
+    IReadOnlyList<LinkStatus> Links { get; }
 
     /// <summary>
     /// The number of messages dropped since startup because a connection was down or a queue was full.
@@ -42,7 +34,7 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// Completes when every current peer has responded or has failed its first connection attempt. By then, any
     /// reachable peer that remembers a newer generation of this broker's data directory has reported it.
     /// </summary>
-    Task WaitForFirstContactAsync() => Task.CompletedTask;
+    Task WaitForFirstContactAsync();
 
     /// <summary>Sets the cluster id once it is known. Until then the network carries only RPCs.</summary>
     void BindToCluster(string clusterId);

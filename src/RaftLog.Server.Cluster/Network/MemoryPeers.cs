@@ -89,7 +89,19 @@ internal sealed class MemoryPeers
         public IReadOnlyCollection<NodeId> Refusing =>
             [.. _peers.Keys.Where(p => !network._ports.ContainsKey(p) && !network._cuts.ContainsKey((Self.Node, p)))];
 
+        public IReadOnlyList<LinkStatus> Links =>
+            [.. Connected.Select(static p => new LinkStatus(p.Value, IsUp: true, RoundTrip: null, Failure: null))];
+
         public long MessagesDropped => 0;
+
+        public Task WaitForFirstContactAsync() => Task.CompletedTask;
+
+        public void ExtendReadTimeout(TimeSpan timeout)
+        {
+            // An in-memory link has no read timeout.
+        }
+
+        public bool IsBacklogged(NodeId peer) => false;
 
         public bool Knows(NodeId node) => _peers.ContainsKey(node);
 

@@ -232,6 +232,8 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
 
         public void ExtendReadTimeout(TimeSpan timeout) => node.ReadTimeout = timeout;
 
+        public bool IsBacklogged(NodeId peer) => false;
+
         public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
         {
             if (!IsAlive)

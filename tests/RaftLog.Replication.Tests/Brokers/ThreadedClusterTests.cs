@@ -241,6 +241,13 @@ public sealed class ThreadedClusterTests
             _network.Post(to, host => host.QuiesceReceived(Id, _incarnation, step, copy));
         }
 
+        public void ExtendReadTimeout(TimeSpan timeout)
+        {
+            // These links have no read timeout.
+        }
+
+        public bool IsBacklogged(NodeId peer) => false;
+
         private void Deliver()
         {
             while (Deliveries.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
