@@ -110,6 +110,8 @@ public class LogBenchmarks
 
     private sealed class NoScheduler : IFlushScheduler
     {
+        public FsyncScheduler? FsyncScheduler => null;
+
         public void Schedule(IFlushable flushable)
         {
             // The benchmark flushes by itself.
@@ -123,7 +125,9 @@ public class LogBenchmarks
             // The benchmark does not wait for this notification.
         }
 
-        public void DiskFull(bool isFull) => throw new InvalidOperationException("The disk is full.");
+        public void WritesStalled(DiskException cause) => throw cause;
+
+        public void WritesResumed() => throw new InvalidOperationException("Writes were not stalled.");
 
         public void Failed(StorageFailedException exception) => throw exception;
     }

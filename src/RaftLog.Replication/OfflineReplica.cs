@@ -104,6 +104,8 @@ public sealed class OfflineReplica : IDisposable
     /// <summary>Closing the log and <see cref="StateJournal.MakeDurable"/> flush on the caller's thread.</summary>
     private sealed class NoBackgroundFlushes : IFlushScheduler
     {
+        public FsyncScheduler? FsyncScheduler => null;
+
         public void Schedule(IFlushable flushable)
         {
             // Nothing is scheduled, because the caller flushes on its own thread.

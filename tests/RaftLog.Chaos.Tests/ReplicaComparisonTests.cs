@@ -186,6 +186,8 @@ public sealed class ReplicaComparisonTests : IDisposable
 
     private sealed class StubFlushScheduler : IFlushScheduler
     {
+        public FsyncScheduler? FsyncScheduler => null;
+
         public void Schedule(IFlushable flushable)
         {
             // The test flushes.

@@ -81,7 +81,9 @@ internal sealed class LogHarness : ILogObserver
         OnAckable?.Invoke(lastIndex, term);
     }
 
-    public void DiskFull(bool isFull) => DiskFullReports.Add(isFull);
+    public void WritesStalled(DiskException cause) => DiskFullReports.Add(true);
+
+    public void WritesResumed() => DiskFullReports.Add(false);
 
     public void Failed(StorageFailedException exception) => Failures.Add(exception);
 

@@ -334,6 +334,9 @@ public sealed class SimulatedDisk : IDisk
     }
 
     /// <inheritdoc/>
+    public bool ReplacesInTwoSteps => false;
+
+    /// <inheritdoc/>
     public DiskSpace GetSpace() =>
         ReportsNoSize ? default
         : CapacityBytes is { } capacity ? new(Math.Max(0, capacity - UsedBytes), capacity)
@@ -362,6 +365,27 @@ public sealed class SimulatedDisk : IDisk
             handle.File.Write(bytes[..fits], position);
             if (fits < bytes.Length)
                 throw Full(handle);
+        }
+    }
+
+    /// <summary>
+    /// Follows the rules of <c>DirectWriter</c>. A write that ends at a block boundary transfers whole blocks, so it
+    /// also rewrites the start of its first block. Any other write is buffered. Neither is durable before a sync.
+    /// </summary>
+    internal void WriteDirect(SimulatedDiskFile handle, byte[] bytes, long position)
+    {
+        lock (_gate)
+        {
+            var prefix = new byte[position % IDiskFile.BlockBytes];
+            var start = position - prefix.Length;
+            var isDirect =
+                bytes.Length > 0
+                && IDiskFile.BytesToBlockEnd(position + bytes.Length) == 0
+                && handle.File.Current.Read(prefix, start) == prefix.Length;
+            if (isDirect)
+                Write(handle, [.. prefix, .. bytes], start);
+            else
+                Write(handle, bytes, position);
         }
     }
 

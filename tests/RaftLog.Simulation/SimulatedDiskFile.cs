@@ -29,18 +29,12 @@ internal sealed class SimulatedDiskFile(
         disk.Write(this, bytes, position);
     }
 
-    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+    public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) => Write(Join(pieces), position);
+
+    public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
     {
         RequireWritable();
-        var all = new byte[pieces.Sum(piece => piece.Length)];
-        var filled = 0;
-        foreach (var piece in pieces)
-        {
-            piece.Span.CopyTo(all.AsSpan(filled));
-            filled += piece.Length;
-        }
-
-        disk.Write(this, all, position);
+        disk.WriteDirect(this, Join(pieces), position);
     }
 
     public void SetLength(long length)
@@ -49,9 +43,30 @@ internal sealed class SimulatedDiskFile(
         disk.SetLength(this, length);
     }
 
+    // The simulated disk has no sparse files: every byte of a length counts as used.
+    public void Allocate(long length) => SetLength(length);
+
+    public void DropCachedPages(long position, long length)
+    {
+        // Reads always go to the simulated medium, where they can meet an unreadable sector.
+    }
+
     public void SyncData() => disk.SyncData(this);
 
     public void Dispose() => IsDisposed = true;
+
+    private static byte[] Join(IReadOnlyList<ReadOnlyMemory<byte>> pieces)
+    {
+        var all = new byte[pieces.Sum(piece => piece.Length)];
+        var filled = 0;
+        foreach (var piece in pieces)
+        {
+            piece.Span.CopyTo(all.AsSpan(filled));
+            filled += piece.Length;
+        }
+
+        return all;
+    }
 
     private void RequireWritable()
     {

@@ -10,6 +10,8 @@ internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) 
 {
     private readonly HashSet<IFlushable> _due = [];
 
+    public FsyncScheduler? FsyncScheduler => null;
+
     public void Schedule(IFlushable flushable)
     {
         if (_due.Add(flushable))

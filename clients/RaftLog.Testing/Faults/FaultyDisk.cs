@@ -66,11 +66,25 @@ internal sealed class FaultyDisk(IDisk disk, DiskFaults faults) : IDisk
             file.Write(pieces, position);
         }
 
+        public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+        {
+            ThrowIfFull(position + pieces.Sum(static p => (long)p.Length));
+            file.WriteDirect(pieces, position);
+        }
+
         public void SetLength(long length)
         {
             ThrowIfFull(length);
             file.SetLength(length);
         }
+
+        public void Allocate(long length)
+        {
+            ThrowIfFull(length);
+            file.Allocate(length);
+        }
+
+        public void DropCachedPages(long position, long length) => file.DropCachedPages(position, length);
 
         public void SyncData()
         {

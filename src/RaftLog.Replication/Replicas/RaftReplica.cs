@@ -231,10 +231,9 @@ internal sealed partial class RaftReplica : ILogObserver
     void ILogObserver.Ackable(LogIndex lastIndex, Term term, long generation) =>
         Post(new AckableOperation(lastIndex, term, generation));
 
-    void ILogObserver.DiskFull(bool isFull) =>
-        Post(new StallOperation(isFull ? new DiskException(DiskFailure.Full, Store.Directory, "disk full") : null));
-
     void ILogObserver.WritesStalled(DiskException cause) => Post(new StallOperation(cause));
+
+    void ILogObserver.WritesResumed() => Post(new StallOperation(null));
 
     void ILogObserver.Failed(StorageFailedException failure) => StorageFailed(failure);
 

@@ -187,6 +187,12 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
     /// <inheritdoc/>
     public DiskSpace GetSpace() => _budget.Space;
 
+    /// <inheritdoc/>
+    public FileIdentity? Identify(string path) => null;
+
+    /// <inheritdoc/>
+    public bool ReplacesInTwoSteps => false;
+
     private void RequirePower(string path)
     {
         if (_isOff)

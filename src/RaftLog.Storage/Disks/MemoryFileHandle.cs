@@ -36,10 +36,19 @@ internal sealed class MemoryFileHandle(MemoryFile file, string path, bool writab
         }
     }
 
+    public void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) => Write(pieces, position);
+
     public void SetLength(long length)
     {
         RequireWritable();
         file.SetLength(length, path);
+    }
+
+    public void Allocate(long length) => SetLength(length);
+
+    public void DropCachedPages(long position, long length)
+    {
+        // Memory is the only copy of the file.
     }
 
     public void SyncData()

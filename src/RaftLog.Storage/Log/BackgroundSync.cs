@@ -7,6 +7,8 @@ internal sealed class BackgroundSync(LogWriter writer, Lock flushGate) : IFlusha
 {
     public FlushPriority Priority => FlushPriority.Background;
 
+    public long BacklogBytes => 0;
+
     public bool Flush()
     {
         SyncPoint? point;

@@ -95,6 +95,12 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
         lease.File.SetLength(length);
     }
 
+    public void Allocate(long length)
+    {
+        using var lease = Acquire(writes: true);
+        lease.File.Allocate(length);
+    }
+
     public void DropCachedPages(long position, long length)
     {
         lock (_gate)

@@ -23,16 +23,13 @@ public interface ILogObserver
     void Ackable(LogIndex lastIndex, Term term, long generation);
 
     /// <summary>
-    /// Called once with true when writes fail because the disk is full, and with false when they succeed again. No data
-    /// is lost: entries stay in memory until <see cref="PartitionLog.RetryAfterDiskFull"/> succeeds.
+    /// Writes are stalled for lack of disk space, file descriptors or kernel memory. No data is lost: entries stay in
+    /// memory until <see cref="PartitionLog.RetryAfterDiskFull"/> succeeds. Called once per stall.
     /// </summary>
-    void DiskFull(bool isFull);
+    void WritesStalled(DiskException cause);
 
-    /// <summary>
-    /// Writes are stalled for lack of disk space, file descriptors or kernel memory, until <see cref="DiskFull"/>
-    /// reports false.
-    /// </summary>
-    void WritesStalled(DiskException cause) => DiskFull(true);
+    /// <summary>Writes succeed again after <see cref="WritesStalled"/>.</summary>
+    void WritesResumed();
 
     /// <summary>The log has failed permanently: nothing more may be acknowledged.</summary>
     void Failed(StorageFailedException exception);

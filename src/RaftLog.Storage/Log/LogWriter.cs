@@ -183,7 +183,7 @@ internal sealed partial class LogWriter(
         if (_isDiskFull)
         {
             _isDiskFull = false;
-            _observer?.DiskFull(false);
+            _observer?.WritesResumed();
         }
 
         WriteCheckpointIfDue();

@@ -497,6 +497,8 @@ public sealed partial class PartitionLog : IFlushable
 
     long IFlushable.BacklogBytes => _writer.BacklogBytes;
 
+    FlushPriority IFlushable.Priority => FlushPriority.Ordinary;
+
     /// <summary>Runs the pending disk operations on a flusher thread. Does nothing once the log is closed.</summary>
     public bool Flush() => _writes.Flush();
 

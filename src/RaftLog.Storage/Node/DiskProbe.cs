@@ -23,6 +23,8 @@ public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler) : IFlushabl
 
     FlushPriority IFlushable.Priority => FlushPriority.Urgent;
 
+    long IFlushable.BacklogBytes => 0;
+
     /// <summary>Allows writes, once the data directory has passed the startup checks.</summary>
     public void Enable() => _isEnabled = true;
 

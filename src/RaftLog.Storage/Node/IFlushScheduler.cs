@@ -12,5 +12,5 @@ public interface IFlushScheduler
     void Schedule(IFlushable flushable);
 
     /// <summary>The fair fsync scheduler; null if fair scheduling is off.</summary>
-    FsyncScheduler? FsyncScheduler => null;
+    FsyncScheduler? FsyncScheduler { get; }
 }

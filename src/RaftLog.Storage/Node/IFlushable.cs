@@ -4,13 +4,13 @@ namespace RaftLog.Storage.Node;
 public interface IFlushable
 {
     /// <summary>The flush priority. Must not change.</summary>
-    FlushPriority Priority => FlushPriority.Ordinary;
+    FlushPriority Priority { get; }
 
     /// <summary>
     /// The approximate bytes waiting to be written and synced. Read under the scheduler's lock, so it must not take a
     /// lock.
     /// </summary>
-    long BacklogBytes => 0;
+    long BacklogBytes { get; }
 
     /// <summary>
     /// Writes and syncs pending data. Runs on a flusher thread, never concurrently for the same flushable. Must not

@@ -62,6 +62,8 @@ public sealed class StateJournal : IFlushable, IDisposable
     /// <remarks>Votes decide elections, so the journal goes first.</remarks>
     public FlushPriority Priority => FlushPriority.Urgent;
 
+    long IFlushable.BacklogBytes => 0;
+
     /// <summary>Every save with a ticket up to this one (inclusive) is durable.</summary>
     public long SyncedTicket => Interlocked.Read(ref _syncedTicket);
 

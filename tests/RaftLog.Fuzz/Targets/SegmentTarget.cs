@@ -4,6 +4,7 @@ using RaftLog.Fuzz.Mutation;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Simulation;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
@@ -119,7 +120,9 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
 
         public void Ackable(LogIndex lastIndex, Term term, long generation) { }
 
-        public void DiskFull(bool isFull) => throw new OracleException("the memory disk is not full");
+        public void WritesStalled(DiskException cause) => throw new OracleException("the memory disk is not full");
+
+        public void WritesResumed() => throw new OracleException("writes were not stalled");
 
         public void Failed(StorageFailedException exception) =>
             throw new OracleException($"the log failed on a sound disk: {exception.Message}");

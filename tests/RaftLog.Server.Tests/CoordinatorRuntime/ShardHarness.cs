@@ -140,6 +140,8 @@ internal sealed class ShardHarness : IDisposable
     {
         private readonly List<IFlushable> _due = [];
 
+        public FsyncScheduler? FsyncScheduler => null;
+
         public void Schedule(IFlushable flushable)
         {
             if (!_due.Contains(flushable))

@@ -26,6 +26,27 @@ public sealed class SimulatedDiskTests
         Assert.Contains(states, content => content!.SequenceEqual<byte>([1, 1, 1, 2])); // half grown
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void A_direct_write_rewrites_its_first_block_only_if_it_is_aligned_and_needs_a_sync(
+        int missingBytes,
+        bool isRewritten
+    )
+    {
+        const int Position = 1024;
+        var disk = new SimulatedDisk(1);
+        var file = CreateDurably(disk, "a", new byte[Position]);
+        disk.LoseSector("a", 0);
+
+        file.WriteDirect([new byte[IDiskFile.BlockBytes - Position - missingBytes]], Position);
+
+        Assert.Equal(isRewritten, !disk.ReturnSectors());
+        Assert.Equal(IDiskFile.BlockBytes - missingBytes, file.Length);
+        disk.Crash(CrashMode.LosingAllUnsynced);
+        Assert.Equal(new byte[Position], Content(disk, "a"));
+    }
+
     [Fact]
     public void Sectors_of_one_write_survive_in_any_combination()
     {

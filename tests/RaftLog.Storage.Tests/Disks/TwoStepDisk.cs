@@ -43,4 +43,6 @@ internal sealed class TwoStepDisk(SimulatedDisk disk) : IDisk
     public IDisposable? TryLock(string path) => disk.TryLock(path);
 
     public DiskSpace GetSpace() => disk.GetSpace();
+
+    public FileIdentity? Identify(string path) => disk.Identify(path);
 }

@@ -216,6 +216,10 @@ public sealed class FlusherTests
 
         public void Append() => Interlocked.Increment(ref _appended);
 
+        public FlushPriority Priority => FlushPriority.Ordinary;
+
+        public long BacklogBytes => 0;
+
         public bool Flush()
         {
             if (Interlocked.Increment(ref _inside) != 1)
@@ -262,6 +266,8 @@ public sealed class FlusherTests
     {
         public FlushPriority Priority => priority;
 
+        public long BacklogBytes => 0;
+
         public bool Flush()
         {
             order.Enqueue(name);
@@ -271,12 +277,20 @@ public sealed class FlusherTests
 
     private sealed class Throwing : IFlushable
     {
+        public FlushPriority Priority => FlushPriority.Ordinary;
+
+        public long BacklogBytes => 0;
+
         public bool Flush() => throw new InvalidTimeZoneException("a defect of the flushable");
     }
 
     private sealed class RepeatingFlushable(int times) : IFlushable
     {
         public int Flushes { get; private set; }
+
+        public FlushPriority Priority => FlushPriority.Ordinary;
+
+        public long BacklogBytes => 0;
 
         public bool Flush() => ++Flushes < times;
     }

@@ -21,6 +21,8 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
 
     public FlushPriority Priority => FlushPriority.Urgent;
 
+    public long BacklogBytes => 0;
+
     /// <summary>Queues a log for the next round. Thread-safe; never blocks.</summary>
     internal void Add(LogWriteScheduler log)
     {

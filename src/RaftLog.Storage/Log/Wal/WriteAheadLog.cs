@@ -77,6 +77,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     FlushPriority IFlushable.Priority => FlushPriority.Background;
 
+    long IFlushable.BacklogBytes => 0;
+
     internal GroupCommitter Committer { get; }
 
     /// <summary>The bytes that frames may still use. Without the WAL's lock, this is an estimate.</summary>
@@ -495,6 +497,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private sealed class PacedFlush(WriteAheadLog wal) : IFlushable
     {
         public FlushPriority Priority => FlushPriority.Background;
+
+        public long BacklogBytes => 0;
 
         public bool Flush()
         {
