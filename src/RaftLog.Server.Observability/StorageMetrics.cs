@@ -8,6 +8,7 @@ public sealed class StorageMetrics
     private readonly Histogram _append;
     private readonly Histogram _fsync;
     private readonly Counter _fsyncs;
+    private readonly Counter _directBytes;
 
     internal StorageMetrics(MetricFactory factory)
     {
@@ -23,6 +24,10 @@ public sealed class StorageMetrics
             buckets
         );
         _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Completed fsyncs.");
+        _directBytes = factory.CreateCounter(
+            "raftlog_storage_direct_written_bytes_total",
+            "Bytes written with O_DIRECT. Stays 0 if storage.directIo is off or the file system rejects direct I/O."
+        );
     }
 
     /// <summary>The count and total duration of fsyncs.</summary>
@@ -30,6 +35,9 @@ public sealed class StorageMetrics
 
     /// <summary>Entries were handed to the operating system.</summary>
     public void Appended(double seconds) => _append.Observe(seconds);
+
+    /// <summary>A write bypassed the page cache.</summary>
+    public void WroteDirectly(long bytes) => _directBytes.Inc(bytes);
 
     /// <summary>A file was synced.</summary>
     public void Fsync(double seconds)

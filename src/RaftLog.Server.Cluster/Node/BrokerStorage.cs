@@ -80,7 +80,7 @@ internal sealed class BrokerStorage : IDisposable
             ? new MemoryDisk()
             : WithHandleCache(
                 new MeasuredDisk(
-                    OpenDisk(location, options.Storage, dependencies.OpenDisk),
+                    OpenDisk(location, options.Storage, metrics.Storage, dependencies.OpenDisk),
                     new DiskObserver(metrics),
                     time
                 ),
@@ -153,11 +153,17 @@ internal sealed class BrokerStorage : IDisposable
         return cache;
     }
 
-    private static IDisk OpenDisk(string location, StorageOptions storage, Func<string, IDisk>? openDisk)
+    private static IDisk OpenDisk(
+        string location,
+        StorageOptions storage,
+        StorageMetrics metrics,
+        Func<string, IDisk>? openDisk
+    )
     {
         try
         {
-            return openDisk?.Invoke(location) ?? new PosixDisk(location) { AllowsDirectIo = storage.DirectIo };
+            return openDisk?.Invoke(location)
+                ?? new PosixDisk(location) { AllowsDirectIo = storage.DirectIo, OnDirectWrite = metrics.WroteDirectly };
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Access)
         {

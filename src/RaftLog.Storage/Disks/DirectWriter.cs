@@ -10,7 +10,8 @@ namespace RaftLog.Storage.Disks;
 /// </summary>
 /// <param name="handle">The file.</param>
 /// <param name="isBeingRead">True while a buffered read is in progress.</param>
-internal sealed class DirectWriter(SafeFileHandle handle, Func<bool> isBeingRead)
+/// <param name="onWritten">Receives the size of each direct write.</param>
+internal sealed class DirectWriter(SafeFileHandle handle, Func<bool> isBeingRead, Action<long>? onWritten)
 {
     private const int BlockBytes = IDiskFile.BlockBytes;
     private const int InvalidArgument = 22;
@@ -67,6 +68,7 @@ internal sealed class DirectWriter(SafeFileHandle handle, Func<bool> isBeingRead
             }
 
             _lastBlockPosition = end - BlockBytes;
+            onWritten?.Invoke(end - position);
             return true;
         }
     }

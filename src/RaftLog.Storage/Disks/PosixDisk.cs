@@ -30,6 +30,9 @@ public sealed class PosixDisk : IDisk
     /// <summary>Whether <see cref="IDiskFile.WriteDirect"/> may use <c>O_DIRECT</c>, which needs Linux.</summary>
     public bool AllowsDirectIo { get; init; }
 
+    /// <summary>Receives the size of each write that has bypassed the page cache. Must not block or throw.</summary>
+    public Action<long>? OnDirectWrite { get; init; }
+
     /// <inheritdoc/>
     public IDiskFile Open(string path, DiskOpenMode mode)
     {
@@ -46,7 +49,8 @@ public sealed class PosixDisk : IDisk
         return new PosixDiskFile(
             WrapErrors(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle()),
             full,
-            AllowsDirectIo && DirectWriter.IsSupported
+            AllowsDirectIo && DirectWriter.IsSupported,
+            OnDirectWrite
         );
     }
 

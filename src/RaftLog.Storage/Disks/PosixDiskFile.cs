@@ -3,7 +3,12 @@ using Microsoft.Win32.SafeHandles;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>A real file, accessed with pread, pwrite, pwritev and fdatasync, without user-space buffering.</summary>
-internal sealed class PosixDiskFile(SafeFileHandle handle, string path, bool allowsDirectIo) : IDiskFile
+internal sealed class PosixDiskFile(
+    SafeFileHandle handle,
+    string path,
+    bool allowsDirectIo,
+    Action<long>? onDirectWrite = null
+) : IDiskFile
 {
     private volatile DirectWriter? _direct;
     private int _readers;
@@ -86,7 +91,10 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path, bool all
     {
         try
         {
-            if (allowsDirectIo && (_direct ??= new DirectWriter(handle, IsBeingRead)).TryWrite(pieces, position))
+            if (
+                allowsDirectIo
+                && (_direct ??= new DirectWriter(handle, IsBeingRead, onDirectWrite)).TryWrite(pieces, position)
+            )
                 return;
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))

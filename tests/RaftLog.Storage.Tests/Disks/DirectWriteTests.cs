@@ -70,6 +70,21 @@ public sealed class DirectWriteTests : IDisposable
     }
 
     [Fact]
+    public void Only_writes_that_bypass_the_page_cache_are_reported()
+    {
+        Assert.SkipUnless(DirectWriter.IsSupported, "Needs O_DIRECT.");
+        List<long> reported = [];
+        var disk = new PosixDisk(_folder.Path) { AllowsDirectIo = true, OnDirectWrite = reported.Add };
+        using var file = disk.Open("file", DiskOpenMode.CreateNew);
+
+        file.WriteDirect([new byte[100]], 0);
+        file.WriteDirect([new byte[Block - 100]], 100);
+        file.Write(new byte[Block], Block);
+
+        Assert.Equal([Block - 100], reported);
+    }
+
+    [Fact]
     public async Task A_concurrent_reader_sees_every_completed_append()
     {
         const int AppendBytes = 1500;
@@ -110,7 +125,7 @@ public sealed class DirectWriteTests : IDisposable
         Assert.SkipUnless(DirectWriter.IsSupported, "needs O_DIRECT");
         using var handle = File.OpenHandle(Path.Combine(_folder.Path, "f"), FileMode.CreateNew, FileAccess.ReadWrite);
         var isBeingRead = false;
-        var writer = new DirectWriter(handle, () => isBeingRead);
+        var writer = new DirectWriter(handle, () => isBeingRead, onWritten: null);
         Assert.SkipUnless(writer.TryWrite([new byte[Block]], 0), "the temporary folder has no direct I/O");
 
         isBeingRead = true;
