@@ -24,8 +24,8 @@ public interface IReplicationObserver
     void SnapshotReceived();
 
     /// <summary>A compaction pass has completed.</summary>
-    void Compacted(in CompactionReport report) { }
+    void Compacted(in CompactionReport report);
 
     /// <summary>A compaction pass failed and will be retried.</summary>
-    void CompactionFailed() { }
+    void CompactionFailed();
 }

@@ -5,21 +5,22 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication;
 
 /// <summary>The empty state machine of a witness, whose log has no records (ADR 0012).</summary>
-internal sealed class WitnessState : IReplicatedState
+internal sealed class WitnessState : RecordlessState
 {
-    public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload) => Invariant.Check(entry.Kind == EntryKind.Gap);
+    public override void Replay(in LogEntry entry, ReadOnlySpan<byte> payload) =>
+        Invariant.Check(entry.Kind == EntryKind.Gap);
 
-    public void Committed(LogIndex index)
+    protected override void OnCommitted(LogIndex index)
     {
         // A witness serves no reads.
     }
 
-    public void WriteSnapshot(IBufferWriter<byte> output)
+    public override void WriteSnapshot(IBufferWriter<byte> output)
     {
         // There is no state to write. The log itself stores the terms.
     }
 
-    public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
+    public override void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
     {
         // A witness does not need the partition state in a leader's snapshot.
     }

@@ -40,7 +40,7 @@ internal interface IClusterMetadata
     /// <summary>
     /// True for this broker, and for a peer whose heartbeats arrive here. Unlike fencing, this needs no controller.
     /// </summary>
-    bool IsReachable(NodeId broker) => true;
+    bool IsReachable(NodeId broker);
 
     /// <summary>
     /// Runs a controller decision on this broker. Check <see cref="IsController"/> first, and forward the request if it

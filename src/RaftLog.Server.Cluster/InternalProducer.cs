@@ -232,6 +232,13 @@ internal sealed class InternalProducer(
         internal Task<ProduceStatus> Status => _status.Task;
 
         public void Produced(int slot, in ProduceOutcome outcome) => _status.TrySetResult(outcome.Status);
+
+        public bool IsAwaited(int slot) => true;
+
+        public void Paused(int slot, bool isPaused)
+        {
+            // The caller waits for this batch before it sends another.
+        }
     }
 }
 

@@ -9,7 +9,7 @@ namespace RaftLog.Server.Cluster;
 /// The controller's replicated state machine. <see cref="MetadataMachine.Image"/> includes uncommitted entries. The
 /// rest of the broker reads <see cref="Committed"/>, the image at the last committed entry.
 /// </summary>
-internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
+internal sealed class MetadataState(MetadataMachine machine) : RecordlessState
 {
     /// <summary>The folder of the metadata log in a data directory.</summary>
     internal const string LogDirectory = "__cluster_metadata-0";
@@ -51,7 +51,7 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     }
 
     /// <inheritdoc/>
-    public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
+    public override void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (entry.Kind is EntryKind.NoOp or EntryKind.Configuration or EntryKind.Gap)
             return;
@@ -62,7 +62,7 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     }
 
     /// <inheritdoc/>
-    void IReplicatedState.Committed(LogIndex index)
+    protected override void OnCommitted(LogIndex index)
     {
         MetadataImage? newest = null;
         while (_uncommitted.TryPeek(out var pending) && pending.Index <= index)
@@ -95,10 +95,10 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     }
 
     /// <inheritdoc/>
-    public void WriteSnapshot(IBufferWriter<byte> output) => machine.TakeSnapshot(output);
+    public override void WriteSnapshot(IBufferWriter<byte> output) => machine.TakeSnapshot(output);
 
     /// <inheritdoc/>
-    public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
+    public override void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
     {
         _uncommitted.Clear();
         _restoredIndex = lastIndex;

@@ -42,4 +42,13 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
 
     /// <inheritdoc/>
     internal override void Execute(CoordinatorShard shard) => shard.Completed(this);
+
+    /// <inheritdoc/>
+    public bool IsAwaited(int slot) => true;
+
+    /// <inheritdoc/>
+    public void Paused(int slot, bool isPaused)
+    {
+        // A coordinator limits its own in-flight batches.
+    }
 }

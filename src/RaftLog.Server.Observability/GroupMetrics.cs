@@ -108,6 +108,13 @@ public sealed class GroupMetrics : IGroupObserver
         _rebalances.WithLabels(groupId, NameOf(reason)).Inc();
     }
 
+    // These events are only logged: the member counts are read at each scrape.
+    void IGroupObserver.RebalanceCompleted(string groupId, int generation, int members) { }
+
+    void IGroupObserver.MemberJoined(in MemberIdentity member, int members) { }
+
+    void IGroupObserver.MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members) { }
+
     /// <inheritdoc/>
     public void OffsetsCommitted(string groupId, int partitions) => _commits.Inc(partitions);
 

@@ -19,4 +19,9 @@ internal sealed class RecordingProduceObserver : IProduceObserver
     public void Produced(int slot, in ProduceOutcome outcome) => _outcomes.Add(slot, outcome);
 
     public bool IsAwaited(int slot) => !IsGivenUp;
+
+    public void Paused(int slot, bool isPaused)
+    {
+        // There is no connection to pause.
+    }
 }

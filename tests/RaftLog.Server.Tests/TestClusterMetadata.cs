@@ -219,6 +219,8 @@ internal sealed class TestClusterMetadata : IClusterMetadata
         Assert.Equal(ErrorCode.None, created.Single().Error);
     }
 
+    public bool IsReachable(NodeId broker) => true;
+
     private TResult Decide<TResult>(Func<MetadataMachine, Decision<TResult>> decide)
     {
         lock (_lock)

@@ -21,4 +21,19 @@ internal sealed class TestGroupObserver : IGroupObserver
     {
         // No test uses this event.
     }
+
+    public void RebalanceCompleted(string groupId, int generation, int members)
+    {
+        // No test uses this event.
+    }
+
+    public void MemberJoined(in MemberIdentity member, int members)
+    {
+        // No test uses this event.
+    }
+
+    public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members)
+    {
+        // No test uses this event.
+    }
 }

@@ -493,5 +493,12 @@ internal sealed class Clients(
     {
         public void Produced(int slot, in ProduceOutcome outcome) =>
             clients.Answered(node, producer, id, value, crc, outcome);
+
+        public bool IsAwaited(int slot) => true;
+
+        public void Paused(int slot, bool isPaused)
+        {
+            // A simulated producer limits its own in-flight batches.
+        }
     }
 }

@@ -117,6 +117,13 @@ internal static class LayerProgram
                 _wake.Release();
         }
 
+        public bool IsAwaited(int slot) => true;
+
+        public void Paused(int slot, bool isPaused)
+        {
+            // The number of outstanding batches is fixed.
+        }
+
         private void AwaitCommitted(long entries)
         {
             Interlocked.Exchange(ref _wakeAt, entries);

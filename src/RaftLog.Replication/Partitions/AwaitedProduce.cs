@@ -6,4 +6,11 @@ internal sealed class AwaitedProduce()
         IProduceObserver
 {
     public void Produced(int slot, in ProduceOutcome outcome) => TrySetResult(outcome);
+
+    public bool IsAwaited(int slot) => true;
+
+    public void Paused(int slot, bool isPaused)
+    {
+        // The caller waits for this batch before it sends another.
+    }
 }

@@ -13,14 +13,11 @@ public interface IProduceObserver
     /// Returns false if the request was abandoned; the batch is then dropped unless already appended. Must be
     /// thread-safe.
     /// </summary>
-    bool IsAwaited(int slot) => true;
+    bool IsAwaited(int slot);
 
     /// <summary>
     /// Signals backpressure: the producer must send no more batches while this batch is paused. The pause ends before
     /// <see cref="Produced"/> is called. Runs on the group's pump, so it must not block or call the partition.
     /// </summary>
-    void Paused(int slot, bool isPaused)
-    {
-        // Observers that limit their own in-flight batches can ignore this.
-    }
+    void Paused(int slot, bool isPaused);
 }

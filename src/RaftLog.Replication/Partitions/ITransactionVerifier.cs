@@ -7,7 +7,7 @@ public interface ITransactionVerifier
     /// True if each transaction has a new producer epoch, so its sequence numbers start at 0 in every partition
     /// (KP-52).
     /// </summary>
-    bool IsProtocolV2 => false;
+    bool IsProtocolV2 { get; }
 
     /// <summary>
     /// Called for the first batch of a transaction in a partition, outside the group's pump; must not block or throw.

@@ -26,29 +26,29 @@ public interface IReplicatedState
     /// <param name="kind">The entry's kind.</param>
     /// <param name="payload">The entry's payload.</param>
     /// <param name="endOffset">The log end offset before the append.</param>
-    bool TrimsWholeLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) => false;
+    bool TrimsWholeLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset);
 
     /// <summary>
     /// True if replay may skip corrupt entries. Otherwise any missing entry makes the whole log unusable.
     /// </summary>
-    bool MayLackEntries => false;
+    bool MayLackEntries { get; }
 
     /// <summary>Called when replay skips corrupt entries that held records, with the first skipped offset.</summary>
-    void OnRecordsSkipped(Offset from) { }
+    void OnRecordsSkipped(Offset from);
 
     /// <summary>True if the state still shows an effect of <see cref="OnRecordsSkipped"/> for this offset.</summary>
-    bool HasSkippedRecords(Offset from) => false;
+    bool HasSkippedRecords(Offset from);
 
     /// <summary>
     /// The offset up to which all members had compacted, according to the replayed entries. Tombstones below it may be
     /// removed.
     /// </summary>
-    Offset CleanedByAll => Offset.Zero;
+    Offset CleanedByAll { get; }
 
     /// <summary>
     /// The end offset of the last replayed compaction order. Records below it may have replaced earlier records.
     /// </summary>
-    Offset CompactionEnd => Offset.Zero;
+    Offset CompactionEnd { get; }
 
     /// <summary>Reports that all entries up to and including <paramref name="index"/> are committed.</summary>
     void Committed(LogIndex index);
@@ -58,7 +58,7 @@ public interface IReplicatedState
     /// that many bytes have been appended. Return 0 if the state is always small, or if snapshots are meant to replace
     /// the log.
     /// </summary>
-    long SnapshotBytes => 0;
+    long SnapshotBytes { get; }
 
     /// <summary>Writes the state as of the last replayed entry. Equal states give equal bytes.</summary>
     void WriteSnapshot(IBufferWriter<byte> output);

@@ -198,7 +198,7 @@ internal sealed class ClientCalls
     }
 
     /// <summary>A response queue for a single request, used in place of a connection.</summary>
-    private sealed class SingleResponseQueue : IResponseQueue
+    private sealed class SingleResponseQueue : ConnectionlessResponseQueue
     {
         private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -206,14 +206,9 @@ internal sealed class ClientCalls
 
         internal TimeSpan ThrottleTime { get; private set; }
 
-        public void Completed(RequestContext request) => _completion.TrySetResult();
+        public override void Completed(RequestContext request) => _completion.TrySetResult();
 
-        public void Retain(long bytes)
-        {
-            // There is nothing to track, because the response is copied immediately.
-        }
-
-        public TimeSpan Mute(TimeSpan duration)
+        public override TimeSpan Mute(TimeSpan duration)
         {
             var before = ThrottleTime;
             ThrottleTime = TimeSpan.FromTicks(Math.Clamp(duration.Ticks, before.Ticks, ThrottleMax.Ticks));

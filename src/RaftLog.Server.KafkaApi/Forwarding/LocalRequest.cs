@@ -8,7 +8,7 @@ namespace RaftLog.Server.KafkaApi.Forwarding;
 /// <summary>
 /// Runs a request without a connection, so that the caller can inspect the response before a client receives it.
 /// </summary>
-internal sealed class LocalRequest : IResponseQueue
+internal sealed class LocalRequest : ConnectionlessResponseQueue
 {
     private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -35,11 +35,5 @@ internal sealed class LocalRequest : IResponseQueue
     }
 
     /// <inheritdoc/>
-    public void Completed(RequestContext request) => _completed.TrySetResult();
-
-    /// <inheritdoc/>
-    public void Retain(long bytes)
-    {
-        // No backpressure is needed: forwarded requests have small responses.
-    }
+    public override void Completed(RequestContext request) => _completed.TrySetResult();
 }

@@ -17,24 +17,18 @@ internal interface IResponseQueue
     /// <summary>
     /// Adjusts the broker-wide count of response memory, which determines <see cref="MemoryPressure"/>.
     /// </summary>
-    void Hold(long bytes)
-    {
-        // Only queues backed by a client connection track this.
-    }
+    void Hold(long bytes);
 
     /// <summary>
     /// Pauses or resumes reading. Pauses nest: reading continues once every pause has had a matching resume.
     /// Thread-safe; does not block.
     /// </summary>
-    void PauseReading(bool isPaused)
-    {
-        // Only queues backed by a client connection can pause.
-    }
+    void PauseReading(bool isPaused);
 
     /// <summary>Mutes a client that has exceeded a quota. Thread-safe; does not block.</summary>
     /// <returns>The time by which the mute was extended.</returns>
-    TimeSpan Mute(TimeSpan duration) => TimeSpan.Zero; // only client connections can be muted
+    TimeSpan Mute(TimeSpan duration);
 
     /// <summary>The memory pressure caused by the unsent responses of all clients.</summary>
-    MemoryPressure MemoryPressure => MemoryPressure.None;
+    MemoryPressure MemoryPressure { get; }
 }

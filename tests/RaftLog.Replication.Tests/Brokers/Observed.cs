@@ -1,3 +1,5 @@
+using RaftLog.Replication.Compaction;
+
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>Counts replication events, in place of the broker's metrics.</summary>
@@ -34,4 +36,9 @@ internal sealed class Observed : IReplicationObserver
     internal int CompactionFailures { get; private set; }
 
     public void CompactionFailed() => CompactionFailures++;
+
+    public void Compacted(in CompactionReport report)
+    {
+        // The tests inspect the compacted log instead.
+    }
 }

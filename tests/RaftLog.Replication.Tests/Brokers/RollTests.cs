@@ -122,21 +122,21 @@ public sealed class RollTests
         protected internal override void Completed(CommandOutcome outcome) => Outcome = outcome;
     }
 
-    private sealed class NoState : IReplicatedState
+    private sealed class NoState : RecordlessState
     {
-        public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
+        public override void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
         {
             // The test ignores the commands' content.
         }
 
-        public void Committed(LogIndex index)
+        protected override void OnCommitted(LogIndex index)
         {
             // There is no state to publish.
         }
 
-        public void WriteSnapshot(IBufferWriter<byte> output) => output.Write("state"u8);
+        public override void WriteSnapshot(IBufferWriter<byte> output) => output.Write("state"u8);
 
-        public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
+        public override void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
         {
             // There is nothing to restore.
         }

@@ -316,27 +316,27 @@ public sealed class StateMachineReplicaRefillTests
         protected internal override void Completed(CommandOutcome outcome) => Outcome = outcome;
     }
 
-    private sealed class WordListState : IReplicatedState
+    private sealed class WordListState : RecordlessState
     {
         internal List<string> Said { get; } = [];
 
         internal int Restores { get; private set; }
 
-        public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
+        public override void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
         {
             if (entry.Kind == EntryKind.Command)
                 Said.Add(Encoding.UTF8.GetString(payload));
         }
 
-        public void Committed(LogIndex index)
+        protected override void OnCommitted(LogIndex index)
         {
             // Applied commands are visible immediately.
         }
 
-        public void WriteSnapshot(IBufferWriter<byte> output) =>
+        public override void WriteSnapshot(IBufferWriter<byte> output) =>
             output.Write(Encoding.UTF8.GetBytes(string.Join('\n', Said)));
 
-        public void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
+        public override void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
         {
             Restores++;
             Said.Clear();

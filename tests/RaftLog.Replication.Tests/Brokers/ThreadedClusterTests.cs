@@ -139,6 +139,13 @@ public sealed class ThreadedClusterTests
             : base(TaskCreationOptions.RunContinuationsAsynchronously) { }
 
         public void Produced(int slot, in ProduceOutcome outcome) => TrySetResult(outcome);
+
+        public bool IsAwaited(int slot) => true;
+
+        public void Paused(int slot, bool isPaused)
+        {
+            // The test limits its own in-flight batches.
+        }
     }
 
     private sealed class Machine : IPeerTransport, IDisposable

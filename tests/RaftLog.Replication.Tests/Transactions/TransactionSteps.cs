@@ -123,5 +123,12 @@ internal sealed class TransactionSteps(Partition partition, Action settle) : ITr
 
         public void Produced(int slot, in ProduceOutcome outcome) =>
             (Status, Offset, IsDuplicate) = (outcome.Status, outcome.BaseOffset.Value, outcome.IsDuplicate);
+
+        public bool IsAwaited(int slot) => true;
+
+        public void Paused(int slot, bool isPaused)
+        {
+            // The test limits its own in-flight batches.
+        }
     }
 }

@@ -607,6 +607,8 @@ public class ConfigurationErrorTests
 
         public IReadOnlyCollection<string> GroupNames => [];
 
+        public IReadOnlyCollection<string> TransactionNames => [];
+
         public string? ProblemWith(string name, string value) =>
             name == "cleanup.policy" && value is not ("delete" or "compact")
                 ? $"'{value}' is neither delete nor compact"

@@ -10,4 +10,11 @@ internal sealed class ProduceReply(Node node, Action<ProduceOutcome> answered) :
         if (!node.IsDying)
             answered(outcome);
     }
+
+    public bool IsAwaited(int slot) => true;
+
+    public void Paused(int slot, bool isPaused)
+    {
+        // A simulated producer limits its own in-flight batches.
+    }
 }

@@ -109,15 +109,10 @@ public sealed class ProduceDeadlineTests
         return (new ProduceOperation(context, AckLevel.Quorum, responses, dependencies), queue);
     }
 
-    private sealed class CollectingQueue : IResponseQueue
+    private sealed class CollectingQueue : ConnectionlessResponseQueue
     {
         internal List<RequestContext> Answers { get; } = [];
 
-        public void Completed(RequestContext request) => Answers.Add(request);
-
-        public void Retain(long bytes)
-        {
-            // Bytes are not counted here.
-        }
+        public override void Completed(RequestContext request) => Answers.Add(request);
     }
 }

@@ -307,16 +307,11 @@ public sealed class AuthorizerTests : IAsyncDisposable
             ));
     }
 
-    private sealed class NullResponseQueue : IResponseQueue
+    private sealed class NullResponseQueue : ConnectionlessResponseQueue
     {
-        public void Completed(RequestContext request)
+        public override void Completed(RequestContext request)
         {
             // These tests send no responses.
-        }
-
-        public void Retain(long bytes)
-        {
-            // Without responses, there is no memory to retain.
         }
     }
 }

@@ -328,17 +328,12 @@ internal sealed class AdminHarness
         }
     }
 
-    private sealed class RecordingResponseQueue : IResponseQueue
+    private sealed class RecordingResponseQueue : ConnectionlessResponseQueue
     {
         private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal Task Answered => _answered.Task;
 
-        public void Completed(RequestContext request) => _answered.SetResult();
-
-        public void Retain(long bytes)
-        {
-            // The harness has no memory budget.
-        }
+        public override void Completed(RequestContext request) => _answered.SetResult();
     }
 }
