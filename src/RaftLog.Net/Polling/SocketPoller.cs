@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 
@@ -14,8 +13,8 @@ internal sealed partial class SocketPoller : IDisposable
 {
     internal const int Threads = 2;
 
-    /// <summary>The descriptors of the <see cref="Epoll"/> and of each thread's <see cref="RunQueueClock"/>.</summary>
-    internal const int Files = 2 + Threads;
+    /// <summary>The descriptors of the <see cref="Epoll"/>.</summary>
+    internal const int Files = 2;
 
     private const int EventsMax = 128;
 
@@ -26,7 +25,6 @@ internal sealed partial class SocketPoller : IDisposable
     private readonly Epoll _epoll = new();
 #pragma warning restore CA2213
     private readonly ConcurrentDictionary<int, PolledSocket> _sockets = [];
-    private readonly PollModeration _moderation;
     private readonly ILogger _logger;
     private int _lastKey;
     private int _runningThreads = Threads;
@@ -35,10 +33,8 @@ internal sealed partial class SocketPoller : IDisposable
     internal SocketPoller(ILogger logger)
     {
         _logger = logger;
-        RunQueueClock[] clocks = [new(), new()];
-        _moderation = new PollModeration(TimeProvider.System, () => (clocks[0].Read() + clocks[1].Read()) / Threads);
-        foreach (var clock in clocks)
-            new Thread(() => Run(clock)) { Name = "raftlog-socket", IsBackground = true }.UnsafeStart();
+        for (var i = 0; i < Threads; i++)
+            new Thread(Run) { Name = "raftlog-socket", IsBackground = true }.UnsafeStart();
     }
 
     /// <summary>Starts reporting a socket's events, and returns the key for <see cref="Remove"/>.</summary>
@@ -74,19 +70,15 @@ internal sealed partial class SocketPoller : IDisposable
         _epoll.Interrupt();
     }
 
-    private void Run(RunQueueClock clock)
+    private void Run()
     {
-        clock.Start();
         var events = new int[EventsMax * Epoll.EventWords];
         for (var round = default(Round); !round.IsInterrupted; )
         {
             round = new Round { Count = _epoll.Wait(events) };
             while (!TryHandleBatch(events, ref round) || round.Next < round.Count) { }
-            if (_moderation.EndRound(round.Count, round.Sockets) is { Ticks: > 0 } pause)
-                _ = SleepMicroseconds((uint)pause.TotalMicroseconds);
         }
 
-        clock.Dispose();
         if (Interlocked.Decrement(ref _runningThreads) == 0)
             _epoll.Dispose();
     }
@@ -102,7 +94,6 @@ internal sealed partial class SocketPoller : IDisposable
             {
                 var (key, ready) = Epoll.Read(events, round.Next++);
                 round.IsInterrupted |= key == Epoll.InterruptKey;
-                round.Sockets |= 1UL << key;
                 if (_sockets.TryGetValue(key, out var socket))
                     socket.Handle(ready);
                 if (round.Next < round.Count && Stopwatch.GetTimestamp() >= deadline)
@@ -120,10 +111,6 @@ internal sealed partial class SocketPoller : IDisposable
         }
     }
 
-    /// <summary><c>Thread.Sleep</c> has a resolution of 1 ms.</summary>
-    [LibraryImport("libc", EntryPoint = "usleep")]
-    private static partial int SleepMicroseconds(uint microseconds);
-
     [LoggerMessage(
         LogLevel.Error,
         "Unhandled exception on a socket thread. The thread continues; report this as a bug."
@@ -134,5 +121,5 @@ internal sealed partial class SocketPoller : IDisposable
     private static partial void LogWatchFailed(ILogger logger, string reason);
 
     /// <summary>A thread's progress through the events of one wait.</summary>
-    private record struct Round(int Count, int Next, ulong Sockets, bool IsInterrupted);
+    private record struct Round(int Count, int Next, bool IsInterrupted);
 }
