@@ -40,9 +40,6 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     /// <summary>Called at the start of a tick. This and the following members are used only on the pump.</summary>
     internal void TickBegan() => _ticksSinceHeartbeat++;
 
-    /// <summary>Called for a postponed tick. A leader postpones only after an append, so it is not idle.</summary>
-    internal void TickPostponed() => (_ticksSinceHeartbeat, _idleTicks, _offer) = (_ticksSinceHeartbeat + 1, 0, null);
-
     /// <summary>
     /// Cancels the offer to quiesce when a heartbeat is sent, because the responses would wake this replica again.
     /// </summary>

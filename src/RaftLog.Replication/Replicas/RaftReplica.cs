@@ -28,7 +28,6 @@ internal sealed partial class RaftReplica : ILogObserver
     private readonly SnapshotShipping _shipping;
     private readonly SnapshotInstallation _installation;
     private readonly ElectionReporter _elections;
-    private readonly PostponedTicks _postponedTicks;
     private readonly TickOperation _tick = new();
     private readonly BorrowedPayloads _borrowed = new();
     private long _nodeGeneration;
@@ -57,7 +56,6 @@ internal sealed partial class RaftReplica : ILogObserver
         _shipping = new SnapshotShipping(this, services, _entries, recovered.Initial);
         _installation = new SnapshotInstallation(this, services, recovered.Incoming, _log);
         _elections = new ElectionReporter(this, services);
-        _postponedTicks = new PostponedTicks(this);
         Members = new RaftMembers(this, services.Liveness);
         Handover = new LeadershipHandover(this, services);
         Campaigns = new EarlyCampaigns(this, services.FirstElections);
@@ -203,12 +201,8 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <param name="isInitialCandidate">True for the first replica of a new group, which campaigns at once.</param>
     internal void Start(bool isInitialCandidate = false) => Post(new StartOperation(isInitialCandidate));
 
-    /// <summary>Posts a tick, unless it can wait or one is already queued. Thread-safe.</summary>
-    internal void Tick()
-    {
-        if (!_postponedTicks.TryPostpone())
-            _tick.PostTo(this);
-    }
+    /// <summary>Posts a tick, unless one is already queued. Thread-safe.</summary>
+    internal void Tick() => _tick.PostTo(this);
 
     /// <summary>
     /// Posts a peer's message, taking ownership of one reference to each entry's payload and to
@@ -370,10 +364,7 @@ internal sealed partial class RaftReplica : ILogObserver
         try
         {
             if (Health < ReplicaHealth.Failed)
-            {
                 Node.Willingness = Handover.Willingness;
-                _postponedTicks.RoundBegan();
-            }
 
             while ((running = next) is not null)
             {
@@ -395,7 +386,6 @@ internal sealed partial class RaftReplica : ILogObserver
                 Quiescence.RoundEnded();
                 Repair.RoundEnded();
                 Corruption.RoundEnded();
-                _postponedTicks.RoundEnded();
             }
         }
         catch (WitnessOvertakenException e)
@@ -437,7 +427,6 @@ internal sealed partial class RaftReplica : ILogObserver
         Corruption.Ticked();
         ProcessReady();
         Quiescence.TickEnded();
-        _postponedTicks.TickEnded();
     }
 
     private void ProcessReady()

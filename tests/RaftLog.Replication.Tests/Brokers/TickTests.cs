@@ -3,38 +3,10 @@ using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
-/// <summary>The ticks of awake groups: postponed while no timer is due, and spread out on a crowded broker.</summary>
+/// <summary>The ticks of awake groups: exact for timers, and spread out on a crowded broker.</summary>
 public sealed class TickTests
 {
     private static readonly ReplicationOptions NeverQuiescing = new() { QuiesceAfter = Timeout.InfiniteTimeSpan };
-
-    [Fact]
-    public void A_follower_whose_leader_is_silent_runs_few_rounds_and_misses_no_tick()
-    {
-        using var cluster = new ReplicationTestCluster(options: NeverQuiescing);
-        cluster.Open();
-        cluster.Run(1000);
-        var follower = cluster[2].Partition();
-        cluster.Cut(1, 2);
-        var (rounds, ticks, versions) = (0, 0, new HashSet<int>());
-        var timeout = Inspect(follower.Replica);
-
-        for (; ticks < 10; ticks++)
-        {
-            cluster.Run(cluster.Options.TickInterval);
-            rounds += versions.Add(follower.StatusVersion) ? 1 : 0;
-        }
-
-        Assert.InRange(rounds, 1, 5);
-        Assert.Equal(timeout - ticks, Inspect(follower.Replica));
-
-        // Any round first gives the postponed ticks to the core.
-        long Inspect(RaftReplica replica)
-        {
-            cluster.Await(replica.Members.DescribeAsync());
-            return replica.Node.TicksUntilElection;
-        }
-    }
 
     [Fact]
     public void A_follower_campaigns_at_the_very_tick_of_its_timeout()
@@ -61,24 +33,6 @@ public sealed class TickTests
     }
 
     [Fact]
-    public void A_leader_whose_appends_replace_its_heartbeats_runs_a_round_for_one_tick_in_five()
-    {
-        using var cluster = OpenBusyPartition();
-        var leader = cluster[1].Partition();
-        var rounds = 0;
-
-        for (var tick = 0; tick < 20; tick++)
-        {
-            cluster.Produce();
-            var version = leader.StatusVersion;
-            cluster.Run(cluster.Options.TickInterval);
-            rounds += leader.StatusVersion == version ? 0 : 1;
-        }
-
-        Assert.Equal(20 / (PostponedTicks.PostponedMax + 1), rounds);
-    }
-
-    [Fact]
     public void A_leader_sends_its_heartbeat_at_the_very_tick_at_which_it_is_due()
     {
         using var cluster = OpenBusyPartition();
@@ -95,7 +49,7 @@ public sealed class TickTests
     }
 
     [Fact]
-    public void An_append_restarts_the_idle_time_although_the_ticks_after_it_are_postponed()
+    public void An_append_restarts_the_idle_time()
     {
         using var cluster = new ReplicationTestCluster();
         cluster.Open();
