@@ -9,6 +9,7 @@ public sealed class StorageMetrics
     private readonly Histogram _fsync;
     private readonly Counter _fsyncs;
     private readonly Counter _directBytes;
+    private readonly Counter _slices;
 
     internal StorageMetrics(MetricFactory factory)
     {
@@ -24,6 +25,10 @@ public sealed class StorageMetrics
             buckets
         );
         _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Completed fsyncs.");
+        _slices = factory.CreateCounter(
+            "raftlog_storage_sliced_fsyncs_total",
+            "Fsyncs of one slice of a backlog. While this rises, storage.fairSyncs slows busy partitions in favour of low-volume ones."
+        );
         _directBytes = factory.CreateCounter(
             "raftlog_storage_direct_written_bytes_total",
             "Bytes written with O_DIRECT. Stays 0 if storage.directIo is off or the file system rejects direct I/O."
@@ -38,6 +43,9 @@ public sealed class StorageMetrics
 
     /// <summary>A write bypassed the page cache.</summary>
     public void WroteDirectly(long bytes) => _directBytes.Inc(bytes);
+
+    /// <summary>Fair fsync scheduling synced one slice of a backlog.</summary>
+    public void SliceSynced() => _slices.Inc();
 
     /// <summary>A file was synced.</summary>
     public void Fsync(double seconds)

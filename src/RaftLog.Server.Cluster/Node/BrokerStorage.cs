@@ -104,7 +104,9 @@ internal sealed class BrokerStorage : IDisposable
             flusher = new Flusher(dependencies.DiskThreads ?? 0, new FlushObserver(logger))
             {
                 FsyncScheduler =
-                    options.Storage.FairSyncs && !options.Node.IsInMemory ? new FsyncScheduler(time) : null,
+                    options.Storage.FairSyncs && !options.Node.IsInMemory
+                        ? new FsyncScheduler(time, metrics.Storage.SliceSynced)
+                        : null,
             };
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);

@@ -10,7 +10,8 @@ namespace RaftLog.Storage.Node;
 /// fsync latency, slices therefore grow until most of a turn is spent transferring data.
 /// </remarks>
 /// <param name="time">Measures durations.</param>
-public sealed class FsyncScheduler(TimeProvider time)
+/// <param name="onSliceSynced">Called after the fsync of each slice. Must not block or throw.</param>
+public sealed class FsyncScheduler(TimeProvider time, Action? onSliceSynced = null)
 {
     internal const int SliceBytesMin = 256 << 10;
     internal const int SliceBytesMax = 8 << 20;
@@ -84,6 +85,7 @@ public sealed class FsyncScheduler(TimeProvider time)
     /// <summary>Adjusts the slice size according to the duration of a full slice's fsync.</summary>
     internal void RecordSliceDuration(TimeSpan duration)
     {
+        onSliceSynced?.Invoke();
         lock (_gate)
             _sliceBytes = Math.Clamp(
                 _sliceBytes + (duration < SliceDuration ? _sliceBytes / 16 : -_sliceBytes / 8),

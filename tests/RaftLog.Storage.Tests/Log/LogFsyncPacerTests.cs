@@ -18,10 +18,11 @@ public sealed class LogFsyncPacerTests
     private readonly LogHarness _modest;
     private TimeSpan _modestSync = TimeSpan.FromMilliseconds(0.2);
     private int _syncs;
+    private int _slices;
 
     public LogFsyncPacerTests()
     {
-        _flusher = new() { FsyncScheduler = new FsyncScheduler(_clock) };
+        _flusher = new() { FsyncScheduler = new FsyncScheduler(_clock, () => _slices++) };
         _greedy = new(_disk, new LogOptions(), scheduler: _flusher);
         _modest = new(
             new SimulatedDisk(2) { BeforeChange = (operation, _) => Pass(operation, _modestSync) },
@@ -42,6 +43,7 @@ public sealed class LogFsyncPacerTests
 
         _clock.Advance(FsyncScheduler.LowVolumeWindow);
         Assert.Equal(1, SyncsOf(_greedy, Large));
+        Assert.Equal(4, _slices);
     }
 
     [Fact]
@@ -96,6 +98,16 @@ public sealed class LogFsyncPacerTests
             Assert.InRange(found.Count, acknowledged, written.Count);
             Assert.True(found.SequenceEqual(written.Take(found.Count)));
         }
+    }
+
+    [Fact]
+    public void A_hung_fsync_of_a_low_volume_log_does_not_stop_a_backlog()
+    {
+        SyncsOf(_modest, 100);
+        _flusher.FsyncScheduler!.BeginLowVolumeSync();
+
+        Assert.Equal(4, SyncsOf(_greedy, Large));
+        Assert.Equal(2, _greedy.Log.AckableIndex.Value);
     }
 
     [Fact]
