@@ -27,7 +27,8 @@ public sealed class StorageMetrics
         _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Completed fsyncs.");
         _slices = factory.CreateCounter(
             "raftlog_storage_sliced_fsyncs_total",
-            "Fsyncs of one slice of a backlog. While this rises, storage.fairSyncs slows busy partitions in favour of low-volume ones."
+            "Fsyncs of one slice of a backlog. While this rises, storage.fairSyncs slows busy partitions in favour of low-volume ones.",
+            new CounterConfiguration { SuppressInitialValue = true }
         );
         _directBytes = factory.CreateCounter(
             "raftlog_storage_direct_written_bytes_total",
