@@ -57,6 +57,13 @@ internal static partial class Log
     internal static partial void TornTail(ILogger logger, string replica, long bytes);
 
     [LoggerMessage(
+        2140,
+        LogLevel.Error,
+        "Corrupt entry in the last write of {Replica}: {Reason}. The entry may have been acknowledged. The log is truncated there, and the replica is suspect until it has caught up with its leader. Without another replica, the records are lost. Check the disk"
+    )]
+    internal static partial void CorruptTailTruncated(ILogger logger, string replica, string reason);
+
+    [LoggerMessage(
         2007,
         LogLevel.Warning,
         "Disk full: {Free} bytes are free, and produces are rejected below {Reserve} (storage.minFreeDisk). Trim or delete a topic, or enlarge the volume"

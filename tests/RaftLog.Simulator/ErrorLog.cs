@@ -7,6 +7,8 @@ internal sealed class ErrorLog : ILoggerFactory, ILogger
 {
     internal string Last { get; private set; } = "";
 
+    internal bool HasSeenCorruptTail { get; private set; }
+
     public void AddProvider(ILoggerProvider provider) { }
 
     public ILogger CreateLogger(string categoryName) => this;
@@ -32,6 +34,7 @@ internal sealed class ErrorLog : ILoggerFactory, ILogger
                 _ => throw new ViolationException("NothingThrows", $"{exception}"),
                 null
             );
+        HasSeenCorruptTail |= eventId.Name == "CorruptTailTruncated";
         if (IsEnabled(logLevel))
             Last = $"{formatter(state, exception)} {exception}";
     }

@@ -361,8 +361,8 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         )
             return;
 
-        // The same holds after a torn WAL frame, which recovery cannot tell from corruption.
-        if (!MayLoseEntries(at) && nodes.Any(static each => each.HasTornWal))
+        // The same holds after a torn write that recovery cannot tell from corruption.
+        if (!MayLoseEntries(at) && nodes.Any(static each => each.WasSuspectAfterTornWrite))
             return;
         if (!MayLoseEntries(at))
             throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");

@@ -30,6 +30,7 @@ internal sealed class Node
     private readonly LogIndex[] _last;
     private readonly LogIndex[] _mostDurable;
     private readonly bool?[] _suspectAtStop;
+    private bool _hadInvalidWalEnd;
     private NodeClock? _clock;
     private NodeWorkers? _workers;
     private DataDirectory? _directory;
@@ -81,8 +82,11 @@ internal sealed class Node
     /// <summary>Flushes are slow until this time.</summary>
     internal long SlowUntil { get; set; }
 
-    /// <summary>True once a start has found a torn WAL frame, which makes the replicas suspect without a loss.</summary>
-    internal bool HasTornWal { get; private set; }
+    /// <summary>
+    /// True once a start has found a torn WAL frame or a partly written sector. Both make replicas suspect
+    /// without a loss.
+    /// </summary>
+    internal bool WasSuspectAfterTornWrite => _hadInvalidWalEnd || Errors.HasSeenCorruptTail;
 
     /// <summary>The wall clock's skew. The monotonic clock never jumps.</summary>
     internal TimeSpan WallOffset { get; set; }
@@ -539,8 +543,7 @@ internal sealed class Node
         );
         _checkpoint = _swarm.Checkpoints ? RecoveryCheckpoint.Load(Disk) : null;
         var checkpoints = Checkpoints(journal);
-        var wal = SimulatedWal.Open(_world, _swarm, directory, journal, workers);
-        HasTornWal |= wal is { HadInvalidEnd: true };
+        var wal = SimulatedWal.Open(_world, _swarm, directory, journal, workers, () => _hadInvalidWalEnd = true);
         DistrustAfterPowerCut(directory, journal);
         _checkpoint?.Invalidate();
         (_workers, _journal) = (workers, journal);

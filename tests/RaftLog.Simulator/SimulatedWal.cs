@@ -14,7 +14,8 @@ internal static class SimulatedWal
         Swarm swarm,
         DataDirectory directory,
         StateJournal journal,
-        NodeWorkers workers
+        NodeWorkers workers,
+        Action onInvalidEnd
     )
     {
         if (swarm.WalBytes == 0)
@@ -25,13 +26,16 @@ internal static class SimulatedWal
             AppendBytesMax = swarm.WalBytes / 3,
             NewSalt = () => (uint)world.Random.NextUInt64(),
             OnFailure = _ => world.Statistics.Sometimes("WAL I/O failed"),
+            OnInvalidEnd = () =>
+            {
+                world.Statistics.Sometimes("WAL end invalid");
+                onInvalidEnd();
+            },
             OnCheckpointFailure = _ => world.Statistics.Sometimes("WAL I/O failed"),
         };
         var wal = WriteAheadLog.Open(directory, journal, workers, options);
         if (wal.WasCorrupt)
             world.Statistics.Sometimes("WAL corrupt");
-        if (wal.HadInvalidEnd)
-            world.Statistics.Sometimes("WAL end invalid");
         wal.IsEnabled = true;
         wal.Maintain();
         return wal;

@@ -92,7 +92,16 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
                 PersistSuspectFlag(key);
         }
 
-        var services = ServicesOf(environment);
+        var services = ServicesOf(environment) with
+        {
+            BeforeTruncatingCorruptTail = corruption =>
+            {
+                Log.CorruptTailTruncated(logger, ReplicaFolders.NameOf(directory), corruption.ToString());
+                PersistSuspectFlag(key);
+                replica = replica with { Flags = replica.Flags | ReplicaFlags.Suspect };
+                persistedFlags |= ReplicaFlags.Suspect;
+            },
+        };
         var recovered = OpenLog(CorruptionTolerance.None);
         if (knownCorruption is { } found)
             recovered.Log.MarkCorrupt(found);

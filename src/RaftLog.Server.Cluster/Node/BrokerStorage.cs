@@ -124,6 +124,7 @@ internal sealed class BrokerStorage : IDisposable
                     AppendsBeforeCreation = options.Storage.WalSize is null ? AppendsBeforeDefaultWal : 0,
                     OnFailure = failure => NodeLog.WalFailed(logger, failure.Message),
                     OnCheckpointFailure = failure => NodeLog.WalCheckpointFailed(logger, failure.Message),
+                    OnInvalidEnd = () => NodeLog.WalEndInvalid(logger, Path.Combine(location, WriteAheadLog.Path)),
                     OnQuarantined = path => NodeLog.WalQuarantined(logger, Path.Combine(location, path)),
                     OnRecordsOrphaned = (folder, path) =>
                         NodeLog.WalRecordsOrphaned(logger, Path.Combine(location, folder), path),
@@ -131,8 +132,6 @@ internal sealed class BrokerStorage : IDisposable
             );
             if (wal.WasCorrupt)
                 NodeLog.WalCorrupt(logger, Path.Combine(location, WriteAheadLog.Path));
-            if (wal.HadInvalidEnd)
-                NodeLog.WalEndInvalid(logger, Path.Combine(location, WriteAheadLog.Path));
             var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) =>
                 BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e)
             );

@@ -29,6 +29,9 @@ internal sealed class LastSegmentRecovery(
     /// </summary>
     public bool HasFailed { get; init; }
 
+    /// <inheritdoc cref="LogServices.BeforeTruncatingCorruptTail"/>
+    public Action<LogCorruption>? BeforeTruncatingCorruptTail { get; init; }
+
     /// <summary>The summary of the segment's entries.</summary>
     public SegmentContent Content { get; private set; } = new(segment);
 
@@ -173,6 +176,17 @@ internal sealed class LastSegmentRecovery(
         if (isBlank)
             return true;
         BytesTruncated = length - bad.Position;
+        var badEnd = bad.Position + (reader.HasEntry ? reader.Header.EntryLength : EntryHeader.Length);
+        if (proof is null && !TornTailScan.HasUnwrittenPart(file, bad.Position, badEnd))
+            BeforeTruncatingCorruptTail?.Invoke(
+                new LogCorruption(
+                    CorruptionKind.BadEntry,
+                    files.LogPath(segment),
+                    bad.Position,
+                    bad.Index,
+                    reader.Problem
+                )
+            );
         if (proof is null)
             return true;
         return FailCorrupt(

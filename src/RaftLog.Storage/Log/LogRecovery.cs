@@ -54,6 +54,9 @@ internal sealed class LogRecovery(
     /// <summary>The corruption that recovery skips instead of rejecting the log.</summary>
     public CorruptionTolerance Tolerance { get; init; }
 
+    /// <inheritdoc cref="LogServices.BeforeTruncatingCorruptTail"/>
+    public Action<LogCorruption>? BeforeTruncatingCorruptTail { get; init; }
+
     private IDisk Disk => files.Disk;
 
     /// <summary>The recovered state of a log. The content is null if the log was never written.</summary>
@@ -522,7 +525,11 @@ internal sealed class LogRecovery(
 
         var last = _segments[^1];
         _active = new SharedFile(last, Disk.Open(files.LogPath(last), DiskOpenMode.ReadWrite));
-        var scan = new LastSegmentRecovery(files, last, options, checkpoint, pool, Tolerance) { HasFailed = HasFailed };
+        var scan = new LastSegmentRecovery(files, last, options, checkpoint, pool, Tolerance)
+        {
+            HasFailed = HasFailed,
+            BeforeTruncatingCorruptTail = BeforeTruncatingCorruptTail,
+        };
         var isValid = scan.Run(_active.File);
         (_content, _corruption, _bytesTruncated) = (scan.Content, scan.Corruption, scan.BytesTruncated);
         _skippedRanges.AddRange(scan.SkippedRanges);

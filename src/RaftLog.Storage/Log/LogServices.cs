@@ -33,4 +33,10 @@ public sealed record LogServices(
 
     /// <summary>Makes small appends durable; null if every log fsyncs its own files.</summary>
     public WriteAheadLog? Wal { get; init; }
+
+    /// <summary>
+    /// Called before recovery truncates a tail that no interrupted write explains, so that it may hold acknowledged
+    /// entries. May block.
+    /// </summary>
+    public Action<LogCorruption>? BeforeTruncatingCorruptTail { get; init; }
 }

@@ -210,6 +210,7 @@ public sealed partial class PartitionLog : IFlushable
         {
             HasFailed = hasFailed,
             Tolerance = tolerance,
+            BeforeTruncatingCorruptTail = services.BeforeTruncatingCorruptTail,
         }.Run();
         return new RecoveredLog
         {

@@ -11,6 +11,7 @@ namespace RaftLog.Storage.Log;
 internal static class TornTailScan
 {
     private const int BlankChunkBytes = 16 << 10;
+    private const int SectorBytes = 512;
 
     /// <summary>
     /// True when there is nothing but zeros from <paramref name="position"/> to <paramref name="end"/>.
@@ -32,6 +33,25 @@ internal static class TornTailScan
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// True if an interrupted write explains a bad entry. A disk writes whole sectors, so the file then ends within the
+    /// entry, or one of the entry's sectors has only zeros after the entry's start.
+    /// </summary>
+    public static bool HasUnwrittenPart(IDiskFile file, long start, long end)
+    {
+        if (end > file.Length)
+            return true;
+        Span<byte> sector = stackalloc byte[SectorBytes];
+        for (var at = start; at < end; at += SectorBytes - (at % SectorBytes))
+        {
+            var length = BlockwiseRead.ReadOrThrow(file, sector[(int)(at % SectorBytes)..], at);
+            if (!sector.Slice((int)(at % SectorBytes), length).ContainsAnyExcept((byte)0))
+                return true;
+        }
+
+        return false;
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Inspection;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;
@@ -85,6 +86,38 @@ public sealed class CorruptTailTests
         cluster[1].Start();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 9000, "a leader");
         Assert.Equal(20, cluster.Leader()!.Partition().Status.HighWatermark.Value);
+    }
+
+    [Theory]
+    [InlineData("flipped payload bit", true)]
+    [InlineData("flipped header bit", true)]
+    [InlineData("unwritten sector", false)]
+    public void A_bad_last_entry_makes_the_replica_suspect_unless_a_torn_write_explains_it(string fault, bool isSuspect)
+    {
+        using var cluster = Ready(nodes: 3);
+        cluster[3].Kill(isNoticed: true);
+        var (disk, path) = (cluster[3].Disk, LogOf(cluster[3]));
+        disk.DeleteFile(RecoveryCheckpoint.Path);
+        long last = 0;
+        new DirectoryInspection(disk).Inspect(FolderOf(cluster[3]), (entry, _) =>
+        {
+            last = entry.Position;
+            return true;
+        });
+        if (fault == "unwritten sector")
+        {
+            using var file = disk.Open(path, DiskOpenMode.ReadWrite);
+            file.Write(new byte[512 - (last % 512)], last);
+        }
+        else
+            disk.FlipBit(path, last + (fault == "flipped header bit" ? 20 : 100), 0);
+
+        cluster[3].Start();
+
+        Assert.Equal(isSuspect, cluster[3].Partition().Replica.Node.IsSuspect);
+        cluster.RunUntil(() => IsWhole(cluster[3]), 4000, "caught up");
+        cluster.Run(2000);
+        AssertEqualLogs(cluster);
     }
 
     private static ReplicationTestCluster Ready(int nodes)

@@ -46,7 +46,7 @@ internal sealed class GroupsWithTheirDataElect(Swarm swarm, IReadOnlyList<Node> 
         // An uncommitted configuration is in force at the replicas that have it.
         var intact = running.FindAll(node =>
             !node.Replicas[group].Node.IsSuspect
-            || !(swarm.MemoryGroups[group] || node.IsCorruptionExpected[group] || node.HasTornWal)
+            || !(swarm.MemoryGroups[group] || node.IsCorruptionExpected[group] || node.WasSuspectAfterTornWrite)
         );
         return complete
             .Select(node => node.Replicas[group].Node.Configuration)

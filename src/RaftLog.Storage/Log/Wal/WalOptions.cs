@@ -23,6 +23,12 @@ public sealed record WalOptions
     /// <summary>Receives the errors of a replay or checkpoint, which is retried later. Must not block.</summary>
     public Action<DiskException>? OnCheckpointFailure { get; init; }
 
+    /// <summary>
+    /// Called at startup if the WAL is intact except for its end, which is either a torn write or corrupt. In the
+    /// second case, acknowledged entries may be lost.
+    /// </summary>
+    public Action? OnInvalidEnd { get; init; }
+
     /// <summary>Receives the path of a quarantined file whose records will not be replayed. Must not block.</summary>
     public Action<string>? OnQuarantined { get; init; }
 

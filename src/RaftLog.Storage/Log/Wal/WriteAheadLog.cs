@@ -66,12 +66,6 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>True if the WAL was corrupt or missing at startup, so acknowledged entries may be lost.</summary>
     public bool WasCorrupt { get; private set; }
 
-    /// <summary>
-    /// True if the WAL was intact at startup except for its end, which was either a torn write or corrupt. In the second
-    /// case, acknowledged entries may be lost.
-    /// </summary>
-    public bool HadInvalidEnd { get; private set; }
-
     /// <summary>The size of the frames that recovery would replay.</summary>
     public long UsedBytes => _file?.UsedBytes ?? 0;
 
@@ -282,9 +276,11 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             || _file.IsTruncated
             || !Disk.FileExists(WalFile.MarkerPath);
         WasCorrupt = !isIntact && !_directory.WasStoppedCleanly;
-        HadInvalidEnd = isIntact && !hasValidEnd && !_directory.WasStoppedCleanly;
-        if (WasCorrupt || HadInvalidEnd)
+        if (!hasValidEnd && !_directory.WasStoppedCleanly)
         {
+            if (isIntact)
+                _options.OnInvalidEnd?.Invoke();
+
             // Any replica may have had records in the lost frames, whose paths cannot be trusted. The flags must be
             // durable before the checkpoint below removes the evidence.
             _mustQuarantineFile = true;

@@ -35,6 +35,7 @@ internal sealed class WalNode
             {
                 Bytes = walBytes,
                 AppendBytesMax = 1000,
+                OnInvalidEnd = () => HadInvalidEnd = true,
                 NewSalt = static () => 7,
             }
         );
@@ -47,6 +48,8 @@ internal sealed class WalNode
     internal ManualFlushScheduler Flusher { get; } = new();
 
     internal WriteAheadLog Wal { get; }
+
+    internal bool HadInvalidEnd { get; private set; }
 
     internal bool IsSuspect =>
         _journal.ListReplicas().Any(static each => each.Value.Flags.HasFlag(ReplicaFlags.Suspect));
@@ -125,7 +128,7 @@ internal sealed class WalNode
     internal void AssertDurable(params LogHarness[] logs)
     {
         var restarted = new WalNode(DiskAfterPowerCut());
-        Assert.False(restarted.Wal.WasCorrupt || restarted.Wal.HadInvalidEnd);
+        Assert.False(restarted.Wal.WasCorrupt || restarted.HadInvalidEnd);
         foreach (var log in logs)
         {
             Assert.Equal(log.Log.LastIndex, log.Log.AckableIndex);

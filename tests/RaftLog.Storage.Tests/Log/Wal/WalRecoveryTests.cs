@@ -140,7 +140,7 @@ public sealed class WalRecoveryTests
     private static void AssertInvalidEnd(SimulatedDisk disk)
     {
         var restarted = new WalNode(disk);
-        Assert.True(restarted.Wal.HadInvalidEnd);
+        Assert.True(restarted.HadInvalidEnd);
         Assert.True(restarted.IsSuspect);
         Assert.Single(restarted.Quarantined);
     }
