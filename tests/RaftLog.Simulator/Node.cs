@@ -535,7 +535,7 @@ internal sealed class Node
         var directory = _directory!;
         var workers = new NodeWorkers(_world, this, () => _network.IsHealed ? 1
             : _world.Now < SlowUntil ? 3000
-            : _swarm.FlushMaxMs);
+            : _swarm.FlushMaxMs) { FsyncScheduler = _swarm.SlicesFsyncs ? new(_clock!, sliceBytesMin: 64) : null };
         var journal = StateJournal.Open(
             directory,
             workers,

@@ -10,7 +10,7 @@ internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) 
 {
     private readonly HashSet<IFlushable> _due = [];
 
-    public FsyncScheduler? FsyncScheduler => null;
+    public FsyncScheduler? FsyncScheduler { get; init; }
 
     public void Schedule(IFlushable flushable)
     {

@@ -19,6 +19,9 @@ internal sealed class Swarm
     /// <summary>Two thirds of the seeds starting here use a write-ahead log.</summary>
     internal const ulong FirstWalSeed = 10_000_000;
 
+    /// <summary>Starting here, one seed in five uses fair fsync scheduling.</summary>
+    internal const ulong FirstSlicedSeed = 100_000_000;
+
     /// <summary>Seeds starting here also use tiered storage.</summary>
     internal const ulong FirstTieredSeed = 10_000_000_000_000_000;
 
@@ -42,6 +45,7 @@ internal sealed class Swarm
         IsWide = seed >= FirstWideSeed;
         LosesLogsOfPairs = IsWide && seed % 8 < 4;
         WalBytes = seed >= FirstWalSeed && seed % 3 != 2 ? 1024 << random.Next(7) : 0;
+        SlicesFsyncs = seed >= FirstSlicedSeed && seed % 5 == 2;
         Groups = 1 + random.Next(3);
         InitialVoters = random.Chance(0.7) ? Nodes : 1 + random.Next(Nodes);
         MemoryGroups = [.. Enumerable.Range(0, Groups).Select(_ => random.Chance(0.25))];
@@ -137,6 +141,9 @@ internal sealed class Swarm
 
     /// <summary>The capacity of each node's write-ahead log; 0 for none.</summary>
     internal int WalBytes { get; }
+
+    /// <summary>True if writes are fsynced in slices that are smaller than an entry (ADR 0023).</summary>
+    internal bool SlicesFsyncs { get; }
 
     /// <summary>
     /// True if bit rot strikes the WAL instead of the segments, where it would use up all spare replicas.

@@ -11,7 +11,12 @@ namespace RaftLog.Storage.Node;
 /// </remarks>
 /// <param name="time">Measures durations.</param>
 /// <param name="onSliceSynced">Called after the fsync of each slice. Must not block or throw.</param>
-public sealed class FsyncScheduler(TimeProvider time, Action? onSliceSynced = null)
+/// <param name="sliceBytesMin">The smallest slice. The simulator lowers it to the size of its records.</param>
+public sealed class FsyncScheduler(
+    TimeProvider time,
+    Action? onSliceSynced = null,
+    int sliceBytesMin = FsyncScheduler.SliceBytesMin
+)
 {
     internal const int SliceBytesMin = 256 << 10;
     internal const int SliceBytesMax = 8 << 20;
@@ -32,12 +37,13 @@ public sealed class FsyncScheduler(TimeProvider time, Action? onSliceSynced = nu
 
     private readonly object _gate = new();
     private readonly long _origin = time.GetTimestamp();
+    private readonly int _sliceBytesMin = sliceBytesMin;
     private long _sharedUntilTicks;
     private long _lowVolumeBegun;
     private long _lowVolumeEnded;
     private int _waiters;
     private (TimeSpan Took, TimeSpan At)? _quickest;
-    private volatile int _sliceBytes = SliceBytesMin;
+    private volatile int _sliceBytes = sliceBytesMin;
 
     /// <summary>The maximum number of bytes that one fsync should currently cover.</summary>
     internal long SliceBytes => Now.Ticks < Volatile.Read(ref _sharedUntilTicks) ? _sliceBytes : long.MaxValue;
@@ -89,7 +95,7 @@ public sealed class FsyncScheduler(TimeProvider time, Action? onSliceSynced = nu
         lock (_gate)
             _sliceBytes = Math.Clamp(
                 _sliceBytes + (duration < SliceDuration ? _sliceBytes / 16 : -_sliceBytes / 8),
-                SliceBytesMin,
+                _sliceBytesMin,
                 SliceBytesMax
             );
     }
