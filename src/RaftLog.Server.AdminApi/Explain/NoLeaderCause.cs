@@ -78,19 +78,33 @@ internal sealed class NoLeaderCause
     private string Advice(List<ReplicaLog> logs, List<ReplicaIdentity> unable)
     {
         const string Unclean = "an unclean election, which may lose records: see docs/operating/lost-majority.md.";
-        var absent = unable.FindAll(voter => !_partition.IsLost(voter));
+
+        // Unreachable brokers come first, because starting a broker is the simplest remedy.
+        var absent = unable.Where(voter => !_partition.IsLost(voter)).OrderBy(IsRunning).ToList();
+        var down = absent.FindAll(voter => !IsRunning(voter));
         for (var count = 1; count <= absent.Count; count++)
         {
             if (!Elects([.. logs, .. absent.Take(count).Select(AssumeClean)]))
                 continue;
-            var isAnyEnough = count < absent.Count && Elects([.. logs, .. absent.TakeLast(count).Select(AssumeClean)]);
-            var brokers = isAnyEnough ? $"{count} of {BrokersOf(absent)}" : BrokersOf(absent.Take(count));
-            return $"Bring back {brokers}: the partition then elects a leader automatically. If the replicas are permanently lost, the only option is {Unclean}";
+            const string Elected = "the partition then elects a leader automatically.";
+            const string Otherwise = $"If the replicas are permanently lost, the only option is {Unclean}";
+            if (count > down.Count)
+            {
+                var first = down.Count > 0 ? $"Bring back {BrokersOf(down)}, and fix" : "Fix";
+                return $"{first} the replica on {BrokersOf(absent.Where(IsRunning))}: {Elected} "
+                    + $"The log of a running broker shows why its replica cannot vote: see docs/operating/corruption.md. {Otherwise}";
+            }
+
+            var isAnyEnough = count < down.Count && Elects([.. logs, .. down.TakeLast(count).Select(AssumeClean)]);
+            var brokers = isAnyEnough ? $"{count} of {BrokersOf(down)}" : BrokersOf(down.Take(count));
+            return $"Bring back {brokers}: {Elected} {Otherwise}";
         }
 
         return _voters.TrueForAll(voter => voter.IsWitness || _partition.IsLost(voter))
             ? "Start one of the partition's brokers with its original data directory. If all those directories are lost, delete the topic and create it again."
             : $"Waiting does not help. The partition needs {Unclean}";
+
+        bool IsRunning(ReplicaIdentity voter) => _partition.Snapshot.IsReachable(voter.Node.Value);
 
         static string BrokersOf(IEnumerable<ReplicaIdentity> voters) =>
             Brokers(voters.Select(static voter => voter.Node.Value));

@@ -13,8 +13,8 @@ namespace RaftLog.Server.Tests.AdminApi;
 /// <summary>The explanation of a partition without a leader follows the election quorum (ADR 0028).</summary>
 public sealed class NoLeaderCauseTests
 {
-    // One word for each voter: Clean, Suspect, Refilling, Outdated, Down, or Previous release; then w for a witness, +
-    // for a longer log.
+    // One word for each voter: Clean, Suspect, Refilling, Outdated, Down, X for corrupt, or Previous release; then w
+    // for a witness, + for a longer log.
     [Theory]
     [InlineData("C C D", "noElection", "The voters must be able to reach each other")]
     [InlineData("C R", "noElection", "The voters must be able to reach each other")]
@@ -28,6 +28,10 @@ public sealed class NoLeaderCauseTests
     [InlineData("C S D", "noMajority", "Bring back broker 3:")]
     [InlineData("C D Rw", "noMajority", "Bring back broker 2:")]
     [InlineData("C D Cw+", "noMajority", "Bring back broker 2:")]
+    [InlineData("X X C", "noMajority", "Fix the replica on brokers 1 and 2:")]
+    [InlineData("S X S", "noMajority", "Fix the replica on broker 2:")]
+    [InlineData("C X D", "noMajority", "Bring back broker 3:")]
+    [InlineData("S X D", "noMajority", "Bring back broker 3, and fix the replica on broker 2:")]
     [InlineData("C R Cw+", "noMajority", "Waiting does not help.")]
     [InlineData("O O O", "noMajority", "Waiting does not help.")]
     public void The_cause_and_the_advice_follow_the_states_of_the_voters(string states, string code, string advice)
@@ -66,6 +70,7 @@ public sealed class NoLeaderCauseTests
             {
                 IsSuspect = state[0] is 'S' or 'R' or 'O',
                 IsRefilling = state[0] == 'R',
+                IsCorrupt = state[0] == 'X',
                 HasMissedConfiguration = state[0] == 'O',
                 LastIndex = new LogIndex(state[^1] == '+' ? 11 : 10),
                 Voters = voters,
