@@ -160,7 +160,7 @@ public sealed class StateMachineReplica
                 Replica.Node.Configuration
             )
             {
-                AwaitsLeader = Replica.Corruption.AwaitsLeader,
+                AwaitsLeader = Replica.Corruption.IsClosed,
                 IsSuspect = Replica.Node.IsSuspect,
                 ChangesVoters =
                     Replica.Node.Configuration.IsJoint || Replica.Node.ConfigurationIndex > Replica.Node.CommitIndex,

@@ -30,6 +30,6 @@ public sealed record StateMachineReplicaStatus(
     /// </summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>True while a corrupt log is left untouched until another replica leads and can refill it.</summary>
+    /// <summary>True while a corrupt log is closed until other replicas repair it, or a leader refills it.</summary>
     public bool AwaitsLeader { get; init; }
 }

@@ -1,4 +1,5 @@
 using RaftLog.Raft;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
@@ -34,7 +35,9 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
 
         if (log.Log.Corruption is null && (log.HasDiscardedTail || KnowsMembers(log)))
             return log;
-        return Close(log, corruption);
+
+        // Repair the range that keeps the log closed. Other corruption may need a leader.
+        return Close(log, log.SkippedRanges.FirstOrDefault(static range => range.MayHideConfiguration) ?? corruption);
     }
 
     /// <summary>
@@ -42,10 +45,25 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
     /// </summary>
     /// <param name="open">Opens the log with the given corruption tolerance.</param>
     /// <param name="corruption">The corruption that prevented a normal open.</param>
-    internal static RecoveredLog ReadMembersAndClose(
-        Func<CorruptionTolerance, RecoveredLog> open,
-        LogCorruption corruption
-    ) => Close(open(CorruptionTolerance.KeepTail), corruption);
+    internal RecoveredLog CloseForRepair(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption corruption)
+    {
+        var log = open(CorruptionTolerance.KeepTail);
+
+        // A lost tail with a known end becomes a corrupt range, which other replicas can supply without a leader.
+        if (log.Log.Corruption is { Kind: CorruptionKind.Missing, NextIndex.Value: > 0 } && !IsAlone(log))
+        {
+            log.Log.Discard();
+            log = open(CorruptionTolerance.ContinueAfterLostTail);
+        }
+
+        return Close(log, corruption);
+    }
+
+    /// <summary>True if the log is closed for corruption that another replica's entries can replace.</summary>
+    internal bool MayBeRepaired(RecoveredLog log) =>
+        log is { HasSegments: true, Log: { Corruption: { } corruption, Repairer.IsAvailable: true } }
+        && RangeRepair.Handles(corruption)
+        && !IsAlone(log);
 
     /// <summary>True if the other replicas can refill this replica, so its log may be quarantined.</summary>
     internal bool MayBeRefilled(RecoveredLog log) =>

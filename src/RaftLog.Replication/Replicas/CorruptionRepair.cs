@@ -23,6 +23,7 @@ internal sealed class CorruptionRepair
     private readonly ReportedMembers? _reported;
     private readonly PartitionLog? _failed;
     private readonly bool _mayLackConfiguration;
+    private readonly bool _awaitsLeader;
     private readonly HashSet<(string Path, long Position)> _loggedPositions = [];
     private volatile LogCorruption? _corruption;
     private volatile bool _isOnlyCopy;
@@ -34,12 +35,13 @@ internal sealed class CorruptionRepair
     /// <param name="recovered">The result of log recovery.</param>
     internal CorruptionRepair(RaftReplica replica, ReplicationServices services, RecoveredReplica recovered)
     {
-        (_replica, _services, _skippedRanges, AwaitsLeader) = (
+        (_replica, _services, _skippedRanges, _awaitsLeader) = (
             replica,
             services,
             recovered.SkippedRanges,
             recovered.AwaitsLeader
         );
+        IsClosed = recovered.AwaitsLeader || recovered.AwaitsRepair;
         (_reported, _failed, _mayLackConfiguration) = (
             recovered.Reported,
             recovered.Failed,
@@ -52,11 +54,11 @@ internal sealed class CorruptionRepair
     }
 
     /// <summary>The first known corruption, or null. Thread-safe.</summary>
-    internal LogCorruption? Detected => _corruption ?? (AwaitsLeader ? null : _replica.Repair.Corruption);
+    internal LogCorruption? Detected => _corruption ?? (IsClosed ? null : _replica.Repair.Corruption);
 
     /// <summary>True while the replica is closed because of a corrupt segment that can be repaired.</summary>
     internal bool IsClosedForRepair =>
-        AwaitsLeader
+        IsClosed
         && _replica.Health == ReplicaHealth.Damaged
         && !_hasLeaderContact
         && _replica.Store.Repairer.IsAvailable
@@ -66,26 +68,26 @@ internal sealed class CorruptionRepair
     /// <summary>True if no other voter stores records. Thread-safe.</summary>
     internal bool IsOnlyCopy => _isOnlyCopy;
 
-    /// <summary>True if the log is unusable and is left untouched until another replica leads. Thread-safe.</summary>
-    internal bool AwaitsLeader { get; }
+    /// <summary>True if the log is unusable until it is repaired or refilled. Thread-safe.</summary>
+    internal bool IsClosed { get; }
 
     /// <summary>
     /// True if the log is unusable because of a read error that may be transient. Opening is retried until another
     /// replica leads.
     /// </summary>
-    internal bool MayRecover => AwaitsLeader && _replica.Store.Corruption is { Kind: CorruptionKind.UnreadableEnd };
+    internal bool MayRecover => IsClosed && _replica.Store.Corruption is { Kind: CorruptionKind.UnreadableEnd };
 
     /// <summary>
     /// The membership to use when reopening the log. A closed replica only has the reported membership.
     /// </summary>
     internal ReportedMembers? KnownMembers =>
-        AwaitsLeader ? _reported : new ReportedMembers(_replica.Node.Configuration, _replica.Node.ConfigurationIndex);
+        IsClosed ? _reported : new ReportedMembers(_replica.Node.Configuration, _replica.Node.ConfigurationIndex);
 
     /// <summary>
     /// The log whose fsync and failure state is used when reopening. If this replica stayed closed, it is the earlier
     /// log instance that failed.
     /// </summary>
-    internal PartitionLog LastOpenLog => AwaitsLeader && _failed is not null ? _failed : _replica.Store;
+    internal PartitionLog LastOpenLog => IsClosed && _failed is not null ? _failed : _replica.Store;
 
     /// <summary>False while the replica is waiting to be refilled.</summary>
     internal bool MayQuiesce =>
@@ -141,7 +143,7 @@ internal sealed class CorruptionRepair
     /// <summary>Records corruption that only a full refill can repair.</summary>
     internal void RequireRefill(LogCorruption corruption)
     {
-        if (AwaitsLeader)
+        if (IsClosed)
             return;
         _corruption ??= corruption;
         if (!MayQuiesce)
@@ -192,10 +194,10 @@ internal sealed class CorruptionRepair
     /// </summary>
     internal void OnMessageWhileClosed(in RaftMessage message)
     {
-        if (!AwaitsLeader || _hasLeaderContact || _replica.Health != ReplicaHealth.Damaged)
+        if (!IsClosed || _hasLeaderContact || _replica.Health != ReplicaHealth.Damaged)
             return;
         _replica.Repair.AddSource(new Member(message.From, message.FromReplica));
-        if (_replica.Repair.MaySucceed || !IsFromLeader(message))
+        if (!_awaitsLeader || _replica.Repair.MaySucceed || !IsFromLeader(message))
             return;
         _hasLeaderContact = true;
         // Store.Corruption is not null: the log is closed only because it is corrupt.

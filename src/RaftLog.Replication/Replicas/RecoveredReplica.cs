@@ -31,6 +31,9 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     /// <summary>True for a corrupt log that is left untouched until another replica leads and can refill it.</summary>
     internal bool AwaitsLeader { get; init; }
 
+    /// <summary>True for a closed log whose corrupt entries another replica may supply, without a leader.</summary>
+    internal bool AwaitsRepair { get; init; }
+
     /// <summary>The membership according to a source other than the log.</summary>
     internal ReportedMembers? Reported { get; init; }
 

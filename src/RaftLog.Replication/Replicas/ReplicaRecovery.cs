@@ -15,7 +15,7 @@ namespace RaftLog.Replication.Replicas;
 /// A corrupt log with an intact tail stays in use and is repaired (<see cref="CorruptionRepair"/>). A log that cannot
 /// be used or repaired is quarantined if the other voters form a majority. The replica then restarts with an empty log
 /// and the same term and vote, and is suspect until its leader has refilled it. Without such a majority, the log stays
-/// closed and untouched.
+/// closed until it is repaired.
 /// A replica that was reassigned away and returns is refilled from an empty log, because the journal kept its term,
 /// vote and refilling flag.
 /// </remarks>
@@ -128,7 +128,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             recovered.Log.Close();
             recovered = state.MayLackEntries
                 ? policy.Open(OpenLog, openFailure)
-                : CorruptLogPolicy.ReadMembersAndClose(OpenLog, openFailure);
+                : policy.CloseForRepair(OpenLog, openFailure);
             if (recovered.HasDiscardedTail)
                 Log.EndLost(logger, ReplicaFolders.NameOf(directory), openFailure.ToString());
             if (recovered.Log.Corruption is null)
@@ -197,6 +197,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             SkippedRanges = isRefilled ? [] : skippedRanges,
             MayLackConfiguration = recovered.MayLackConfiguration && recovered.HasDiscardedTail,
             AwaitsLeader = awaitsLeader,
+            AwaitsRepair = policy.MayBeRepaired(recovered),
             Reported = Reported,
             Failed = Failed,
         };
@@ -209,6 +210,11 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
                 // tail.
                 PersistSuspectFlag(key);
                 environment.Checkpoint?.Forget(key, LogIndex.Zero);
+            }
+            else if (tolerance == CorruptionTolerance.ContinueAfterLostTail && !state.MayLackEntries)
+            {
+                // The repair restores the tail only up to the checkpoint. Later entries may have been acknowledged.
+                PersistSuspectFlag(key);
             }
 
             var log = PartitionLog.Open(

@@ -292,7 +292,7 @@ internal sealed class ClusterMember : IAsyncDisposable
 
         try
         {
-            // A corrupt metadata log is left untouched until a leader with a complete copy can refill it.
+            // A corrupt metadata log is closed until the other brokers have repaired or refilled it.
             while (_group.Status.AwaitsLeader)
                 await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
             if (_node.IsStandalone)

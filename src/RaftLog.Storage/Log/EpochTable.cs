@@ -66,6 +66,18 @@ public sealed class EpochTable
         return new EpochTable([.. _rows, new EpochStart(term, index, offset)]);
     }
 
+    /// <summary>
+    /// Returns the table with the earliest known start of each term; this table if <paramref name="starts"/> contradict
+    /// it.
+    /// </summary>
+    internal EpochTable WithEarlierStarts(IEnumerable<EpochStart> starts) =>
+        TryCreate([
+            .. _rows
+                .Concat(starts)
+                .OrderBy(static row => (row.Term.Value, row.StartIndex.Value, row.StartOffset.Value))
+                .DistinctBy(static row => row.Term),
+        ]) ?? this;
+
     /// <summary>The table without the terms that begin at or after <paramref name="index"/>.</summary>
     public EpochTable TruncatedFrom(LogIndex index)
     {

@@ -17,6 +17,18 @@ internal readonly struct HeaderReconstruction(
     LogCheckpoint? checkpoint
 )
 {
+    /// <summary>The seed of a log's first segment as it was created, which depends only on the group.</summary>
+    private uint FirstSegmentSeed =>
+        new SegmentHeader
+        {
+            Group = group,
+            FirstIndex = new LogIndex(1),
+            BaseOffset = Offset.Zero,
+            PreviousTerm = Term.Zero,
+            PreviousChain = 0,
+            CreatedTimeMs = 0,
+        }.ChainSeed;
+
     /// <summary>
     /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours.
     /// Returns null if the base offset cannot be determined, or if a read error hides the last segment's chain seed.
@@ -58,6 +70,8 @@ internal readonly struct HeaderReconstruction(
         // Without the seed, every entry fails its CRC check, and the last segment would be truncated as a torn tail.
         if (chainSeed == 0 && !(isHeaderReadable && isComplete) && position + 1 == segments.Count)
             return null;
+        if (chainSeed == 0 && first.Value == 1)
+            chainSeed = FirstSegmentSeed;
         var before =
             position > 0
             && SegmentScan.LoadIndexFiles(files, segments[position - 1]) is { } hints

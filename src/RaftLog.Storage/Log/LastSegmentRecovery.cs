@@ -52,6 +52,15 @@ internal sealed class LastSegmentRecovery(
 
     private IDisk Disk => files.Disk;
 
+    /// <summary>
+    /// True if neither the segment's header nor any entry is readable. The header was synced before the first entry, so
+    /// this is not a torn write, and other replicas must resend the entries.
+    /// </summary>
+    private bool IsLostWithHeader =>
+        segment.HasLostHeader
+        && Content.LastIndex < segment.FirstIndex
+        && tolerance != CorruptionTolerance.ContinueAfterLostTail;
+
     /// <summary>Scans the file. Returns false on corruption that is not tolerated.</summary>
     public bool Run(IDiskFile file)
     {
@@ -81,7 +90,7 @@ internal sealed class LastSegmentRecovery(
 
         if (
             tolerance != CorruptionTolerance.None
-            && _synced?.SyncedIndex > Content.LastIndex
+            && (_synced?.SyncedIndex > Content.LastIndex || IsLostWithHeader)
             && !TryAcceptLostTail("the entries end here")
         )
             return false;
@@ -257,8 +266,9 @@ internal sealed class LastSegmentRecovery(
         );
         if (_synced is not { } synced || synced.SyncedIndex < end.Index)
         {
-            Corruption = corruption;
-            return false;
+            HasDiscardedTail = IsLostWithHeader && tolerance == CorruptionTolerance.DiscardTail;
+            (Corruption, BytesTruncated) = (HasDiscardedTail ? null : corruption, 0);
+            return HasDiscardedTail;
         }
 
         Corruption = corruption with

@@ -33,6 +33,7 @@ internal sealed class LogRecovery(
     private readonly List<Segment> _segments = [];
     private readonly List<SegmentHeader> _headers = [];
     private readonly List<ConfigurationEntry> _configurations = [];
+    private readonly List<EpochStart> _rewrittenTerms = [];
     private EpochTable _epochs = EpochTable.Empty;
     private LogSnapshot? _latestSnapshot;
     private SegmentContent? _content;
@@ -453,7 +454,11 @@ internal sealed class LogRecovery(
         }
 
         if (segment.IsRewritten)
+        {
             segment.IndexSamples = SizeEstimate.SampleIndex(content.Index);
+            _rewrittenTerms.AddRange(content.Epochs.Rows);
+        }
+
         segment.CopyTimestamps(content);
     }
 
@@ -511,8 +516,15 @@ internal sealed class LogRecovery(
         if (_segments.Count == 0)
             return true;
         _epochs = _latestSnapshot?.Epochs ?? EpochsBefore(_segments[0]);
-        if (_latestSnapshot is not null)
-            _configurations.AddRange(_latestSnapshot.Configurations);
+        if (_latestSnapshot is { } snapshot)
+        {
+            _configurations.AddRange(snapshot.Configurations);
+
+            // A snapshot that was taken before a repair may lack the terms that begin in the repaired range.
+            if (_rewrittenTerms.Count > 0)
+                _epochs = _epochs.WithEarlierStarts(_rewrittenTerms.Where(row => row.StartIndex <= snapshot.LastIndex));
+        }
+
         var first = _latestSnapshot is null
             ? 0
             : _segments.FindIndex(segment => segment.FirstIndex == _latestSnapshot.LastIndex + 1);

@@ -67,6 +67,19 @@ public sealed class LogRepairer
     }
 
     /// <summary>
+    /// Returns the first readable entry starting at <paramref name="from"/>, or <paramref name="end"/> if the disk has
+    /// none before that index.
+    /// </summary>
+    /// <inheritdoc cref="FindCorruption" path="/exception"/>
+    public LogIndex FindIntact(LogIndex from, LogIndex end)
+    {
+        lock (Gate)
+            return _isStopped || from >= end
+                ? end
+                : Reader.Scan(from, end, 0, static (in _, _) => false, static _ => true);
+    }
+
+    /// <summary>
     /// Begins to repair the segment that holds <paramref name="index"/>, and ends a compaction pass in progress.
     /// </summary>
     /// <returns>

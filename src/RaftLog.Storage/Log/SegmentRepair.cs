@@ -69,6 +69,10 @@ public sealed class SegmentRepair : ISegmentReplacement
         {
             var missing = Missing!;
             Invariant.Check(Fits(block, missing));
+
+            // A source with only committed entries may disagree with the source of the previous block.
+            if (block.Entries[0].Entry.Term < Draft.Content.LastTerm)
+                return RewriteStatus.LogChanged;
             foreach (var (entry, payload) in block.Entries)
                 Draft.Add(Clip(entry, missing), payload.Span);
             return Advance();
@@ -174,7 +178,7 @@ public sealed class SegmentRepair : ISegmentReplacement
         {
             Kind = EntryKind.Gap,
             Index = NextIndex,
-            Term = epochs.TermAt(NextIndex),
+            Term = epochs.TermAt(NextIndex) is var term && term > content.LastTerm ? term : content.LastTerm,
             BaseOffset = content.EndOffset,
             IndexSpan = checked((int)(nextIndex - NextIndex)),
             RecordSpan = endOffset - content.EndOffset,

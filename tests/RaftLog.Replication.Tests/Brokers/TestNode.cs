@@ -46,6 +46,9 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     /// </summary>
     internal (RaftMessage Message, IEntrySource Entries) LastAppend { get; private set; }
 
+    /// <summary>Changes each Raft message that this node sends, to imitate another release.</summary>
+    internal Func<RaftMessage, RaftMessage> Rewrite { get; set; } = static message => message;
+
     /// <summary>While false nothing becomes durable here.</summary>
     internal bool Flushes { get; set; } = true;
 
@@ -238,7 +241,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
         {
             if (!IsAlive)
                 return;
-            var copy = message;
+            var copy = node.Rewrite(message);
             var list = new List<LogEntry>();
             if (message.Kind == RaftMessageKind.AppendEntries && message.LastIndex > message.PrevIndex)
             {

@@ -35,18 +35,22 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     }
 
     /// <summary>Fetches entries from the start of <paramref name="range"/>, as many as one response holds.</summary>
-    internal void Start(LogCorruption range, Action<FetchResult> done)
+    /// <param name="range">The corrupt range.</param>
+    /// <param name="nextIntact">The first readable entry after the range; beyond the log if there is none.</param>
+    /// <param name="done">Receives the result.</param>
+    internal void Start(LogCorruption range, LogIndex nextIntact, Action<FetchResult> done)
     {
         var log = replica.Store;
 
-        // The terms of the corrupt entries are certain only if the entries just before and after the range have the
-        // same term, or if the range ends the log.
-        var isCertain = range.NextIndex > log.LastIndex || log.TermAt(range.Index - 1) == log.TermAt(range.NextIndex);
+        // The log knows the terms of its readable entries and of its last entry. The terms of corrupt entries may be
+        // too low, and are certain only if no term begins between the known entries.
+        var anchor = LogIndex.Min(nextIntact, log.LastIndex);
+        var isCertain = anchor <= range.Index || log.TermAt(range.Index - 1) == log.TermAt(anchor);
         var cleanedEnd = CleanedEnd() is var end && range.Offset < end ? end : Offset.Zero;
         var request = new RepairRequest(
             range.Index,
-            range.NextIndex - 1,
-            isCertain ? null : (range.NextIndex, log.TermAt(range.NextIndex)),
+            (isCertain ? range.NextIndex : LogIndex.Min(range.NextIndex, anchor)) - 1,
+            isCertain ? null : (anchor, log.TermAt(anchor)),
             cleanedEnd
         );
         var sources = replica
@@ -69,7 +73,12 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
             || message.From != fetch.Source
         )
             return;
-        if (message.Chunk is { } chunk && EntryBlock.TryDecode(chunk.Span) is { } block && TryAccept(fetch, block))
+        var hasAnchor = message.HintIndex == fetch.Request.Anchor?.Index;
+        if (
+            message.Chunk is { } chunk
+            && EntryBlock.TryDecode(chunk.Span) is { } block
+            && TryAccept(fetch, block, hasAnchor)
+        )
             return;
         fetch.IsTrimmedElsewhere |= message is { Rejected: true, SnapshotDone: true };
         if (message.Urgent)
@@ -95,7 +104,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// </summary>
     private Offset CleanedEnd()
     {
-        if (!replica.Corruption.AwaitsLeader || !replica.Store.Options.IsCompacted)
+        if (!replica.Corruption.IsClosed || !replica.Store.Options.IsCompacted)
             return replica.CleanedEnd;
         var segments = replica.Store.SegmentBoundaries;
         return segments[
@@ -106,7 +115,10 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <summary>
     /// Completes the fetch if the block begins at the start of the range. Otherwise records where the block begins.
     /// </summary>
-    private bool TryAccept(Fetch fetch, EntryBlock block)
+    /// <param name="fetch">The fetch.</param>
+    /// <param name="block">The received entries.</param>
+    /// <param name="hasAnchor">True if the source confirmed that its log contains the request's anchor entry.</param>
+    private bool TryAccept(Fetch fetch, EntryBlock block, bool hasAnchor)
     {
         var first = block.Entries[0].Entry;
         var isLater = first.Index > fetch.Range.Index;
@@ -116,13 +128,18 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         var hasOurTerms = block.Entries.All(each => HasTermOfLog(each.Entry, range));
         if (!hasOurTerms)
         {
-            // The received terms differ from the local terms. If the request had no anchor entry, the local terms are
-            // certain, so the source is stale. If it had an anchor, the source's log matches, so the local terms in the
-            // range are wrong.
-            if (fetch.Request.Anchor is null)
+            // Without an anchor the local terms are certain, so the source is stale.
+            if (fetch.Request.Anchor is not { } anchor)
                 return false;
-            Finish(fetch, new FetchResult(null, []) { RefillReason = "the corrupt range contains a leader change" });
-            return true;
+
+            // Log matching proves the received terms if the source has the anchor, or if the block ends in the anchor's
+            // term: that term's leader had both entries in its log (ADR 0029).
+            if (!hasAnchor && block.Entries[^1].Entry.Term != anchor.Term)
+            {
+                if (!fetch.HasAskedStore)
+                    fetch.Awaited.Add(fetch.Source);
+                return false;
+            }
         }
 
         if (isLater)
@@ -133,7 +150,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         }
 
         _lastSource = fetch.Source;
-        Finish(fetch, new FetchResult(block, []));
+        Finish(fetch, new FetchResult(block, []) { CorrectsTerms = !hasOurTerms });
         return true;
     }
 
@@ -174,7 +191,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
             new FetchResult(null, [.. fetch.Awaited.Distinct().OrderBy(static node => node.Value)])
             {
                 FirstAvailable = fetch.FirstAvailable,
-                RefillReason = fetch.IsTrimmedElsewhere ? "the other replicas have deleted the corrupt entries" : null,
+                IsTrimmedElsewhere = fetch.IsTrimmedElsewhere,
             }
         );
     }
@@ -198,7 +215,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
                 // During an outage of the store, the range is not lost: it waits for this broker to read it.
                 if (isUnavailable)
                     fetch.Awaited.Add(replica.Node.SelfId);
-                if (block is null || !TryAccept(fetch, block))
+                if (block is null || !TryAccept(fetch, block, hasAnchor: false))
                     RequestFromNext(fetch);
             })
         );

@@ -16,6 +16,9 @@ internal readonly record struct FetchResult(EntryBlock? Block, IReadOnlyList<Nod
     /// </summary>
     internal (LogIndex Index, Offset Offset)? FirstAvailable { get; init; }
 
-    /// <summary>The reason that the range needs a full refill of the log; null if it does not.</summary>
-    internal string? RefillReason { get; init; }
+    /// <summary>True if the block has other terms than the log assumed for the corrupt entries.</summary>
+    internal bool CorrectsTerms { get; init; }
+
+    /// <summary>True if no replica sent the range and a replica has deleted it, so the log needs a refill.</summary>
+    internal bool IsTrimmedElsewhere { get; init; }
 }

@@ -174,7 +174,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
 
     /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
     private bool MayDiscard(LogCorruption range) =>
-        !replica.Corruption.AwaitsLeader
+        !replica.Corruption.IsClosed
         && (
             replica.Node.ConfigurationIndex < range.Index
             || replica.Node.ConfigurationIndex >= range.NextIndex

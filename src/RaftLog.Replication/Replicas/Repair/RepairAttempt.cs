@@ -34,14 +34,15 @@ internal sealed class RepairAttempt(
     private LogIndex _end;
     private long? _awaitsRollSince;
     private SegmentRepair? _repair;
+    private bool _correctsTerms;
 
-    private bool IsClosed => replica.Corruption.AwaitsLeader;
+    private bool IsClosed => replica.Corruption.IsClosed;
 
     /// <summary>
-    /// True if the replica must be reopened after the repair, because it is closed or its state machine skipped the
-    /// repaired entries.
+    /// True if the replica must be reopened after the repair, because it is closed, assumed wrong terms for the
+    /// repaired entries, or skipped them in its state machine.
     /// </summary>
-    private bool NeedsReopening => IsClosed || replica.Replay.LacksEntries(_first, _end);
+    private bool NeedsReopening => IsClosed || _correctsTerms || replica.Replay.LacksEntries(_first, _end);
 
     internal void Start()
     {
@@ -126,9 +127,7 @@ internal sealed class RepairAttempt(
             Fetch(range, result =>
             {
                 segment.RecordResult(range, result);
-
-                // Without other replicas a fetch ends at once, and a direct call would recurse for every range.
-                replica.Post(new RepairOperation(() => Probe(position + 1)));
+                Probe(position + 1);
             });
         }
         else if (
@@ -194,6 +193,7 @@ internal sealed class RepairAttempt(
 
     private void Fill(SegmentRepair repair, LogCorruption missing, FetchResult result)
     {
+        _correctsTerms |= result.CorrectsTerms;
         if (result.Block is { } block)
             Continue(repair, () => repair.Fill(block));
         else
@@ -248,21 +248,29 @@ internal sealed class RepairAttempt(
 
     private void Fetch(LogCorruption range, Action<FetchResult> then)
     {
-        if (HasLogChanged())
-            return;
-        fetcher.Start(range, result =>
+        var end = _log.LastIndex + 1;
+        RunOnIo(
+            () => _log.Repairer.FindIntact(range.NextIndex, end),
+            nextIntact =>
+            {
+                if (!HasLogChanged())
+                    fetcher.Start(range, nextIntact, Fetched);
+            }
+        );
+
+        void Fetched(FetchResult result)
         {
             if (HasLogChanged())
                 return;
-            if (result.RefillReason is not { } reason)
+            if (!result.IsTrimmedElsewhere)
             {
                 then(result);
                 return;
             }
 
             replica.Corruption.RequireRefill(range);
-            Fail($"{reason}, so the whole log has to be copied");
-        });
+            Fail("the other replicas have deleted the corrupt entries, so the whole log has to be copied");
+        }
     }
 
     /// <summary>Fails the attempt if the log was truncated, reset or trimmed beyond the segment.</summary>

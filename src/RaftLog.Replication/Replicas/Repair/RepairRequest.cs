@@ -10,7 +10,7 @@ namespace RaftLog.Replication.Replicas.Repair;
 /// <param name="Last">The last entry wanted. The response may end earlier.</param>
 /// <param name="Anchor">
 /// An entry after the range that the source must have too, which makes both logs equal up to there; null if the terms
-/// in the range are certain.
+/// in the range are certain. A source that has the entry returns its index in the response.
 /// </param>
 /// <param name="CleanedEnd">
 /// The source must be compacted up to this offset, or its entries could bring deleted records back.

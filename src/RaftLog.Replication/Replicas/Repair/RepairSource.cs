@@ -20,6 +20,8 @@ internal sealed class RepairSource : IIoJob
     private readonly RaftMessage _response;
     private readonly bool _isOpen;
     private readonly bool _mustWait;
+    private readonly bool _lacksAnchor;
+    private readonly long _generation;
 
     /// <summary>The last local index that is known to match the requester's log.</summary>
     private readonly LogIndex _last;
@@ -44,7 +46,7 @@ internal sealed class RepairSource : IIoJob
         {
             SnapshotDone = isTrimmed,
         };
-        _last = _request.Last;
+        (_last, _generation) = (_request.Last, log.Generation);
         if (_request.CleanedEnd > replica.CleanedEnd)
         {
             // A replica that missed compaction can never be a valid source, so do not make the requester wait.
@@ -60,7 +62,8 @@ internal sealed class RepairSource : IIoJob
         // If the local log ends before the request's anchor entry, this replica may be unable to catch up until the
         // requester is repaired, so serve the locally committed entries. If the anchor's term differs, one of the two
         // logs is about to be truncated.
-        if (index > log.LastIndex)
+        _lacksAnchor = index > log.LastIndex;
+        if (_lacksAnchor)
             _last = LogIndex.Min(_last, replica.CommitIndex);
         else
             _mustWait |= log.TermAt(index) != term;
@@ -106,8 +109,16 @@ internal sealed class RepairSource : IIoJob
             return;
         }
 
+        // A truncation since the anchor was checked may have replaced the entries.
+        var hasAnchor = best == quarantined || (!_lacksAnchor && _replica.Store.Generation == _generation);
         var block = EntryBlock.Encode(best, _services.Payloads);
-        _replica.Send(_response with { Chunk = block });
+        _replica.Send(
+            _response with
+            {
+                Chunk = block,
+                HintIndex = hasAnchor && _request.Anchor is { } anchor ? anchor.Index : LogIndex.Zero,
+            }
+        );
         block.Release();
     }
 
