@@ -22,13 +22,22 @@ public sealed class StorageOptions
     public bool FairSyncs { get; set; } = true;
 
     /// <summary>
+    /// The bytes per second that the background scrub may read to check the stored segments; 0 disables the scrub.
+    /// </summary>
+    public long ScrubRate { get; set; } = 8 << 20;
+
+    /// <summary>The longest pause between two passes of the background scrub.</summary>
+    public TimeSpan ScrubInterval { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>
     /// The size in bytes of the write-ahead log that small appends of all partitions share; 0 disables it. If null, the
     /// broker sizes it by the volume and creates it on demand.
     /// </summary>
     public long? WalSize { get; set; }
 
     /// <summary>
-    /// Whether the write-ahead log and the large appends of followers bypass the page cache, where Linux supports it.
+    /// Whether the write-ahead log, the large appends of followers and the scrub bypass the page cache, where Linux
+    /// supports it.
     /// </summary>
     public bool DirectIo { get; set; } = true;
 }

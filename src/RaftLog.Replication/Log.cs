@@ -173,6 +173,13 @@ internal static partial class Log
     [LoggerMessage(2111, LogLevel.Warning, "Corrupt segment not repaired for {Replica}: {Path}: {Reason}")]
     internal static partial void RepairPostponed(ILogger logger, string replica, string path, string reason);
 
+    [LoggerMessage(
+        2120,
+        LogLevel.Warning,
+        "Scrub skipped a segment of {Replica} that cannot be opened. Check the file and the disk: {Reason}"
+    )]
+    internal static partial void ScrubSkippedSegment(ILogger logger, string replica, string? reason);
+
     [LoggerMessage(2112, LogLevel.Warning, "Discarding corrupt entries of {Replica} at an operator's request: {Range}")]
     internal static partial void DiscardingCorruptRange(ILogger logger, string replica, string range);
 

@@ -98,6 +98,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _witnesses = new Witnesses(environment, _services, Rollback, _logger);
         _deletions = new Deletions(environment, _logger, ReportDeletions);
         _maintenance = new MaintenanceScheduler(this, environment, _services, _logger);
+        Scrubber = new Scrubber(environment, Find, _logger);
         UncleanRecovery = new UncleanRecovery(this, environment, _replaceLock, _logger);
         _ticks = TickThread.Start(environment.Time, Tick, environment.Options.TickInterval);
     }
@@ -116,6 +117,9 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 
     /// <summary>Compacts the logs.</summary>
     public Cleaner Cleaner => _partitionServices.Cleaner;
+
+    /// <summary>Checks the logs for corruption in the background.</summary>
+    public Scrubber Scrubber { get; }
 
     internal ReplicationEnvironment Dependencies => _environment;
 
@@ -400,6 +404,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             _isStopped = true;
         _ticks.Dispose();
         _maintenance.Dispose();
+        Scrubber.Dispose();
         Cleaner.Stop();
         _deletions.Stop();
         _drains.Complete(isStopping: true);

@@ -92,6 +92,12 @@ public sealed record ReplicationOptions
     /// <summary>The interval between maintenance rounds (disk space, clock and checkpoints).</summary>
     public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>The limit on the read rate of the <see cref="Scrubber"/>; 0 disables it.</summary>
+    public long ScrubBytesPerSecond { get; init; } = 8 << 20;
+
+    /// <summary>The longest pause between two passes of the <see cref="Scrubber"/>.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromDays(7);
+
     /// <summary>The interval at which the checkpoint is rewritten if logs have grown.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -122,7 +122,21 @@ internal static class BrokerKeys
                     new TrueOrFalse(),
                     o => o.DirectIo,
                     (o, v) => o.DirectIo = v,
-                    "On Linux, the write-ahead log and the large appends of followers bypass the page cache (O_DIRECT), which saves CPU time. Durability is the same. A file system without direct I/O gets buffered writes."
+                    "On Linux, the write-ahead log, the large appends of followers and the scrub bypass the page cache (O_DIRECT), which saves CPU time. Durability is the same. A file system without direct I/O gets buffered I/O."
+                ),
+                new ValueKey<StorageOptions, long>(
+                    "scrubRate",
+                    new Size(0, 1L << 40),
+                    o => o.ScrubRate,
+                    (o, v) => o.ScrubRate = v,
+                    "The bytes per second that the background scrub may read, for the whole broker. The scrub checks the CRCs of all stored segments, so that corruption is repaired before a client needs the data. 0 disables it."
+                ),
+                new ValueKey<StorageOptions, TimeSpan>(
+                    "scrubInterval",
+                    new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
+                    o => o.ScrubInterval,
+                    (o, v) => o.ScrubInterval = v,
+                    "The longest pause between two passes of the background scrub. Up to this limit, the pause is 100 times the duration of a pass, and at least a minute."
                 )
             ),
             TieringKeys.Root(),

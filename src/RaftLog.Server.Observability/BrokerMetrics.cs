@@ -58,6 +58,7 @@ public sealed class BrokerMetrics
         Topics = new TopicMetrics(factory);
         Storage = new StorageMetrics(factory);
         Compaction = new CompactionMetrics(factory, Registry);
+        Scrub = new ScrubMetrics(factory, Registry);
         Tiering = new TieringMetrics(factory, Registry);
         Resources = new ResourceMetrics(factory, Registry);
         Raft = new RaftMetrics(factory);
@@ -112,6 +113,8 @@ public sealed class BrokerMetrics
 
     /// <summary>Log compaction.</summary>
     public CompactionMetrics Compaction { get; }
+
+    internal ScrubMetrics Scrub { get; }
 
     /// <summary>Tiered storage.</summary>
     internal TieringMetrics Tiering { get; }

@@ -218,14 +218,20 @@ public sealed class SimulatedDisk : IDisk
                 throw Refused(path, "already exists");
             if (node is null)
             {
-                if (mode is DiskOpenMode.Read or DiskOpenMode.ReadWrite)
+                if (mode is not (DiskOpenMode.CreateNew or DiskOpenMode.OpenOrCreate))
                     throw Refused(path, "no such file");
                 _tree.ParentOf(path);
                 BeforeChange?.Invoke(DiskOperation.Open, path);
                 _tree.Link(path, node = new SimulatedFile { Number = ++_filesMade });
             }
 
-            return new SimulatedDiskFile(this, (SimulatedFile)node, path, mode != DiskOpenMode.Read, _incarnation);
+            return new SimulatedDiskFile(
+                this,
+                (SimulatedFile)node,
+                path,
+                mode is not (DiskOpenMode.Read or DiskOpenMode.ReadDirect),
+                _incarnation
+            );
         }
     }
 

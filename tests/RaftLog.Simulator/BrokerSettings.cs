@@ -24,6 +24,8 @@ internal static class BrokerSettings
             FreeDiskBytesMin = 0,
             MaintenanceInterval = TimeSpan.FromSeconds(swarm.Tiering is null ? 2 : 0.2),
             QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
+            ScrubBytesPerSecond = swarm.Scrubs ? 8 << 20 : 0,
+            ScrubInterval = TimeSpan.FromSeconds(1),
             StateIntervalBytes = swarm.StateIntervalBytes,
 
             // Effectively disables producer.id.expiration.ms, so that retries are still deduplicated after the clock

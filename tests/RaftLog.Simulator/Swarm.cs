@@ -46,6 +46,7 @@ internal sealed class Swarm
         LosesLogsOfPairs = IsWide && seed % 8 < 4;
         WalBytes = seed >= FirstWalSeed && seed % 3 != 2 ? 1024 << random.Next(7) : 0;
         SlicesFsyncs = seed >= FirstSlicedSeed && seed % 5 == 2;
+        Scrubs = seed >= FirstWalSeed && seed % 5 == 4;
         Groups = 1 + random.Next(3);
         InitialVoters = random.Chance(0.7) ? Nodes : 1 + random.Next(Nodes);
         MemoryGroups = [.. Enumerable.Range(0, Groups).Select(_ => random.Chance(0.25))];
@@ -149,6 +150,9 @@ internal sealed class Swarm
     /// True if bit rot strikes the WAL instead of the segments, where it would use up all spare replicas.
     /// </summary>
     internal bool CorruptsWal => WalBytes >= 32 << 10;
+
+    /// <summary>True if the background scrub runs, with a pause of one second between passes.</summary>
+    internal bool Scrubs { get; }
 
     internal int Nodes { get; }
 

@@ -98,6 +98,8 @@ internal sealed class BrokerNode
                         PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
                         SlowDiskThreshold = options.Node.IsInMemory ? TimeSpan.Zero : options.Storage.SlowDiskThreshold,
                         FreeDiskBytesMin = options.Storage.MinFreeDisk,
+                        ScrubBytesPerSecond = options.Node.IsInMemory ? 0 : options.Storage.ScrubRate,
+                        ScrubInterval = options.Storage.ScrubInterval,
                         UncommittedBytesTotalMax = Math.Min(
                             new ReplicationOptions().UncommittedBytesTotalMax,
                             storage.Budget.UncommittedBytes
@@ -107,6 +109,7 @@ internal sealed class BrokerNode
             }
         );
         metrics.Compaction.Watch(Host.Cleaner);
+        metrics.Scrub.Watch(Host.Scrubber);
         if (Remote is { } remote)
         {
             metrics.Tiering.Watch(remote, () => Host.Partitions);

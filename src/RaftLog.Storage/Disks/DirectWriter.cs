@@ -13,8 +13,9 @@ namespace RaftLog.Storage.Disks;
 /// <param name="onWritten">Receives the size of each direct write.</param>
 internal sealed class DirectWriter(SafeFileHandle handle, Func<bool> isBeingRead, Action<long>? onWritten)
 {
+    internal const int InvalidArgument = 22;
+
     private const int BlockBytes = IDiskFile.BlockBytes;
-    private const int InvalidArgument = 22;
     private const long NoBlock = -1;
 
     /// <summary>Larger writes are slower than buffered writes unless their memory is contiguous.</summary>
@@ -32,7 +33,7 @@ internal sealed class DirectWriter(SafeFileHandle handle, Func<bool> isBeingRead
     /// <summary>True on the platforms for which the value of <c>O_DIRECT</c> is known.</summary>
     internal static bool IsSupported => Flag != 0;
 
-    private static int Flag =>
+    internal static int Flag =>
         (OperatingSystem.IsLinux(), RuntimeInformation.ProcessArchitecture) switch
         {
             (true, Architecture.X64) => 0x4000,

@@ -14,4 +14,7 @@ public enum DiskOpenMode : byte
 
     /// <summary>An existing file is opened unchanged; a missing file is created empty.</summary>
     OpenOrCreate,
+
+    /// <summary>As <see cref="Read"/>, but reads bypass the page cache where the disk allows direct I/O.</summary>
+    ReadDirect,
 }

@@ -65,14 +65,18 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
                 throw AccessError(path, "already exists");
             if (file is null)
             {
-                if (mode is DiskOpenMode.Read or DiskOpenMode.ReadWrite)
+                if (mode is not (DiskOpenMode.CreateNew or DiskOpenMode.OpenOrCreate))
                     throw AccessError(path, "no such file");
                 RequireParent(path);
                 _files.Add(path, file = new MemoryFile(_budget, canLosePower));
             }
 
             file.AddReference();
-            return new MemoryFileHandle(file, path, writable: mode != DiskOpenMode.Read);
+            return new MemoryFileHandle(
+                file,
+                path,
+                writable: mode is not (DiskOpenMode.Read or DiskOpenMode.ReadDirect)
+            );
         }
     }
 

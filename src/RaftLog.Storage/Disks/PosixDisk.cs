@@ -27,7 +27,7 @@ public sealed class PosixDisk : IDisk
     /// <summary>The root's absolute path, for messages.</summary>
     public string Root => _root;
 
-    /// <summary>Whether <see cref="IDiskFile.WriteDirect"/> may use <c>O_DIRECT</c>, which needs Linux.</summary>
+    /// <summary>Whether direct reads and writes may use <c>O_DIRECT</c>, which needs Linux.</summary>
     public bool AllowsDirectIo { get; init; }
 
     /// <summary>Receives the size of each write that has bypassed the page cache. Must not block or throw.</summary>
@@ -39,19 +39,19 @@ public sealed class PosixDisk : IDisk
         var full = FullPath(path);
         var (fileMode, access) = mode switch
         {
-            DiskOpenMode.Read => (FileMode.Open, FileAccess.Read),
+            DiskOpenMode.Read or DiskOpenMode.ReadDirect => (FileMode.Open, FileAccess.Read),
             DiskOpenMode.ReadWrite => (FileMode.Open, FileAccess.ReadWrite),
             DiskOpenMode.CreateNew => (FileMode.CreateNew, FileAccess.ReadWrite),
             DiskOpenMode.OpenOrCreate => (FileMode.OpenOrCreate, FileAccess.ReadWrite),
             _ => throw new ArgumentOutOfRangeException(nameof(mode)),
         };
         SafeFileHandle OpenHandle() => File.OpenHandle(full, fileMode, access, Sharing);
-        return new PosixDiskFile(
-            WrapErrors(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle()),
-            full,
-            AllowsDirectIo && DirectWriter.IsSupported,
-            OnDirectWrite
-        );
+        var handle = WrapErrors(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle());
+        var allowsDirectIo = AllowsDirectIo && DirectWriter.IsSupported;
+        return new PosixDiskFile(handle, full, allowsDirectIo, OnDirectWrite)
+        {
+            ReadsDirect = mode == DiskOpenMode.ReadDirect && allowsDirectIo && DirectReader.TryEnable(handle),
+        };
     }
 
     /// <inheritdoc/>

@@ -13,6 +13,9 @@ internal sealed class PosixDiskFile(
     private volatile DirectWriter? _direct;
     private int _readers;
 
+    /// <summary>True if the handle was switched to <c>O_DIRECT</c> for reading.</summary>
+    public bool ReadsDirect { get; init; }
+
     public long Length
     {
         get
@@ -33,6 +36,8 @@ internal sealed class PosixDiskFile(
         Interlocked.Increment(ref _readers);
         try
         {
+            if (ReadsDirect && DirectReader.TryRead(handle, buffer, position) is { } count)
+                return count;
             _direct?.PrepareRead();
             var total = 0;
             while (total < buffer.Length)

@@ -25,6 +25,9 @@ public sealed record LogCorruption(CorruptionKind Kind, string Path, long Positi
     /// <summary>True if the corrupt range may contain a Raft configuration change.</summary>
     public bool MayHideConfiguration { get; init; }
 
+    /// <summary>True if a direct read found the corruption, so other reads may get an intact cached copy.</summary>
+    public bool MayBeCachedIntact { get; init; }
+
     /// <summary>True if the corrupt range contains records.</summary>
     public bool HidesRecords => EndOffset > Offset;
 

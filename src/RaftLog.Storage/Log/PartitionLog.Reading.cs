@@ -92,6 +92,11 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
+    /// Prepares a check of the segments that start at or after <paramref name="from"/>. Thread-safe; never blocks.
+    /// </summary>
+    public LogScrub BeginScrub(LogIndex from) => new(_state, _files, Group, _services.Pool, from);
+
+    /// <summary>
     /// Reads the snapshot that a segment starts from, for InstallSnapshot; null if it is missing or corrupt. Blocks.
     /// </summary>
     /// <param name="firstIndex">The segment's first index, as in <see cref="SegmentBoundaries"/>.</param>

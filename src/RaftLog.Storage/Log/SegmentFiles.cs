@@ -23,15 +23,17 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
 
     public WriteAheadLog? Wal { private get; init; }
 
-    /// <summary>True while a rewritten segment is in use but has not been renamed to its final name.</summary>
-    public bool IsSwapping
+    /// <summary>The rewritten segment that is in use but does not have its final name yet; null if none.</summary>
+    public Segment? Swapping
     {
         get
         {
             lock (_gate)
-                return _swapping is not null;
+                return _swapping?.Segment;
         }
     }
+
+    public bool IsSwapping => Swapping is not null;
 
     public string PathOf(LogIndex firstIndex, string suffix) => $"{directory}/{SegmentNames.Of(firstIndex, suffix)}";
 

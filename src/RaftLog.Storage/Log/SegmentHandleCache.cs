@@ -51,7 +51,9 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     {
         try
         {
-            if (!DiskPath.Check(path).EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal))
+            // The scrub opens one file at a time, which must not evict the files that clients use.
+            var isSegment = DiskPath.Check(path).EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal);
+            if (!isSegment || mode == DiskOpenMode.ReadDirect)
                 return disk.Open(path, mode);
             var file = new CachedSegmentFile(this, disk, path, isWritable: mode != DiskOpenMode.Read);
             file.Open(mode);

@@ -188,7 +188,7 @@ public sealed class StandaloneBrokerTests
 
         var metrics = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
 
-        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 165);
+        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 170);
     }
 
     [Fact]

@@ -18,9 +18,10 @@ internal sealed class CorruptSegment
     internal LogCorruption Cause { get; }
 
     /// <summary>
-    /// True if the file's header or length is wrong, so it is rewritten even if all entries are intact.
+    /// True if the file is rewritten even if all entries can be read: its header or length is wrong, or the page cache
+    /// may hide its corruption.
     /// </summary>
-    internal bool HasBadStructure { get; private set; }
+    internal bool MustRewrite { get; private set; }
 
     /// <summary>The corrupt ranges, sorted by index and non-overlapping.</summary>
     internal IReadOnlyList<Range> Ranges => _ranges;
@@ -47,10 +48,11 @@ internal sealed class CorruptSegment
     /// <summary>Records corruption found by a read. Returns false if it was already known.</summary>
     internal bool Add(LogCorruption corruption)
     {
+        MustRewrite |= corruption.MayBeCachedIntact;
         if (corruption.NextIndex <= corruption.Index)
         {
-            var wasKnown = HasBadStructure || corruption.Kind == CorruptionKind.BadEntry;
-            HasBadStructure |= corruption.Kind != CorruptionKind.BadEntry;
+            var wasKnown = MustRewrite || corruption.Kind == CorruptionKind.BadEntry;
+            MustRewrite |= corruption.Kind != CorruptionKind.BadEntry;
             return !wasKnown;
         }
 

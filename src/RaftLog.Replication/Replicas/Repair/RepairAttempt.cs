@@ -94,7 +94,7 @@ internal sealed class RepairAttempt(
 
                 segment.SetRanges(found);
                 replica.Replay.RecordUndecided(found);
-                if (found.Count > 0 || segment.HasBadStructure)
+                if (found.Count > 0 || segment.MustRewrite)
                 {
                     segment.ScannedIn = _generation;
                     Probe(0);
