@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Launcher;
