@@ -53,11 +53,14 @@ public sealed class TieringTests : IDisposable
             await recovery.Task.WaitAsync(cancellationToken);
             effect();
         };
+        using var api = new ApiClient(broker);
 
         var stalled = await FetchAsync(client);
+        var browsed = await api.SendAsync("topics/t/records?partition=0");
         recovery.SetResult();
 
         Assert.Empty(stalled);
+        browsed.AssertProblem(503, "object store is overloaded");
         await Waiting.UntilAsync(async () => await FetchAsync(client) is [{ Records.Length: > 0 }, _, _]);
     }
 
