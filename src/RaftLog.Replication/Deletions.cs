@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
@@ -20,7 +21,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     private const int BatchSize = 32;
 
     // A deletion job holds this lock for its whole run.
-    private readonly Lock _deletingGate = new();
+    private readonly IoLock _deletingGate = new();
     private readonly Lock _pendingGate = new();
     private readonly Queue<PendingReplicaDeletion> _pending = new();
     private readonly List<PendingReplicaDeletion> _failed = [];
@@ -88,7 +89,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     /// </summary>
     internal void Stop()
     {
-        lock (_deletingGate)
+        using (_deletingGate.EnterScope())
         {
             _isStopped = true;
             List<PendingReplicaDeletion> rest;
@@ -107,7 +108,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     private void DeleteBatch()
     {
         List<PendingReplicaDeletion> deleted;
-        lock (_deletingGate)
+        using (_deletingGate.EnterScope())
         {
             if (_isStopped)
                 return;

@@ -26,7 +26,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     private readonly DiskSpaceMonitor _space;
     private readonly ClockGuard _clock;
     private readonly ITimer _timer;
-    private readonly Lock _round = new();
+    private readonly IoLock _round = new();
     private long _lastRetention;
     private long _lastCheckpoint;
     private int _isRunning;
@@ -101,7 +101,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
 
     private Task DoRound()
     {
-        lock (_round)
+        using (_round.EnterScope())
         {
             var scansPartitions = ++_roundsSinceScan > _host.PartitionCount / PartitionsPerRound;
             CheckDiskSpace(scansPartitions);

@@ -32,6 +32,12 @@ public sealed class ReplicationEnvironment
     /// <summary>Runs cold reads and deletions.</summary>
     public required IIoScheduler Io { get; init; }
 
+    /// <summary>
+    /// Runs the pump rounds that may truncate a log, because they replay its state from the disk. It must not share
+    /// threads with <see cref="Io"/>, whose jobs may wait for a pump.
+    /// </summary>
+    public IIoScheduler Truncations { get; init; } = new InlineIoScheduler();
+
     /// <summary>The pool of batch buffers.</summary>
     public required PayloadPool Payloads { get; init; }
 

@@ -62,7 +62,7 @@ public sealed partial class ReplicationHost
 
     internal Partition? Detach(RaftGroupId id)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (!_partitions.TryRemove(id, out var partition))
                 return null;

@@ -117,6 +117,7 @@ public sealed partial class ReplicationHost
             return;
         try
         {
+            using var nonBlocking = NonBlockingScope.Enter();
             if (Disk.Tick(_liveness.Alive))
                 OnDiskStateChanged();
             _liveness.Tick(_services.Awake.Count + _services.FirstElections.WaitingCount, Disk.Report);

@@ -61,7 +61,7 @@ public sealed partial class ReplicationHost
     /// <summary>Reopens a stopped replica. Blocks.</summary>
     private void Reopen(RaftReplica replica, LogCorruption? corruption)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (_isStopped)
                 return;

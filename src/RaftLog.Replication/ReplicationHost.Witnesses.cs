@@ -28,7 +28,7 @@ public sealed partial class ReplicationHost
     /// <returns>False if the witness is already open or the host has stopped.</returns>
     public bool OpenWitness(RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
             return !_isStopped && _witnesses.Open(id, name, voters);
     }
 
@@ -43,7 +43,7 @@ public sealed partial class ReplicationHost
     /// <returns>False if no witness was open or left by an earlier run.</returns>
     public bool DeleteExcludedWitness(RaftGroupId id, TopicPartition name, Term reportedIn)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (_witnesses.Find(id) is null && !_witnesses.ListLeftovers().Contains(id))
                 return false;

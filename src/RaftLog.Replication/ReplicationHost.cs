@@ -44,7 +44,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     private readonly LeadershipDrains _drains;
 
     // Held while a replica is closed and opened. Only threads that may block take it.
-    private readonly Lock _replaceLock = new();
+    private readonly IoLock _replaceLock = new();
     private DiskSpace? _space;
     private long _retentionInterval;
     private int _isTicking;
@@ -80,6 +80,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             Journal = environment.Journal,
             Transport = environment.Transport,
             Io = environment.Io,
+            Truncations = environment.Truncations,
             Random = environment.Random,
             Time = environment.Time,
             Calendar = environment.Calendar ?? environment.Time,
@@ -400,7 +401,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             return checkpoints;
 
         // Wait for a replica that is being reopened, so that it is closed with the others.
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
             _isStopped = true;
         _ticks.Dispose();
         _maintenance.Dispose();
@@ -474,7 +475,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 
     private void DeleteReplica(RaftGroupId id, Term reportedIn)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (Detach(id) is not { } partition)
                 return;

@@ -1,4 +1,5 @@
 using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
@@ -10,7 +11,7 @@ namespace RaftLog.Replication;
 public sealed class RollbackState
 {
     private readonly StateJournal _journal;
-    private readonly Lock _replaceLock;
+    private readonly IoLock _replaceLock;
     private readonly Func<IEnumerable<RaftReplica>> _replicas;
     private SuspectMarker? _latest;
     private volatile bool _mayHaveLostReplicas;
@@ -18,7 +19,7 @@ public sealed class RollbackState
     /// <param name="journal">Persists the suspect flags.</param>
     /// <param name="replaceLock">Held while a replica is closed and reopened.</param>
     /// <param name="replicas">Lists the open replicas.</param>
-    internal RollbackState(StateJournal journal, Lock replaceLock, Func<IEnumerable<RaftReplica>> replicas) =>
+    internal RollbackState(StateJournal journal, IoLock replaceLock, Func<IEnumerable<RaftReplica>> replicas) =>
         (_journal, _replaceLock, _replicas) = (journal, replaceLock, replicas);
 
     /// <summary>
@@ -44,7 +45,7 @@ public sealed class RollbackState
     {
         MayHaveLostReplicas = true;
         var marker = new SuspectMarker(_journal);
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             foreach (var (group, _) in _journal.ListReplicas())
                 marker.Persist(group);

@@ -21,13 +21,13 @@ public sealed class UncleanRecovery
 {
     private readonly ReplicationHost _host;
     private readonly ReplicationEnvironment _environment;
-    private readonly Lock _replaceLock;
+    private readonly IoLock _replaceLock;
     private readonly ILogger _logger;
 
     internal UncleanRecovery(
         ReplicationHost host,
         ReplicationEnvironment environment,
-        Lock replaceLock,
+        IoLock replaceLock,
         ILogger logger
     ) => (_host, _environment, _replaceLock, _logger) = (host, environment, replaceLock, logger);
 
@@ -60,7 +60,7 @@ public sealed class UncleanRecovery
     {
         if (_host.TryGet(id, out var open))
             return open.Replica.Members.DescribeLogAsync().GetAwaiter().GetResult();
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (!_environment.Journal.TryGet(id, out var replica) || ExcludedReplicas.IsEmptied(replica))
                 return null;
@@ -94,7 +94,7 @@ public sealed class UncleanRecovery
     /// <exception cref="StorageFailedException">A disk operation failed.</exception>
     public bool ContinueAsSoleVoter(RaftGroupId id, TopicPartition name, Term term)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (!_environment.Journal.TryGet(id, out var replica) || replica.Term >= term)
                 return false;
@@ -135,7 +135,7 @@ public sealed class UncleanRecovery
     /// </param>
     public void Follow(RaftGroupId id, TopicPartition name, Term term, bool hasLeader, bool isAssigned)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (!_environment.Journal.TryGet(id, out var replica))
             {
@@ -169,7 +169,7 @@ public sealed class UncleanRecovery
     /// </summary>
     public void QuarantineStateMachine(RaftGroupId id, string folder, Term term)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             if (!_environment.Journal.TryGet(id, out var replica))
                 return;
@@ -186,7 +186,7 @@ public sealed class UncleanRecovery
     /// <returns>True when the replica had a log.</returns>
     public bool QuarantineUnknown(RaftGroupId id, TopicPartition name)
     {
-        lock (_replaceLock)
+        using (_replaceLock.EnterScope())
         {
             var hasLog = _environment.Journal.TryGet(id, out var replica) && (replica.Flags & ReplicaFlags.HasLog) != 0;
             Quarantine(id, ReplicaFolders.Of(name, id));

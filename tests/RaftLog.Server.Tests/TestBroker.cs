@@ -337,8 +337,16 @@ internal sealed class TestBroker
             if (after.TryGetTopic(id, out _))
                 continue;
             for (var i = 0; i < topic.Partitions.Length; i++)
-                _host.DeletePartition(new RaftGroupId(id, i));
+                Delete(new RaftGroupId(id, i));
         }
+    }
+
+    /// <summary>Deletes on another thread, as a broker does, because the caller may be a request handler.</summary>
+    private void Delete(RaftGroupId group)
+    {
+        var thread = new Thread(() => _host.DeletePartition(group));
+        thread.Start();
+        thread.Join();
     }
 
     private void Open(TopicImage topic, int index)

@@ -72,6 +72,7 @@ internal sealed partial class SocketPoller : IDisposable
 
     private void Run()
     {
+        using var nonBlocking = NonBlockingScope.Enter();
         var events = new int[EventsMax * Epoll.EventWords];
         for (var round = default(Round); !round.IsInterrupted; )
         {

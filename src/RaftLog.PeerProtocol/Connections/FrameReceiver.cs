@@ -106,6 +106,7 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
 
     private void Decode(in ReadOnlySequence<byte> body, Payload? whole)
     {
+        using var nonBlocking = NonBlockingScope.Enter();
         if (!decoder.TryDecode(_header, body, sink, whole))
             throw new PeerProtocolException($"a malformed frame of type {_header.Type}");
     }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
@@ -35,7 +36,7 @@ public sealed class Cleaner : IIoJob
     private bool _isScheduled;
 
     // Guards the remaining fields, and is held during a compaction step.
-    private readonly Lock _stepLock = new();
+    private readonly IoLock _stepLock = new();
 
     // A weak reference, so that an idle cleaner's memory is reclaimed and two maps never coexist.
     private WeakReference<KeyMap>? _keys;
@@ -73,7 +74,7 @@ public sealed class Cleaner : IIoJob
 
     void IIoJob.Run()
     {
-        lock (_stepLock)
+        using (_stepLock.EnterScope())
         {
             if (_isStopped || TryThrottle())
                 return;
@@ -118,7 +119,7 @@ public sealed class Cleaner : IIoJob
     /// <summary>Aborts the current pass and prevents new passes. Blocks.</summary>
     internal void Stop()
     {
-        lock (_stepLock)
+        using (_stepLock.EnterScope())
         {
             _isStopped = true;
             _throttleTimer?.Dispose();

@@ -64,7 +64,7 @@ public sealed class DiskMonitor
         return before != DiskState.Healthy && report.State == DiskState.Healthy;
     }
 
-    /// <summary>Records that a replica's append has been waiting for the disk since the tick <paramref name="since"/>.</summary>
+    /// <summary>Records that a replica's append has been waiting for the disk since a tick.</summary>
     internal void RecordWait(long since, bool isLeader)
     {
         ref var longest = ref isLeader ? ref _leaderWait : ref _followerWait;

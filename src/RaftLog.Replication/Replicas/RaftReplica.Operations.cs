@@ -56,6 +56,14 @@ internal sealed partial class RaftReplica
 
     private sealed class StepOperation(RaftMessage message, LogEntry[] entries) : ReplicaOperation
     {
+        /// <summary>A log that ends in the leader's term is a prefix of the leader's log (Raft §5.3).</summary>
+        internal override bool MayTruncate(RaftReplica replica) =>
+            entries.Length > 0
+            && (
+                message.Term > replica.Node.Term
+                || (entries[0].Index <= replica.Store.LastIndex && replica.Store.LastTerm != message.Term)
+            );
+
         internal override void Execute(RaftReplica replica)
         {
             if (replica.Divergence.IsDivergedFrom(message.Term))

@@ -13,8 +13,8 @@ namespace RaftLog.Replication.Replicas;
 /// this class calls the helpers in order.
 /// </summary>
 /// <remarks>
-/// Everything runs on the <see cref="ReplicaPump"/>, which never blocks. Writes, fsyncs and cold reads run on other
-/// threads, which post completions.
+/// Everything runs on the <see cref="ReplicaPump"/>, which blocks only for a truncation. Writes, fsyncs and cold
+/// reads run on other threads, which post completions.
 /// </remarks>
 internal sealed partial class RaftReplica : ILogObserver
 {
@@ -49,7 +49,7 @@ internal sealed partial class RaftReplica : ILogObserver
         MissedCompaction = new MissedCompactionDetector(this, services.Io);
         Health = recovered.IsCorrupt ? ReplicaHealth.Damaged : ReplicaHealth.Healthy;
         Node = new RaftNode(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
-        _pump = new ReplicaPump(this, services.DrainRoundsMax);
+        _pump = new ReplicaPump(this, services.DrainRoundsMax, services.Truncations);
         _log = new ReplicatedLog(recovered, state, Node, services.Calendar, settings.StateIntervalBytes);
         _entries = new LogEntrySource(Store, ReportCorruption);
         _terms = new TermSource(Store, _entries);

@@ -9,6 +9,12 @@ internal abstract class ReplicaOperation
     internal ReplicaOperation? Next { get; set; }
 
     /// <summary>
+    /// True if the operation could truncate the log, even after the earlier operations of its round. Called before that
+    /// round begins.
+    /// </summary>
+    internal virtual bool MayTruncate(RaftReplica replica) => false;
+
+    /// <summary>
     /// Runs the operation on <paramref name="replica"/>. Invoke callbacks through <see cref="RaftReplica.Defer"/>,
     /// never directly.
     /// </summary>

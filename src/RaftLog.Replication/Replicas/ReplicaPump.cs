@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas;
 
@@ -9,9 +10,9 @@ namespace RaftLog.Replication.Replicas;
 /// <remarks>
 /// Responses to clients are deferred until the end of a round; if the mailbox is empty, the pump releases the group
 /// first. After a bounded number of rounds, draining moves to the thread pool, so that a busy group never monopolizes a
-/// socket thread.
+/// socket thread. A round that may truncate the log reads the disk, so it moves to a thread that may block.
 /// </remarks>
-internal sealed class ReplicaPump(RaftReplica replica, int roundsMax)
+internal sealed class ReplicaPump(RaftReplica replica, int roundsMax, IIoScheduler truncations)
 {
     [ThreadStatic]
     private static List<IDeferred>? SpareList;
@@ -57,27 +58,50 @@ internal sealed class ReplicaPump(RaftReplica replica, int roundsMax)
     /// <summary>Runs rounds. The operation that found the pump idle is passed directly, without the mailbox.</summary>
     private void Drain(ReplicaOperation? first)
     {
+        using var nonBlocking = NonBlockingScope.Enter();
         for (var round = 0; round < roundsMax; round++, first = null)
         {
             var operation = first ?? TakeAllOrRelease();
             if (operation is null)
                 return;
-            _thread = Environment.CurrentManagedThreadId;
-            replica.RunRound(operation);
-            _thread = 0;
-            if (_deferred is not { } responses)
-                continue;
-
-            // If the mailbox is empty, release the pump before the callbacks. Otherwise keep it, so operations posted
-            // by callbacks are queued.
-            _deferred = null;
-            var isReleased = TryRelease();
-            Deliver(responses);
-            if (isReleased)
+            if ((MayTruncate(operation) && TryMoveToBlockingThread(operation)) || !RunRound(operation))
                 return;
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(static pump => pump.Drain(first: null), this, preferLocal: false);
+    }
+
+    private bool MayTruncate(ReplicaOperation? operation)
+    {
+        while (operation is not null && !operation.MayTruncate(replica))
+            operation = operation.Next;
+        return operation is not null;
+    }
+
+    private bool TryMoveToBlockingThread(ReplicaOperation operation) =>
+        truncations.TryRun(
+            new DelegateIoJob(() =>
+            {
+                if (RunRound(operation))
+                    Drain(first: null);
+            })
+        );
+
+    /// <summary>Runs one round and its callbacks. Returns false if it has released the pump.</summary>
+    private bool RunRound(ReplicaOperation operation)
+    {
+        _thread = Environment.CurrentManagedThreadId;
+        replica.RunRound(operation);
+        _thread = 0;
+        if (_deferred is not { } responses)
+            return true;
+
+        // If the mailbox is empty, release the pump before the callbacks. Otherwise keep it, so operations posted by
+        // callbacks are queued.
+        _deferred = null;
+        var isReleased = TryRelease();
+        Deliver(responses);
+        return !isReleased;
     }
 
     /// <summary>Dequeues all operations, oldest first. If there are none, releases the pump and returns null.</summary>

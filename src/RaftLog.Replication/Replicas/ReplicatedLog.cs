@@ -211,8 +211,7 @@ internal sealed class ReplicatedLog
                 _uncommitted.Enqueue(new AppendedEntry(_recoveredEnd, _log.EndOffset));
         }
 
-        // This blocking read is rare and short: it covers only entries after the newest snapshot, mostly in the page
-        // cache.
+        // This reads the entries after the newest snapshot. The pump has moved to a thread that may block.
         _replay.RestoreAfterTruncation();
         (_replayedIndex, _bytesSinceState) = (_log.LastIndex, _replay.BytesReplayed);
     }

@@ -30,6 +30,9 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>Runs blocking I/O, such as snapshot reads and writes.</summary>
     internal required IIoScheduler Io { get; init; }
 
+    /// <inheritdoc cref="ReplicationEnvironment.Truncations"/>
+    internal required IIoScheduler Truncations { get; init; }
+
     internal required IRandom Random { get; init; }
 
     internal required TimeProvider Time { get; init; }

@@ -79,6 +79,7 @@ internal sealed class BrokerNode
                 Flusher = storage.Flusher,
                 DiskProbe = storage.Probe,
                 Io = storage.Io,
+                Truncations = storage.Truncations,
                 Payloads = Payloads,
                 TailBudget = TailCache,
                 Transport = (IPeerTransport?)_network ?? new NoPeers(),

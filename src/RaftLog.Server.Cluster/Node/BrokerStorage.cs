@@ -19,6 +19,9 @@ internal sealed class BrokerStorage : IDisposable
     private readonly Flusher _flusher;
     private readonly IoWorkers _io;
 
+    // Each replica is queued at most once.
+    private readonly IoWorkers _truncations = new(threads: 1, queueMax: int.MaxValue);
+
     // The probe has its own thread, so that it measures the disk and not the flusher's queue.
     private readonly Flusher _probeFlusher = new(threads: 1);
 
@@ -52,6 +55,8 @@ internal sealed class BrokerStorage : IDisposable
     internal IFlushScheduler Flusher => _flusher;
 
     internal IIoScheduler Io => _io;
+
+    internal IIoScheduler Truncations => _truncations;
 
     /// <summary>Records each log's durable position while the broker runs.</summary>
     internal RecoveryCheckpoint Checkpoint => _checkpoint;
@@ -240,6 +245,7 @@ internal sealed class BrokerStorage : IDisposable
         Directory.EndPurge();
         _io.Dispose();
         _flusher.Dispose();
+        _truncations.Dispose();
         _probeFlusher.Dispose();
         Probe.Dispose();
         Wal.Dispose();

@@ -181,7 +181,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         return topic.Partitions.Skip(known).Select(partition => topic.GroupOf(partition.Index));
     }
 
-    /// <summary>Ends a wait for local work if the disk fails, so that a committed change is not reported as a timeout.</summary>
+    /// <summary>Ends a local wait if the disk fails, so that a committed change is not reported as a timeout.</summary>
     private Task UnlessDiskFails(Task local) => Task.WhenAny(local, Host.Disk.Failed).Unwrap();
 
     private async Task<ProducerIdBlock> AllocateProducerIdsAsync()

@@ -22,7 +22,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     private readonly BrokerNode _node;
     private readonly BrokerStorage _storage;
     private readonly TimeSpan _interval;
-    private readonly Lock _gate = new();
+    private readonly IoLock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _superseded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private RecoveryMarker _marker;
@@ -69,7 +69,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             await CompareWithAllAsync(_node.Peers?.Others, cancellationToken);
             Term term;
             bool hasController;
-            lock (_gate)
+            using (_gate.EnterScope())
             {
                 if (!IsSuperseded)
                     break;
@@ -86,7 +86,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             await Task.Delay(_interval, _node.Time, cancellationToken);
         }
 
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (!_marker.IsInterrupted(OwnTerm))
                 return;
@@ -106,7 +106,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     {
         if (_node.IsStandalone)
             return;
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             _open = (group, state);
             CloseIfSuperseded();
@@ -156,7 +156,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         await _polling;
 
         // Taking the lock waits for any write of the recovery marker that a peer's request has started.
-        lock (_gate)
+        using (_gate.EnterScope())
             _open = null;
         _stopping.Dispose();
     }
@@ -201,7 +201,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 
     private MetadataHistory Describe()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (IsSuperseded || _open is not var (group, state))
                 return new MetadataHistory(KnownTerm, HasController: false, Sender: null);
@@ -225,7 +225,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     /// </summary>
     private void ApplyPeerHistory(NodeId peer, MetadataHistory peerHistory)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (_stopping.IsCancellationRequested || KnownTerm.IsInOtherHistoryThan(peerHistory.Term))
                 return;

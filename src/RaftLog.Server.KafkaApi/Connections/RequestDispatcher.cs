@@ -24,6 +24,7 @@ internal static class RequestDispatcher
         int chargedBytes
     )
     {
+        using var nonBlocking = NonBlockingScope.Enter();
         if (connection.Client.Sasl is { ExpectsRawToken: true })
             return DispatchToken(services, connection, responses, frame, chargedBytes);
         var status = RequestDecoder.TryReadHeader(frame.Memory, out var header, out var bodyOffset);

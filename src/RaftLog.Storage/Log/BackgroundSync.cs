@@ -1,9 +1,10 @@
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
 /// <summary>Syncs a <c>quorum-memory</c> log in the background, concurrently with appends.</summary>
-internal sealed class BackgroundSync(LogWriter writer, Lock flushGate) : IFlushable
+internal sealed class BackgroundSync(LogWriter writer, IoLock flushGate) : IFlushable
 {
     public FlushPriority Priority => FlushPriority.Background;
 
@@ -12,12 +13,12 @@ internal sealed class BackgroundSync(LogWriter writer, Lock flushGate) : IFlusha
     public bool Flush()
     {
         SyncPoint? point;
-        lock (flushGate)
+        using (flushGate.EnterScope())
             point = writer.BeginSync();
         if (point is null)
             return false;
         writer.SyncInBackground(point);
-        lock (flushGate)
+        using (flushGate.EnterScope())
             writer.EndSync(point);
         return writer.BackgroundSyncIsDue;
     }

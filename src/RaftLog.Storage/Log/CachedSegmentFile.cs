@@ -11,7 +11,7 @@ namespace RaftLog.Storage.Log;
 internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, string path, bool isWritable) : IDiskFile
 {
     // This lock is held while the file descriptor is opened or closed, but not during reads and writes.
-    private readonly Lock _gate = new();
+    private readonly IoLock _gate = new();
     private volatile IDiskFile? _file;
     private DiskException? _syncFailure;
     private int _users;
@@ -44,7 +44,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
 
     public void Open(DiskOpenMode mode)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (cache.Register(this))
                 _users++;
@@ -103,14 +103,14 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
 
     public void DropCachedPages(long position, long length)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
             _file?.DropCachedPages(position, length);
     }
 
     public void SyncData()
     {
         IDiskFile file;
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (_syncFailure is { } failure)
@@ -137,7 +137,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     /// <summary>Keeps the file open until it is disposed.</summary>
     public void Pin()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (!_isDisposed)
                 AddUser();
@@ -147,7 +147,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     /// <summary>Closes the descriptor unless a call has begun to use it.</summary>
     public bool TryEvict()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (IsInUse || _file is not { } file)
                 return false;
@@ -171,7 +171,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
 
     public void Dispose()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (_isDisposed)
                 return;
@@ -189,7 +189,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
         bool wasEvicted;
         try
         {
-            lock (_gate)
+            using (_gate.EnterScope())
             {
                 ObjectDisposedException.ThrowIf(_isDisposed, this);
                 wasEvicted = IsEvicted;

@@ -37,7 +37,7 @@ public sealed class LogRepairer
     internal LogReader Reader { get; }
 
     /// <summary>The lock that repair shares with compaction, because both write the same draft file.</summary>
-    internal Lock Gate => _log.Rewriter.StepGate;
+    internal IoLock Gate => _log.Rewriter.StepGate;
 
     /// <summary>
     /// Reads about <paramref name="bytesMax"/> bytes starting at <paramref name="from"/>, and adds the corrupt ranges
@@ -48,7 +48,7 @@ public sealed class LogRepairer
     /// <exception cref="LogCorruptException">An entry has a later format.</exception>
     public LogIndex FindCorruption(LogIndex from, LogIndex end, long bytesMax, ICollection<LogCorruption> ranges)
     {
-        lock (Gate)
+        using (Gate.EnterScope())
         {
             return _isStopped
                 ? end
@@ -73,7 +73,7 @@ public sealed class LogRepairer
     /// <inheritdoc cref="FindCorruption" path="/exception"/>
     public LogIndex FindIntact(LogIndex from, LogIndex end)
     {
-        lock (Gate)
+        using (Gate.EnterScope())
             return _isStopped || from >= end
                 ? end
                 : Reader.Scan(from, end, 0, static (in _, _) => false, static _ => true);
@@ -88,7 +88,7 @@ public sealed class LogRepairer
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public SegmentRepair? Begin(LogIndex index)
     {
-        lock (Gate)
+        using (Gate.EnterScope())
         {
             _repair?.End();
             Segment? previous,
@@ -143,7 +143,7 @@ public sealed class LogRepairer
     /// </summary>
     internal void End()
     {
-        lock (Gate)
+        using (Gate.EnterScope())
         {
             _isStopped = true;
             _repair?.End();

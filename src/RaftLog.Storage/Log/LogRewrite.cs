@@ -64,7 +64,7 @@ public sealed class LogRewrite : IDisposable
     /// <exception cref="StorageFailedException">An I/O error. It does not by itself fail the log.</exception>
     public RewriteStatus Step(long bytesMax)
     {
-        lock (_log.StepGate)
+        using (_log.StepGate.EnterScope())
         {
             if (_status != RewriteStatus.More)
                 return _status;
@@ -110,7 +110,7 @@ public sealed class LogRewrite : IDisposable
     /// <summary>Ends the pass and deletes the unfinished draft. Waits for a running step.</summary>
     public void Dispose()
     {
-        lock (_log.StepGate)
+        using (_log.StepGate.EnterScope())
         {
             if (_status == RewriteStatus.More)
                 _status = RewriteStatus.LogChanged;

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
@@ -18,7 +19,7 @@ public sealed class LogRewriter
     private readonly SegmentFiles _files;
     private readonly LogReader _reader;
     private readonly LogWriter _writer;
-    private readonly Lock _flushGate;
+    private readonly IoLock _flushGate;
     private readonly LogServices _services;
     private LogRewrite? _pass;
     private long _resetsAtBegin;
@@ -30,7 +31,7 @@ public sealed class LogRewriter
         SegmentFiles files,
         LogReader reader,
         LogWriter writer,
-        Lock flushGate,
+        IoLock flushGate,
         LogServices services
     ) =>
         (_log, _state, _files, _reader, _writer, _flushGate, _services) = (
@@ -47,7 +48,7 @@ public sealed class LogRewriter
     /// Held during a step, so that no step touches the folder after the log has closed. Another log may own the folder
     /// by then.
     /// </summary>
-    internal Lock StepGate { get; } = new();
+    internal IoLock StepGate { get; } = new();
 
     /// <summary>True while a full disk prevents the last swap from completing.</summary>
     internal bool HasPendingSwap => _files.IsSwapping;
@@ -91,7 +92,7 @@ public sealed class LogRewriter
         Func<LogCorruption, bool>? skips = null
     )
     {
-        lock (StepGate)
+        using (StepGate.EnterScope())
             return _isStopped || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
     }
 
@@ -114,7 +115,7 @@ public sealed class LogRewriter
         Action<LogCorruption>? segmentSkipped = null
     )
     {
-        lock (StepGate)
+        using (StepGate.EnterScope())
         {
             _pass?.Dispose();
             lock (_state.Gate)
@@ -155,7 +156,7 @@ public sealed class LogRewriter
     /// <summary>Stops all rewriting before the log closes. Waits for a running step.</summary>
     internal void End()
     {
-        lock (StepGate)
+        using (StepGate.EnterScope())
         {
             _isStopped = true;
             _pass?.Dispose();
@@ -165,7 +166,7 @@ public sealed class LogRewriter
     /// <summary>Ends the pass in progress, if there is one.</summary>
     internal void EndPass()
     {
-        lock (StepGate)
+        using (StepGate.EnterScope())
             _pass?.Dispose();
     }
 
@@ -204,7 +205,7 @@ public sealed class LogRewriter
     /// <summary>Replaces the source segments with a sealed draft.</summary>
     internal RewriteStatus Swap(ISegmentReplacement merge)
     {
-        lock (_flushGate)
+        using (_flushGate.EnterScope())
         {
             if (!_writer.TrySwap(merge))
                 return RewriteStatus.LogChanged;
@@ -221,7 +222,7 @@ public sealed class LogRewriter
 
     private bool TrySave(SidecarFile file, ReadOnlySpan<byte> content, long generation)
     {
-        lock (_flushGate)
+        using (_flushGate.EnterScope())
             return GenerationOfFolder() == generation && file.TryWrite(_files, content);
     }
 

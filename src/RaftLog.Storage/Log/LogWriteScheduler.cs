@@ -1,3 +1,4 @@
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 
@@ -11,7 +12,7 @@ namespace RaftLog.Storage.Log;
 /// <param name="writer">The log's writer.</param>
 /// <param name="flushGate">Held by the thread that uses the writer.</param>
 /// <param name="services">The flusher and the WAL.</param>
-internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock flushGate, LogServices services)
+internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock flushGate, LogServices services)
 {
     private readonly BackgroundSync _backgroundSync = new(writer, flushGate);
     private bool _isInCommitQueue;
@@ -49,7 +50,7 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock f
     {
         bool more;
         Interlocked.Increment(ref _flushes);
-        lock (flushGate)
+        using (flushGate.EnterScope())
             more = writer.Flush();
         more |= EndFlush();
         ScheduleBackgroundSync();
@@ -99,7 +100,7 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, Lock f
     {
         bool isSynced;
         Interlocked.Increment(ref _flushes);
-        lock (flushGate)
+        using (flushGate.EnterScope())
             isSynced = writer.TrySyncWalWrites();
         if (EndFlush())
             Schedule();

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
@@ -18,7 +19,7 @@ internal sealed partial class LogWriter
     /// <summary>
     /// Held during a background fsync. Acquired only under the log's flush lock, so that no other fsync can start.
     /// </summary>
-    private readonly Lock _syncing = new();
+    private readonly IoLock _syncing = new();
 
     private bool _isSyncing;
     private Exception? _syncFailure;
@@ -106,7 +107,7 @@ internal sealed partial class LogWriter
     /// <summary>Waits for any background fsync and discards its result. The caller must hold the flush lock.</summary>
     public void AbandonSync()
     {
-        lock (_syncing)
+        using (_syncing.EnterScope())
             _syncFailure = null;
         _syncEpoch++;
     }
@@ -114,7 +115,7 @@ internal sealed partial class LogWriter
     /// <summary>Waits for any background fsync and rethrows its error. The caller must hold the flush lock.</summary>
     private void WaitForSync()
     {
-        lock (_syncing)
+        using (_syncing.EnterScope())
         {
             if (_syncFailure is { } failure)
                 ExceptionDispatchInfo.Throw(failure);

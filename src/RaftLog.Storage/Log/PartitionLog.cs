@@ -27,7 +27,7 @@ public sealed partial class PartitionLog : IFlushable
     private readonly LogServices _services;
 
     // Held while a flush or a close modifies the files. Append, TrimTo and reads do not take it.
-    private readonly Lock _flushGate = new();
+    private readonly IoLock _flushGate = new();
     private readonly LogWriteScheduler _writes;
     private readonly TailCacheBudget.Owner _tailOwner;
 
@@ -551,7 +551,7 @@ public sealed partial class PartitionLog : IFlushable
     {
         Rewriter.End();
         Repairer.End();
-        lock (_flushGate)
+        using (_flushGate.EnterScope())
             return (!_state.IsClosed && FinishAndClose()) || _state.Corruption is not null ? TakeCheckpoint() : null;
     }
 
@@ -563,7 +563,7 @@ public sealed partial class PartitionLog : IFlushable
     {
         Rewriter.End();
         Repairer.End();
-        lock (_flushGate)
+        using (_flushGate.EnterScope())
         {
             if (_state.IsClosed)
                 return;

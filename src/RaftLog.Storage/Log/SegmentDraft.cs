@@ -107,10 +107,11 @@ internal sealed class SegmentDraft : IDisposable
         Segment.CopyTimestamps(Content);
     }
 
-    /// <summary>Transfers ownership of the file to the log.</summary>
+    /// <summary>Transfers ownership of the sealed file to the log. Does no I/O.</summary>
     public SharedFile DetachFile()
     {
-        var shared = new SharedFile(Segment, File);
+        Invariant.Check(_file is not null);
+        var shared = new SharedFile(Segment, _file);
         _file = null;
         return shared;
     }

@@ -110,7 +110,7 @@ public sealed class SegmentRepair : ISegmentReplacement
     /// <summary>Ends the repair, and deletes an uncommitted draft. Waits for a step in progress.</summary>
     public void End()
     {
-        lock (_log.Gate)
+        using (_log.Gate.EnterScope())
         {
             _draft?.Dispose();
             _draft = null;
@@ -204,7 +204,7 @@ public sealed class SegmentRepair : ISegmentReplacement
 
     private RewriteStatus Run(Func<RewriteStatus> step)
     {
-        lock (_log.Gate)
+        using (_log.Gate.EnterScope())
         {
             var status = RewriteStatus.LogChanged;
             try

@@ -16,13 +16,13 @@ internal sealed class StateFiles(SegmentFiles files, RaftGroupId group)
 {
     private static readonly string[] Names = ["1" + SegmentNames.StateSuffix, "2" + SegmentNames.StateSuffix];
 
-    private readonly Lock _writing = new();
+    private readonly IoLock _writing = new();
     private int _next;
 
     /// <summary>Overwrites the older of the two files. An I/O error only lengthens the next replay.</summary>
     public void Write(LogSnapshot snapshot)
     {
-        lock (_writing)
+        using (_writing.EnterScope())
         {
             try
             {

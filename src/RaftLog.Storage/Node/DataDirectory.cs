@@ -35,8 +35,8 @@ public sealed class DataDirectory : IDisposable
     private readonly IDisposable _lock;
     private readonly string _location;
     private readonly string _bootId;
-    private readonly Lock _metaGate = new();
-    private readonly Lock _trashGate = new();
+    private readonly IoLock _metaGate = new();
+    private readonly IoLock _trashGate = new();
     private readonly HashSet<string> _unsyncedFolders = new(StringComparer.Ordinal);
     private int _purges;
     private volatile bool _isPurgeStopped;
@@ -236,7 +236,7 @@ public sealed class DataDirectory : IDisposable
         ArgumentNullException.ThrowIfNull(directories);
         foreach (var directory in directories)
             DiskPath.Check(directory);
-        lock (_trashGate)
+        using (_trashGate.EnterScope())
             Reserve.RunWithReserve(() => MoveInto(TrashDirectory, directories));
     }
 
@@ -247,7 +247,7 @@ public sealed class DataDirectory : IDisposable
     public void Quarantine(string directory)
     {
         DiskPath.Check(directory);
-        lock (_trashGate)
+        using (_trashGate.EnterScope())
             MoveInto(QuarantineDirectory, [directory]);
     }
 
@@ -322,7 +322,7 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Makes releases without this format reject the directory; durable on return. Thread-safe.</summary>
     internal void RequireFormat(int format)
     {
-        lock (_metaGate)
+        using (_metaGate.EnterScope())
         {
             if (_meta.FormatVersion < format)
                 Rewrite(_meta with { FormatVersion = format });
@@ -475,7 +475,7 @@ public sealed class DataDirectory : IDisposable
 
     private void Rewrite(NodeMeta meta)
     {
-        lock (_metaGate)
+        using (_metaGate.EnterScope())
         {
             meta = meta with { FormatVersion = Math.Max(meta.FormatVersion, _meta.FormatVersion) };
             Reserve.RunWithReserve(() => AtomicFile.Write(Disk, MetaPath, meta.Encode()));

@@ -19,7 +19,7 @@ public sealed class DirectoryGeneration
     /// </summary>
     private const int PeersMax = 1000;
 
-    private readonly Lock _gate = new();
+    private readonly IoLock _gate = new();
     private readonly IDisk _disk;
     private volatile PeerGeneration[] _peers = [];
     private long _current;
@@ -73,7 +73,7 @@ public sealed class DirectoryGeneration
     /// <exception cref="DiskException">An I/O error.</exception>
     public long Increment(long above = 0, bool wasRolledBack = false, bool mayWait = false)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             MayHaveLostReplicas |= wasRolledBack || RollbackEvidence is not null;
             var next = Math.Max(_current, above) + 1;
@@ -103,7 +103,7 @@ public sealed class DirectoryGeneration
     /// <exception cref="DiskException">An I/O error. The next startup must repeat this call.</exception>
     public void ClearRollback()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (!MayHaveLostReplicas)
                 return;
@@ -122,7 +122,7 @@ public sealed class DirectoryGeneration
         : known.Incarnation == incarnation ? known.Before
         : known.Age;
 
-    /// <summary>True if <see cref="RecordPeer"/> has completed for this generation of the peer, or a higher one.</summary>
+    /// <summary>True if <see cref="RecordPeer"/> has completed for this or a higher generation.</summary>
     public bool HasRecorded(Guid nodeUuid, long generation) => Find(nodeUuid)?.Age >= generation;
 
     /// <summary>
@@ -131,7 +131,7 @@ public sealed class DirectoryGeneration
     /// </summary>
     public void RecordPeer(Guid nodeUuid, Guid incarnation, long generation)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (HasRecorded(nodeUuid, generation))
                 return;

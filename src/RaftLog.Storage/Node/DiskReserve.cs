@@ -20,7 +20,7 @@ public sealed class DiskReserve
     /// </summary>
     private const int OverheadBytes = 32 << 10;
 
-    private readonly Lock _gate = new();
+    private readonly IoLock _gate = new();
     private readonly IDisk _disk;
     private long _bytes;
     private long _largestBytes;
@@ -61,7 +61,7 @@ public sealed class DiskReserve
     /// <returns>True when the caller should retry the write.</returns>
     public bool TryRelease(long bytes = 0, ReservePriority priority = ReservePriority.Essential)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (!CanRelease(bytes, priority))
                 return false;
@@ -97,7 +97,7 @@ public sealed class DiskReserve
     /// <returns>The number of bytes that it has grown.</returns>
     public long Refill(long spareBytes)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (TargetBytes == 0 || spareBytes <= 0)
                 return 0;

@@ -12,7 +12,7 @@ public sealed class LogFolderCreator(IDisk disk)
     private readonly Dictionary<string, long> _prepared = [];
 
     // Held during the fsync of the root. A waiting thread usually finds that this fsync also covered its folder.
-    private readonly Lock _syncGate = new();
+    private readonly IoLock _syncGate = new();
     private long _lastMade;
     private long _lastDurable;
 
@@ -43,7 +43,7 @@ public sealed class LogFolderCreator(IDisk disk)
         var made = Make(directory);
         for (var at = DiskPath.DirectoryOf(directory); at.Length > 0; at = DiskPath.DirectoryOf(at))
             disk.SyncDirectory(at);
-        lock (_syncGate)
+        using (_syncGate.EnterScope())
         {
             if (made <= _lastDurable)
                 return;

@@ -36,7 +36,7 @@ public sealed class RecoveryCheckpoint
     private const int EntryBytes = 64;
     private const int TrailerBytes = 4;
 
-    private readonly Lock _gate = new();
+    private readonly IoLock _gate = new();
     private readonly IDisk _disk;
     private Dictionary<RaftGroupId, LogCheckpoint> _onDisk = [];
     private long _writes;
@@ -72,7 +72,7 @@ public sealed class RecoveryCheckpoint
     /// <summary>Gets a replica's checkpoint. A missing entry implies nothing about the log.</summary>
     public bool TryGet(RaftGroupId group, out LogCheckpoint entry)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
             return _onDisk.TryGetValue(group, out entry);
     }
 
@@ -85,7 +85,7 @@ public sealed class RecoveryCheckpoint
     /// <exception cref="DiskException">The write failed. The old file may remain, or no file.</exception>
     public void Write(IEnumerable<(RaftGroupId Group, LogCheckpoint Entry)> entries, bool clean)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             var all = entries.ToDictionary(item => item.Group, item => item.Entry);
             _isUncertain = true;
@@ -108,7 +108,7 @@ public sealed class RecoveryCheckpoint
     /// <exception cref="DiskException">The file could not be deleted durably: do not truncate.</exception>
     public void Forget(RaftGroupId group, LogIndex newSyncedIndex)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             var isClaimed = _onDisk.TryGetValue(group, out var entry) && entry.SyncedIndex > newSyncedIndex;
             if (isClaimed || _isUncertain)
@@ -122,7 +122,7 @@ public sealed class RecoveryCheckpoint
     /// </summary>
     public void BeginRun()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (_isUncertain)
                 Delete();
@@ -144,7 +144,7 @@ public sealed class RecoveryCheckpoint
     /// <summary>Durably deletes the file and clears the cached entries.</summary>
     public void Invalidate()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
             Delete();
     }
 

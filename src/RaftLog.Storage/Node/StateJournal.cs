@@ -21,7 +21,7 @@ public sealed class StateJournal : IFlushable, IDisposable
     public const string Path = "state.journal";
 
     private readonly Lock _gate = new();
-    private readonly Lock _flushing = new();
+    private readonly IoLock _flushing = new();
     private readonly IDisk _disk;
     private readonly Guid _nodeUuid;
     private readonly StateJournalOptions _options;
@@ -250,7 +250,7 @@ public sealed class StateJournal : IFlushable, IDisposable
     /// <inheritdoc/>
     public bool Flush()
     {
-        lock (_flushing)
+        using (_flushing.EnterScope())
             return FlushPending();
     }
 

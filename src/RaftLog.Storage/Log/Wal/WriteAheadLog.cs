@@ -23,8 +23,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>The number of maintenance rounds between a failure and the creation of a new file.</summary>
     private const int BackoffRounds = 10;
 
-    private readonly Lock _checkpointGate = new();
-    private readonly Lock _gate = new();
+    private readonly IoLock _checkpointGate = new();
+    private readonly IoLock _gate = new();
     private readonly DataDirectory _directory;
     private readonly IFlushScheduler _scheduler;
     private readonly WalOptions _options;
@@ -141,7 +141,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>Stops accepting appends and empties the WAL. Returns false if it still has records. Blocks.</summary>
     public bool Close()
     {
-        lock (_checkpointGate)
+        using (_checkpointGate.EnterScope())
         {
             _isClosed = true;
             return TryCheckpoint();
@@ -153,7 +153,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     bool IFlushable.Flush()
     {
-        lock (_checkpointGate)
+        using (_checkpointGate.EnterScope())
         {
             if (!_isClosed && TryCheckpoint() && NeedsFile)
                 CreateFile();
@@ -177,7 +177,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <param name="segments">The segments in the frame. The caller holds their logs' flush locks.</param>
     internal bool TryCommit(WalFrame frame, List<WalSegment> segments)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             long bytes = frame.Length;
             foreach (var segment in segments)
@@ -219,7 +219,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     private void RevokeFrames(string directory)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (_file is not { } file || !_segments.TryGetValue(directory, out var segments))
                 return;
@@ -328,7 +328,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>Begins a checkpoint of all current records, which supersedes a paused checkpoint.</summary>
     private WalCheckpoint BeginCheckpoint(long spreadBytes)
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             _paused = null;
             return new([.. _segments.Values.SelectMany(static each => each)], EndLsn, spreadBytes, _mustReplaceFile);
@@ -337,7 +337,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     private WalCheckpoint? ResumeCheckpoint()
     {
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             var paused = _paused;
             _paused = null;
@@ -349,7 +349,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private void Checkpoint(WalCheckpoint checkpoint)
     {
         checkpoint.SyncDue(EndLsn);
-        lock (_gate)
+        using (_gate.EnterScope())
         {
             if (!checkpoint.IsComplete)
             {
@@ -498,7 +498,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
         public bool Flush()
         {
-            lock (wal._checkpointGate)
+            using (wal._checkpointGate.EnterScope())
             {
                 if (!wal._isClosed)
                     wal.TryCheckpoint(isPaced: true);
