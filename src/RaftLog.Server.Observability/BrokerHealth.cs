@@ -15,7 +15,7 @@ public interface IBrokerHealth
     /// Returns this broker's reasons against restarting the next broker now, as human-readable clauses. Empty if a
     /// restart is safe. Thread-safe.
     /// </summary>
-    IReadOnlyList<string> ReasonsAgainstRestart();
+    IReadOnlyList<string> ReasonsAgainstRestart() => ["restart safety is unknown"];
 }
 
 /// <summary>A broker's lifecycle state.</summary>

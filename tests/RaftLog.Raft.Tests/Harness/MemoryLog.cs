@@ -22,6 +22,9 @@ internal sealed class MemoryLog : ILogView
 
     public LogIndex LastIndex => _entries.Count == 0 ? Boundary : _entries[^1].LastIndex;
 
+    /// <summary>An append to this log counts as written at once.</summary>
+    public long PendingBytes => 0;
+
     public Offset EndOffset => _entries.Count == 0 ? BoundaryOffset : _entries[^1].EndOffset;
 
     public IReadOnlyList<LogEntry> Entries => _entries;

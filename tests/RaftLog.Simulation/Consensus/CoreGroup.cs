@@ -156,6 +156,9 @@ public sealed class CoreGroup
 
         public LogIndex LastIndex { get; private set; }
 
+        /// <summary>An append to this log counts as written at once.</summary>
+        public long PendingBytes => 0;
+
         public Offset EndOffset { get; private set; }
 
         public Term TermAt(LogIndex index) => index < FirstIndex ? _boundaryTerm : _ring[index.Value % Capacity].Term;

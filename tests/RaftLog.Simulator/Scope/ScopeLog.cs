@@ -13,6 +13,9 @@ internal sealed class ScopeLog : ILogView
 
     public LogIndex LastIndex => new(_entries.Count);
 
+    /// <summary>An append to this log counts as written at once.</summary>
+    public long PendingBytes => 0;
+
     public Offset EndOffset => _entries.Count == 0 ? Offset.Zero : _entries[^1].EndOffset;
 
     internal LogIndex Durable { get; private set; }
