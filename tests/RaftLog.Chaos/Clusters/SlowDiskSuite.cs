@@ -64,8 +64,7 @@ internal sealed class SlowDiskSuite(IReadOnlyList<string> broker, Verdict verdic
         if (!Polling.Until(() => load.Acknowledged > 5 * RecordsPerSecond && view.IsSettled(Topic), RecoveryMax))
             throw new TimeoutException($"The preferred leaders accept no writes: {view.Describe(Topic)}");
         var normal = CountAcknowledgements(load);
-        var overview = JsonElement.Parse(await http.GetStringAsync(new Uri(cluster.AdminOf(0), "api/v1/overview")));
-        var victim = overview.GetProperty("controller").GetInt32() - 1;
+        var victim = await FindControllerAsync(cluster, http);
 
         using (var stall = fault(cluster, victim, out problem))
         {
@@ -115,6 +114,19 @@ internal sealed class SlowDiskSuite(IReadOnlyList<string> broker, Verdict verdic
             using var response = await http.GetAsync(new Uri(cluster.AdminOf(victim), "readyz"));
             return response.StatusCode == expected;
         }
+    }
+
+    private static async Task<int> FindControllerAsync(ChaosCluster cluster, HttpClient http)
+    {
+        var (route, overview) = (new Uri(cluster.AdminOf(0), "api/v1/overview"), default(JsonElement));
+        return await Polling.UntilAsync(
+            async () =>
+                (overview = JsonElement.Parse(await http.GetStringAsync(route))).GetProperty("controller").ValueKind
+                == JsonValueKind.Number,
+            ResponseMax
+        )
+            ? overview.GetProperty("controller").GetInt32() - 1
+            : throw new TimeoutException($"The cluster has no controller: {overview}");
     }
 
     /// <summary>Returns each partition's acknowledgements during the next window.</summary>
