@@ -31,7 +31,7 @@ internal readonly struct HeaderReconstruction(
 
     /// <summary>
     /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours.
-    /// Returns null if the base offset cannot be determined, or if a read error hides the last segment's chain seed.
+    /// Returns null if the base offset cannot be determined, or if a read error hides the chain seed.
     /// </summary>
     /// <param name="position">The segment's position in the list.</param>
     /// <param name="file">The segment's file.</param>
@@ -67,8 +67,8 @@ internal readonly struct HeaderReconstruction(
             chainSeed = IndexFile.TryReadChainSeed(files.Disk, files.PathOf(first, SegmentNames.IndexSuffix), first)
                 ?? 0;
 
-        // Without the seed, every entry fails its CRC check, and the last segment would be truncated as a torn tail.
-        if (chainSeed == 0 && !(isHeaderReadable && isComplete) && position + 1 == segments.Count)
+        // Without the seed, intact entries fail their CRC check, and the last segment is truncated as a torn tail.
+        if (chainSeed == 0 && !(isHeaderReadable && isComplete))
             return null;
         if (chainSeed == 0 && first.Value == 1)
             chainSeed = FirstSegmentSeed;

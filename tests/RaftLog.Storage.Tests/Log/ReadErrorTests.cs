@@ -133,6 +133,32 @@ public sealed class ReadErrorTests
         }
     }
 
+    [Fact]
+    public void A_log_does_not_open_while_read_errors_hide_the_chain_seed_of_a_sealed_segment()
+    {
+        var disk = new SimulatedDisk(1);
+        var log = new LogHarness(disk, new LogOptions());
+        for (var segment = 0; segment < 3; segment++)
+        {
+            if (segment > 0)
+                log.Roll(1);
+            log.AppendData(1);
+            log.Flush();
+        }
+
+        var middle = $"{log.Log.Directory}/{SegmentNames.Of(log.Log.SegmentBoundaries[1].FirstIndex, suffix: "")}";
+        var contents = log.Contents();
+        log.Log.Close();
+        disk.DeleteFile(middle + SegmentNames.IndexSuffix);
+        disk.Inject(new SimulatedFault(DiskOperation.Read, middle + SegmentNames.LogSuffix, Times: int.MaxValue));
+
+        var opened = new LogHarness(disk, new LogOptions(), tolerance: CorruptionTolerance.KeepTail);
+
+        Assert.Equal(CorruptionKind.UnreadableEnd, opened.Recovered.Corruption?.Kind);
+        disk.HealFaults();
+        Assert.Equal(contents, new LogHarness(disk, new LogOptions()).Contents());
+    }
+
     private bool TryStart(SimulatedDisk disk, CorruptionTolerance tolerance, bool hasCheckpoint)
     {
         try
