@@ -58,6 +58,7 @@ public static partial class Bank
             Seed = SeedNumber().Match(foundBy) is { Success: true } seed
                 ? ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture)
                 : 0,
+            ChaosSuite = SuiteCommand().Match(foundBy) is { Success: true } suite ? suite.Groups[1].Value : null,
         };
 
         FormatException Wrong(string what) => new($"{file}({from + 1}): {name} {what}.");
@@ -89,8 +90,11 @@ public static partial class Bank
         return reader.ReadToEnd().Split('\n');
     }
 
-    [GeneratedRegex("^- Found by: (?:test `(.+)`|nothing yet.*)$")]
+    [GeneratedRegex("^- Found by: (?:test `(.+)`|chaos suite .*|nothing yet.*)$")]
     private static partial Regex TestName();
+
+    [GeneratedRegex("^- Found by: chaos suite `(.+)`$")]
+    private static partial Regex SuiteCommand();
 
     [GeneratedRegex(", seed ([0-9]+),")]
     private static partial Regex SeedNumber();

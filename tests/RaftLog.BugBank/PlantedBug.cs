@@ -4,13 +4,16 @@ namespace RaftLog.BugBank;
 /// <param name="Name">The bug's name, and the flag in <c>Bugs</c> that enables it.</param>
 /// <param name="Mistake">A one-sentence description.</param>
 /// <param name="FoundBy">
-/// The test that finds the bug. Null if the simulator finds it, and empty if nothing does yet.
+/// The test that finds the bug. Null if the simulator finds it, and empty if a chaos suite or nothing does.
 /// </param>
 /// <param name="Changes">The source changes, applied all or none.</param>
 public sealed record PlantedBug(string Name, string Mistake, string? FoundBy, IReadOnlyList<Change> Changes)
 {
     /// <summary>The last seed that found the bug, as an example of a run that exposes it; 0 if none.</summary>
     public ulong Seed { get; init; }
+
+    /// <summary>The name and arguments of the chaos suite that finds the bug; null if the bank names none.</summary>
+    public string? ChaosSuite { get; init; }
 }
 
 /// <summary>A snippet of product code and its replacement.</summary>
