@@ -492,6 +492,8 @@ public sealed class SimulatedDisk : IDisk
         if (Struck(operation, path) is not { } fault)
             return;
         Counters.FailedOperations++;
+        if (operation == DiskOperation.Read)
+            Counters.FailedReads++;
         throw new DiskException(fault.Failure, path, $"injected fault: {operation} failed");
     }
 
@@ -534,7 +536,11 @@ public sealed class SimulatedDisk : IDisk
         {
             if (operation != rule.Operation || !path.Contains(rule.PathContains, StringComparison.Ordinal))
                 return false;
-            if (_times == 0 || !(rule.Probability >= 1 || random.Chance(rule.Probability)))
+            if (
+                _times == 0
+                || rule.IsArmed?.Invoke() == false
+                || !(rule.Probability >= 1 || random.Chance(rule.Probability))
+            )
                 return false;
             if (_skip-- > 0)
                 return false;

@@ -31,6 +31,9 @@ public sealed record SimulatedFault(DiskOperation Operation, string PathContains
     /// </summary>
     public double Probability { get; init; } = 1;
 
+    /// <summary>If set, the rule ignores operations while this returns false.</summary>
+    public Func<bool>? IsArmed { get; init; }
+
     /// <summary>For <see cref="DiskOperation.SyncData"/>: success is reported and nothing is made durable.</summary>
     public bool Lies { get; init; }
 }
@@ -39,6 +42,8 @@ public sealed record SimulatedFault(DiskOperation Operation, string PathContains
 public sealed class FaultCounters
 {
     public int FailedOperations { get; set; }
+
+    public int FailedReads { get; set; }
 
     public int FailedSyncs { get; set; }
 

@@ -1,5 +1,6 @@
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Configuration;
 
 namespace RaftLog.Simulator;
 
@@ -26,6 +27,7 @@ internal static class BrokerSettings
             QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
             ScrubBytesPerSecond = swarm.Scrubs ? 8 << 20 : 0,
             ScrubInterval = TimeSpan.FromSeconds(1),
+            SlowDiskThreshold = swarm.HasFlakyDisks ? new StorageOptions().SlowDiskThreshold : TimeSpan.Zero,
             StateIntervalBytes = swarm.StateIntervalBytes,
 
             // Effectively disables producer.id.expiration.ms, so that retries are still deduplicated after the clock

@@ -68,6 +68,7 @@ public sealed partial class Cluster
         _formation = new OneClusterIsFormed(_nodes);
         _lost = new LostMembers(_nodes, Witness, _swarm.Groups, _voters);
         _invariants.ReplicaRefilled = CountAgainOnceDurable;
+        _machines.ForEach(node => node.ReadErrors.Refills = group => _lost.Lose(node, group));
         _lost.Decayed = group => _invariants.Committed[_groups[group]].MayRepeatBatches = true;
         _clients = new Clients(_world, _swarm, _nodes, _machines, _groups, _invariants, _lost);
         _invariants.LossReported = LossIsReported;
@@ -107,6 +108,8 @@ public sealed partial class Cluster
             cluster.Recover();
             cluster.SettleTransactions();
             cluster._tiering?.Check(cluster.RunUntil, group => cluster._invariants.Committed[group]);
+            if (cluster._swarm.HasFlakyDisks)
+                cluster.HangLeaderDisk();
             cluster.LoseMajority();
             if (cluster._swarm.IsWide)
                 cluster.CorruptEveryReplica();
@@ -134,6 +137,9 @@ public sealed partial class Cluster
             return Outcome($"NothingThrows: {exception}");
         }
     }
+
+    private void HangLeaderDisk() =>
+        new HungDisksAreBypassed(_world, _swarm, _nodes, _clients).Check(_convergence.CanGoOn, RunUntil, Converge);
 
     private void CorruptEveryReplica() =>
         new CorruptionHeals(_world, _nodes, _clients, _lost, _faults).Check(
@@ -465,7 +471,8 @@ public sealed partial class Cluster
     private void Heal(Node node)
     {
         node.PausedUntil = Math.Min(node.PausedUntil, _world.Now); // the elapsed pause still counts
-        node.SlowUntil = 0;
+        node.SlowUntil = node.HungUntil = 0;
+        node.ReadErrors.Cancel();
         node.Disk.CapacityBytes = null;
         node.Disk.HealFaults();
         node.Disk.BeforeChange = null;

@@ -45,9 +45,8 @@ internal sealed class ContinuousIntegration
 
     /// <summary>The first seed, derived from the text of <c>--draw</c>.</summary>
     private static ulong Seed(string draw) =>
-        draw.Length == 0
-            ? Swarm.FirstWalSeed
-            : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(draw))) * 1_000_000UL;
+        Swarm.FirstFlakyDiskSeed
+        + (draw.Length == 0 ? 0 : BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(draw))) * 1_000_000UL);
 
     private void RepeatRegressionSeeds()
     {

@@ -27,4 +27,8 @@ internal enum FaultKind
     ClockJump,
     Transfer,
     Membership,
+
+    // Only seeds that have Swarm.HasFlakyDisks use the following faults.
+    HungDisk,
+    ReadError,
 }

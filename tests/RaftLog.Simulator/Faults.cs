@@ -88,8 +88,13 @@ internal sealed class Faults(
             case FaultKind.FullDisk:
                 return FillDisk(node);
             case FaultKind.SlowDisk:
-                node.SlowUntil = world.Now + World.Ms(100 + world.Random.Next(5000));
+                node.SlowUntil = world.Now + World.Ms(100 + world.Random.Next(StallMaxMs()));
                 return true;
+            case FaultKind.HungDisk:
+                node.Hang(World.Ms(100 + world.Random.Next(StallMaxMs())));
+                return true;
+            case FaultKind.ReadError:
+                return FailReads(node);
             case FaultKind.BitRot when swarm.CorruptsWal:
                 return CorruptWal(node);
             case FaultKind.BitRot:
@@ -219,6 +224,24 @@ internal sealed class Faults(
                 Skip: world.Random.Next(10)
             )
         );
+        return true;
+    }
+
+    /// <summary>Some stalls are long enough for the broker to treat its disk as failed.</summary>
+    private int StallMaxMs() => swarm.HasFlakyDisks && world.Random.Chance(0.3) ? 20_000 : 5000;
+
+    /// <summary>Half of the errors hit the start after a crash, which depends most on what it reads.</summary>
+    private bool FailReads(Node node)
+    {
+        if (node.IsUp && world.Random.Chance(0.5))
+        {
+            node.ReadErrors.InjectNow();
+            return true;
+        }
+
+        node.ReadErrors.InjectAtNextStart();
+        if (node.IsRunning)
+            goDown(node, world.Random.Chance(0.8));
         return true;
     }
 

@@ -253,6 +253,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             case ReplicaHealth.Damaged when node.IsCorruptionExpected[group]:
                 world.Statistics.Sometimes("replica damaged");
                 return true;
+            case ReplicaHealth.Failed or ReplicaHealth.Damaged when node.ReadErrors.HaveOccurred:
+                world.Statistics.Sometimes("replica offline after read errors");
+                return true;
             default:
                 return false;
         }

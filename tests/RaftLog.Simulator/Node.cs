@@ -54,6 +54,7 @@ internal sealed class Node
         IsCorruptionExpected = new bool[swarm.Groups];
         IsRefillExpected = new bool[swarm.Groups];
         (Disk, _uuid) = NewCopy();
+        ReadErrors = new ReadErrors(world, this);
     }
 
     internal int Id { get; }
@@ -87,6 +88,11 @@ internal sealed class Node
     /// without a loss.
     /// </summary>
     internal bool WasSuspectAfterTornWrite => _hadInvalidWalEnd || Errors.HasSeenCorruptTail;
+
+    /// <summary>No flush or background read finishes until this time.</summary>
+    internal long HungUntil { get; set; }
+
+    internal ReadErrors ReadErrors { get; }
 
     /// <summary>The wall clock's skew. The monotonic clock never jumps.</summary>
     internal TimeSpan WallOffset { get; set; }
@@ -244,6 +250,7 @@ internal sealed class Node
 
     private bool Try(Action start)
     {
+        ReadErrors.IsStarting = true;
         try
         {
             start();
@@ -252,17 +259,25 @@ internal sealed class Node
         catch (Exception) when (IsDying || MayHaveFailed || Disk.CapacityBytes is not null)
         {
             _world.Statistics.Sometimes("start cut short");
-            (Host, Partitions, Replicas) = (null, [], []);
-            return false;
         }
         catch (StorageFailedException) when (Disk.ReturnSectors())
         {
             // The unreadable log tail has no other copy and must not be skipped. Retry the start now that the sectors
             // are readable again.
             _world.Statistics.Sometimes("unreadable end given back");
-            (Host, Partitions, Replicas) = (null, [], []);
-            return false;
         }
+        catch (Exception e)
+            when (e is DiskException or StorageFailedException or DataDirectoryException && ReadErrors.HaveOccurred)
+        {
+            _world.Statistics.Sometimes("start refused after read errors");
+        }
+        finally
+        {
+            ReadErrors.IsStarting = false;
+        }
+
+        (Host, Partitions, Replicas) = (null, [], []);
+        return false;
     }
 
     /// <summary>Kills the process. With <paramref name="losesPower"/>, unsynced data can be lost too.</summary>
@@ -363,9 +378,17 @@ internal sealed class Node
             FullDiskUntil += duration;
     }
 
+    /// <summary>Extends a full-disk period, because a write must finish to show that there is free space.</summary>
+    internal void Hang(long duration)
+    {
+        HungUntil = _world.Now + duration;
+        if (FullDiskUntil >= _world.Now)
+            FullDiskUntil += duration;
+    }
+
     internal void FillDisk(long until)
     {
-        FullDiskUntil = until + World.Ms(5000);
+        FullDiskUntil = Math.Max(until, HungUntil) + World.Ms(5000);
         Disk.CapacityBytes = Disk.UsedBytes + _world.Random.Next(3000);
     }
 
@@ -497,6 +520,7 @@ internal sealed class Node
     {
         Incarnation++;
         _failedSyncsAtStart = Disk.Counters.FailedSyncs;
+        ReadErrors.BeginIncarnation();
         Context = _swarm.Tiering is null ? null : new NodeContext(_world, this);
         _clock = new NodeClock(_world, this, _clockRate, World.Ms(BrokerSettings.TickMs));
         _directory = DataDirectory.Open(
@@ -547,6 +571,8 @@ internal sealed class Node
         DistrustAfterPowerCut(directory, journal);
         _checkpoint?.Invalidate();
         (_workers, _journal) = (workers, journal);
+        var probe = new DiskProbe(Disk, workers);
+        probe.Enable();
         Host = new ReplicationHost(
             new ReplicationEnvironment
             {
@@ -554,6 +580,7 @@ internal sealed class Node
                 Journal = journal,
                 Wal = wal,
                 Flusher = workers,
+                DiskProbe = probe,
                 Io = workers,
                 Payloads = new PayloadPool(poisonOnReturn: true),
                 TailBudget = new TailCacheBudget(_swarm.TailBytes),
@@ -720,6 +747,7 @@ internal sealed class Node
     /// <summary>Checks that entries reported as durable before a crash have survived it.</summary>
     private void CheckWhatWasDurable(int group)
     {
+        ReadErrors.FollowRefill(group);
         var (index, term) = _durable[group];
         var log = Replicas[group].Store;
         if (log.LastIndex < _last[group])

@@ -4,10 +4,12 @@ namespace RaftLog.Simulator;
 
 /// <summary>
 /// Simulates a node's flusher and I/O threads. Each job is a separate event with a random delay, so jobs finish out of
-/// order.
+/// order. No job finishes while the node's disk hangs.
 /// </summary>
 internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) : IFlushScheduler, IIoScheduler
 {
+    private const int HungPollMs = 100;
+
     private readonly HashSet<IFlushable> _due = [];
 
     public FsyncScheduler? FsyncScheduler { get; init; }
@@ -15,7 +17,7 @@ internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) 
     public void Schedule(IFlushable flushable)
     {
         if (_due.Add(flushable))
-            world.At(node, World.Ms(world.Random.Next(flushMaxMs() * 100) / 100.0), () => Flush(flushable));
+            RunAfter(World.Ms(world.Random.Next(flushMaxMs() * 100) / 100.0), () => Flush(flushable));
     }
 
     /// <summary>Runs all pending flushes immediately, for a clean shutdown.</summary>
@@ -27,9 +29,23 @@ internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) 
 
     public bool TryRun(IIoJob job)
     {
-        world.At(node, World.Ms(world.Random.Next(500) / 100.0), job.Run);
+        RunAfter(World.Ms(world.Random.Next(500) / 100.0), job.Run);
         return true;
     }
+
+    private void RunAfter(long delay, Action job, bool counts = true) =>
+        world.At(
+            node,
+            delay,
+            () =>
+            {
+                if (world.Now < node.HungUntil)
+                    RunAfter(World.Ms(HungPollMs), job, counts: false);
+                else
+                    job();
+            },
+            counts
+        );
 
     private void Flush(IFlushable flushable)
     {

@@ -76,6 +76,12 @@ internal static class RegressionSeeds
         (1753911403000143, 2000),
         // In memory mode, one of two voters has compacted entries that the next leader has lost.
         (10000000000000915, 2000),
+        // Read errors at startup hide the chain seed of a sealed segment, whose intact entries then seem corrupt.
+        (5000000000000045, 5000),
+        // A hung disk delays the write that would show free space.
+        (5000000000000029, 20_000),
+        // Compaction skips a segment after read errors.
+        (5000000000000046, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

@@ -22,6 +22,9 @@ internal sealed class Swarm
     /// <summary>Starting here, one seed in five uses fair fsync scheduling.</summary>
     internal const ulong FirstSlicedSeed = 100_000_000;
 
+    /// <summary>Seeds from here up to the tiered seeds also have hung disks and transient read errors.</summary>
+    internal const ulong FirstFlakyDiskSeed = 5_000_000_000_000_000;
+
     /// <summary>Seeds starting here also use tiered storage.</summary>
     internal const ulong FirstTieredSeed = 10_000_000_000_000_000;
 
@@ -34,6 +37,7 @@ internal sealed class Swarm
         FaultKind.LostLog,
         FaultKind.Wipe,
         FaultKind.RolledBack,
+        FaultKind.ReadError,
     ];
 
     internal Swarm(ulong seed, DeterministicRandom random, bool isOutage, bool keepsData = false)
@@ -43,6 +47,7 @@ internal sealed class Swarm
         int[] sizes = isOutage ? [2, 3, 3, 3, 4] : [1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7];
         Nodes = sizes[random.Next(sizes.Length)];
         IsWide = seed >= FirstWideSeed;
+        HasFlakyDisks = seed is >= FirstFlakyDiskSeed and < FirstTieredSeed;
         LosesLogsOfPairs = IsWide && seed % 8 < 4;
         WalBytes = seed >= FirstWalSeed && seed % 3 != 2 ? 1024 << random.Next(7) : 0;
         SlicesFsyncs = seed >= FirstSlicedSeed && seed % 5 == 2;
@@ -54,7 +59,7 @@ internal sealed class Swarm
         Faults =
         [
             .. Enum.GetValues<FaultKind>()
-                .Where(_ => random.Chance(enabled))
+                .Where(kind => (HasFlakyDisks || kind < FaultKind.HungDisk) && random.Chance(enabled))
                 .SelectMany(kind => Enumerable.Repeat(kind, WeightOf(kind))),
         ];
         FaultIntervalMs = 80 + random.Next(1250);
@@ -130,6 +135,9 @@ internal sealed class Swarm
 
     /// <summary>True for seeds at or above <see cref="FirstWideSeed"/>.</summary>
     internal bool IsWide { get; }
+
+    /// <summary>True if disks also hang, are slow for longer, and fail some reads.</summary>
+    internal bool HasFlakyDisks { get; }
 
     /// <summary>True for the second run of a wide seed, in which any number of disks fail at once.</summary>
     internal bool IsOutage { get; }
@@ -242,7 +250,7 @@ internal sealed class Swarm
             FaultKind.LostLog => 120,
             FaultKind.RolledBack => 24,
             FaultKind.Wipe => 3,
-            FaultKind.Transfer or FaultKind.Membership => 4,
+            FaultKind.Transfer or FaultKind.Membership or FaultKind.ReadError => 4,
             _ => 2,
         };
 }

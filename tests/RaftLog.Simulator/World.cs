@@ -33,6 +33,9 @@ internal sealed class World(ulong seed, TextWriter? trace)
     /// </summary>
     internal long LastDeferral { get; private set; }
 
+    /// <summary>The node whose event is running; null between events.</summary>
+    internal Node? Running { get; private set; }
+
     internal ulong TraceHash { get; private set; } = 14695981039346656037;
 
     internal void At(long delay, Action action, bool counts = true) =>
@@ -71,7 +74,9 @@ internal sealed class World(ulong seed, TextWriter? trace)
 
         if (item.Counts)
             Statistics.Events++;
+        Running = item.Node;
         RunOn(item.Node, item.Action);
+        Running = null;
         return item.Node;
     }
 

@@ -77,7 +77,7 @@ internal sealed class CompactionKeepsTheLatest(World world)
             return;
         var (start, cleanEnd) = (
             Offset.Max(partition.Replica.Store.FirstOffset, _unseenEnd),
-            partition.CompactionProgress.End
+            partition.CompactionProgress.Complete.End
         );
         var isSound = !_wasLedByDamaged && !node.IsBeyondRepair(partition.Id.Partition);
         var cleanKeys = new HashSet<uint>();
