@@ -161,7 +161,11 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             && MayHaveLostTrim(node, at)
         )
             node.ExpectRefill(at);
-        if (group.Corruption.Detected is { MayBeCachedIntact: true } scrubbed && !node.IsCorruptionExpected[at])
+        if (
+            group.Corruption.Detected is { MayBeCachedIntact: true } scrubbed
+            && !node.IsCorruptionExpected[at]
+            && !node.ReadErrors.MayHaveLasted
+        )
             throw new ViolationException("ScrubFindsOnlyCorruption", $"node {node.Id} {group.Id}: {scrubbed}");
         if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health))
             throw new ViolationException(

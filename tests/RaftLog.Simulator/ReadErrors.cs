@@ -29,6 +29,12 @@ internal sealed class ReadErrors(World world, Node node)
     /// <summary>True if a read has failed in this incarnation.</summary>
     internal bool HaveOccurred => node.Disk.Counters.FailedReads > _failedReadsAtStart;
 
+    /// <summary>
+    /// True if enough reads have failed in this incarnation to exhaust the scrub's retries: six steps over 31 s, with
+    /// three attempts each. The broker must then treat the block as a bad sector.
+    /// </summary>
+    internal bool MayHaveLasted => node.Disk.Counters.FailedReads - _failedReadsAtStart >= 6 * 3;
+
     /// <summary>Called with the group when the broker refills a replica after read errors.</summary>
     internal Action<int>? Refills { get; set; }
 

@@ -82,6 +82,8 @@ internal static class RegressionSeeds
         (5000000000000029, 20_000),
         // Compaction skips a segment after read errors.
         (5000000000000046, 20_000),
+        // A segment header stays unreadable through all retries of the scrub.
+        (5000000000001389, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

@@ -145,7 +145,7 @@ internal sealed record SegmentHeader
             out problem
         );
         if (!isComplete)
-            kind = CorruptionKind.UnreadableEnd;
+            (kind, problem) = (CorruptionKind.UnreadableEnd, "the segment header cannot be read");
         return header;
     }
 
