@@ -1,5 +1,4 @@
 using CsCheck;
-using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Disks;
