@@ -46,6 +46,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     private readonly FetchDependencies _dependencies;
     private readonly RequestContext _context;
+    private readonly bool _hasRack;
     private readonly FetchPlan _plan;
     private readonly FetchSessionCache _sessions;
     private readonly ImmutableSortedSet<StandardAcl> _acls;
@@ -88,6 +89,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
         _bytesMin = Math.Min(request.MinBytes, _bytesMax);
         _maxWait = TimeSpan.FromMilliseconds(Math.Max(request.MaxWaitMs, 0));
+        _hasRack = request.RackId.Length > 0;
         _onlyStable = request.IsolationLevel == 1;
         _hasWaitEnded = _isThrottled || _maxWait == TimeSpan.Zero || (plan.Session?.Count ?? plan.Targets.Count) == 0;
     }
@@ -323,7 +325,10 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             _context.Version,
             _onlyStable,
             expectedRows: _plan.IsIncremental ? 0 : _plan.Listed.Count
-        );
+        )
+        {
+            HasRack = _hasRack,
+        };
         long bytes = 0,
             retainedBytes = 0;
         foreach (var target in _plan.Listed)

@@ -29,9 +29,12 @@ internal sealed class FetchResponseBuilder(
     private static readonly List<FetchResponse.AbortedTransaction> NoneAborted = [];
 
     private FetchResponse.FetchableTopicResponse? _topic;
-    private List<(FetchResponse.PartitionData Row, RaftGroupId Group)>? _needLeaderHint;
+    private List<(FetchResponse.PartitionData Row, RaftGroupId Group, int ClientEpoch)>? _needLeaderHint;
 
     internal FetchResponse Response { get; } = new();
+
+    /// <summary>True if the consumer has a rack, so that it may be fetching from a follower.</summary>
+    internal bool HasRack { private get; init; }
 
     /// <summary>The leases on the response's record batches.</summary>
     internal BorrowedBatches Borrowed { get; } = new();
@@ -103,10 +106,20 @@ internal sealed class FetchResponseBuilder(
     private FetchResponse ResponseWithHints()
     {
         // _needLeaderHint is not null: this method is called only when the list exists.
-        foreach (var (row, group) in _needLeaderHint!)
+        foreach (var (row, group, clientEpoch) in _needLeaderHint!)
         {
-            if (leadership.FindHint(group, listener) is { } hint)
+            if (leadership.FindHint(group, listener) is not { } hint)
+                continue;
+            if (version >= LeaderHintsFromVersion)
                 AddLeaderHint(row, hint);
+
+            // After an error, librdkafka stays with its follower for minutes unless the leader has changed.
+            if (
+                HasRack
+                && row.ErrorCode == ErrorCode.NotLeaderOrFollower
+                && (clientEpoch < 0 || clientEpoch == hint.Known.Epoch.Value)
+            )
+                row.PreferredReadReplica = hint.Known.Leader.Value;
         }
 
         return Response;
@@ -166,11 +179,11 @@ internal sealed class FetchResponseBuilder(
     {
         if (FirstError == ErrorCode.None)
             FirstError = target.Error;
-        if (version < LeaderHintsFromVersion || target.Group is not { } group)
+        if ((version < LeaderHintsFromVersion && !HasRack) || target.Group is not { } group)
             return;
         if (target.Error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch))
             return;
-        (_needLeaderHint ??= []).Add((row, group));
+        (_needLeaderHint ??= []).Add((row, group, target.Query.CurrentLeaderEpoch));
     }
 
     private void AddLeaderHint(FetchResponse.PartitionData row, in LeaderHint hint)

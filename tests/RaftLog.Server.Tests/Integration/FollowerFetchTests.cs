@@ -32,6 +32,18 @@ public sealed class FollowerFetchTests
     }
 
     [Fact]
+    public async Task A_follower_that_does_not_serve_a_consumer_with_a_rack_redirects_it_to_the_leader()
+    {
+        await using var cluster = await StartAsync(brokers: 3);
+
+        var withRack = await FetchAsync(cluster, 2, "r3", 0);
+        var withoutRack = await FetchAsync(cluster, 2, "", 0);
+
+        Assert.Equal((ErrorCode.NotLeaderOrFollower, 1), (withRack.ErrorCode, withRack.PreferredReadReplica));
+        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1), (withoutRack.ErrorCode, withoutRack.PreferredReadReplica));
+    }
+
+    [Fact]
     [Slow(SlowBecause.RealTime)]
     public async Task A_follower_withholds_a_record_that_it_has_but_that_is_not_committed()
     {
