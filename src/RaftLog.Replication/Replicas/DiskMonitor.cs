@@ -27,6 +27,7 @@ public sealed class DiskMonitor
     private volatile DiskState _state;
     private long _now;
     private long _probedAt;
+    private long _firstProbedAt;
     private long _leaderWait;
     private long _followerWait;
     private long _recentWait;
@@ -105,17 +106,20 @@ public sealed class DiskMonitor
     private IEnumerable<TimeSpan> LatenciesOf(IReadOnlyList<NodeId> peers) =>
         peers.Select(peer => _peers.GetValueOrDefault(peer).Latency);
 
-    /// <summary>Starts a probe each second, and returns the ticks that an unfinished probe has taken.</summary>
+    /// <summary>Starts a probe each second. Returns the ticks since the first probe that has not succeeded.</summary>
     private long ProbeWait(long now)
     {
-        if (_probe is { IsPending: true })
-            return now - _probedAt;
-        if (now - _probedAt >= _ticksPerSecond)
+        if (_probe is null)
+            return 0;
+        var isPending = _probe.IsPending;
+        if (!isPending && !_probe.HasFailed)
+            _firstProbedAt = now;
+        if (!isPending && now - _probedAt >= _ticksPerSecond)
         {
             _probedAt = now;
-            _probe?.Start();
+            _probe.Start();
         }
 
-        return 0;
+        return now - _firstProbedAt;
     }
 }

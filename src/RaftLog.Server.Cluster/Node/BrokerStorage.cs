@@ -30,13 +30,16 @@ internal sealed class BrokerStorage : IDisposable
         StateJournal journal,
         RecoveryCheckpoint checkpoint,
         Flusher flusher,
-        IoWorkers io
+        IoWorkers io,
+        ILogger logger
     )
     {
         Generation = DirectoryGeneration.Load(directory.Disk);
         (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
         Checkpoints = ReadCheckpoints(journal, checkpoint);
-        Probe = new DiskProbe(directory.Disk, _probeFlusher);
+        Probe = new DiskProbe(directory.Disk, _probeFlusher, failure =>
+            NodeLog.DiskProbeFailed(logger, failure.Message)
+        );
     }
 
     internal DataDirectory Directory { get; }
@@ -142,7 +145,11 @@ internal sealed class BrokerStorage : IDisposable
             );
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
             metrics.Resources.WatchWal(() => wal.UsedBytes);
-            return new BrokerStorage(directory, journal, checkpoint, flusher, io) { Budget = budget, Wal = wal };
+            return new BrokerStorage(directory, journal, checkpoint, flusher, io, logger)
+            {
+                Budget = budget,
+                Wal = wal,
+            };
         }
         catch
         {

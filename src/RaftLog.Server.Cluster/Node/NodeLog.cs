@@ -84,4 +84,11 @@ internal static partial class NodeLog
         "Write-ahead log records cannot be replayed into {Folder}, because their segment is missing or was replaced. The records are kept in {Path}. If the folder is missing, restore it and restart the broker to replay them"
     )]
     internal static partial void WalRecordsOrphaned(ILogger logger, string folder, string path);
+
+    [LoggerMessage(
+        6010,
+        LogLevel.Warning,
+        "Disk probe failed: {Reason}. If writes keep failing for storage.slowDiskThreshold, the disk counts as failed. Check the volume of the data directory"
+    )]
+    internal static partial void DiskProbeFailed(ILogger logger, string reason);
 }

@@ -4,11 +4,14 @@ namespace RaftLog.Storage.Node;
 
 /// <summary>
 /// Overwrites and fsyncs one block on request, which reveals a hung disk even on a broker that has nothing to write.
-/// The caller measures the time until <see cref="IsPending"/> is false again. Thread-safe.
+/// The caller measures the time until a write succeeds. Thread-safe.
 /// </summary>
 /// <param name="disk">The disk of the data directory.</param>
 /// <param name="scheduler">Runs the write. It should have no other work, which would count as disk latency.</param>
-public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler) : IFlushable, IDisposable
+/// <param name="onFailure">Receives the first of consecutive I/O errors.</param>
+public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler, Action<DiskException>? onFailure = null)
+    : IFlushable,
+        IDisposable
 {
     /// <summary>The file's name in the data directory. The content has no meaning.</summary>
     public const string Path = "disk.probe";
@@ -17,9 +20,13 @@ public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler) : IFlushabl
     private IDiskFile? _file;
     private volatile bool _isEnabled;
     private volatile bool _isPending;
+    private volatile bool _hasFailed;
 
     /// <summary>True from <see cref="Start"/> until the disk has completed or rejected the write.</summary>
     public bool IsPending => _isPending;
+
+    /// <summary>True if the last write ended with an I/O error.</summary>
+    public bool HasFailed => _hasFailed;
 
     FlushPriority IFlushable.Priority => FlushPriority.Urgent;
 
@@ -47,10 +54,22 @@ public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler) : IFlushabl
             _file ??= disk.Open(Path, DiskOpenMode.OpenOrCreate);
             _file.Write(_block, 0);
             _file.SyncData();
+            _hasFailed = false;
         }
-        catch (DiskException)
+        catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            // An error is a response too. The logs handle a full or failing disk when their own writes fail.
+            // The disk responds. A lack of space or file descriptors has its own handling.
+            _hasFailed = false;
+        }
+        catch (DiskException e)
+        {
+            if (!_hasFailed)
+                onFailure?.Invoke(e);
+            _hasFailed = true;
+
+            // A descriptor may keep failing after the volume has recovered.
+            _file?.Dispose();
+            _file = null;
         }
 
         _isPending = false;

@@ -1,5 +1,7 @@
 using RaftLog.PeerProtocol;
 using RaftLog.Replication.Partitions;
+using RaftLog.Simulation;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests.Brokers;
 
@@ -95,6 +97,22 @@ public sealed class SlowDiskTests
             (true, epoch),
             (cluster[1].Partition().Status.IsLeader, cluster[1].Partition().Status.LeaderEpoch)
         );
+    }
+
+    [Theory]
+    [InlineData(DiskFailure.Io, DiskState.Failed)]
+    [InlineData(DiskFailure.Access, DiskState.Failed)]
+    [InlineData(DiskFailure.Full, DiskState.Healthy)]
+    public void An_idle_broker_notices_that_its_disk_rejects_every_write(DiskFailure failure, DiskState expected)
+    {
+        using var cluster = LedByBrokerOne();
+
+        cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.Write, "", Times: int.MaxValue) { Failure = failure });
+        cluster.Run(7000);
+        Assert.Equal(expected, StateOf(cluster[1]));
+
+        cluster[1].Disk.HealFaults();
+        cluster.RunUntil(() => StateOf(cluster[1]) == DiskState.Healthy, 12_000, "the recovery");
     }
 
     [Fact]
