@@ -55,14 +55,16 @@ internal sealed class OrphanedRecords(DataDirectory directory, StateJournal jour
     }
 
     /// <summary>Replays a folder's records if the folder has segments. Must precede opening the log.</summary>
+    /// <exception cref="LogCorruptException">The folder lacks its last segment. The records are kept.</exception>
     internal void Restore(string folder)
     {
-        if (
-            !_folders.ContainsKey(folder)
-            || !Disk.ListFiles(folder).Any(static name => SegmentNames.TryParse(name, SegmentNames.LogSuffix, out _))
-        )
+        if (!_folders.ContainsKey(folder))
             return;
-        if (TryReplay(PathOf(folder)))
+        var last = Disk.ListFiles(folder)
+            .LastOrDefault(static name => SegmentNames.TryParse(name, SegmentNames.LogSuffix, out _));
+        if (last is null)
+            return;
+        if (TryReplay(PathOf(folder), lastSegment: $"{folder}/{last}"))
             AtomicFile.Delete(Disk, PathOf(folder));
         Supersede(folder);
     }
@@ -103,12 +105,22 @@ internal sealed class OrphanedRecords(DataDirectory directory, StateJournal jour
     }
 
     /// <summary>Returns true if the segments now hold all of the file's records.</summary>
-    private bool TryReplay(string path)
+    private bool TryReplay(string path, string lastSegment)
     {
         using var file = WalFile.TryOpen(Disk, DiskOpenMode.Read, path);
         if (file is null)
             return false;
         var scan = new WalScan(file, file.End);
+
+        // Without that segment the log would reuse acknowledged offsets, and the records could never be replayed.
+        if (scan.Records.Keys.FirstOrDefault(each => string.CompareOrdinal(each, lastSegment) > 0) is { } missing)
+        {
+            var problem =
+                $"the segment is missing, although {path} has records for it; restore the segment, or delete that file to continue without those records";
+            throw new LogCorruptException(
+                new LogCorruption(CorruptionKind.Missing, missing, 0, new LogIndex(1), problem)
+            );
+        }
 
         // The restored folder may have newer entries, for example from another replica.
         var replay = new WalReplay(Disk, file, scan) { FillsZerosOnly = true };

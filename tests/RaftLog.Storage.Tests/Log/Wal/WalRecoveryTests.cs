@@ -114,6 +114,24 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
+    public void A_log_without_its_last_segment_stays_closed_until_the_segment_is_restored()
+    {
+        _logs[0].Roll();
+        _node.Append([_logs[0]]);
+        _node.Append([_logs[0]]);
+        var disk = _node.DiskAfterPowerCut();
+        var last =
+            $"{WalNode.Folder(0)}/{disk.ListFiles(WalNode.Folder(0)).Last(static name => name.EndsWith(".log", StringComparison.Ordinal))}";
+        disk.Rename(last, "elsewhere");
+
+        Assert.Equal(last, new WalNode(disk).Open(0).Log.Corruption?.Path);
+        disk.Crash(CrashMode.KeepingAll);
+        disk.Rename("elsewhere", last);
+
+        Assert.Equal(_logs[0].Contents(), new WalNode(disk).Open(0).Contents());
+    }
+
+    [Fact]
     public void Orphaned_records_never_reach_a_new_log_in_the_same_folder()
     {
         var started = new WalNode(DiskWithoutFolder());
