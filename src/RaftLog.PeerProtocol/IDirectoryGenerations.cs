@@ -14,7 +14,9 @@ public interface IDirectoryGenerations
     /// <summary>Returns the highest generation seen from the peer's earlier incarnations; 0 if none.</summary>
     long HighestBefore(PeerIdentity peer);
 
-    /// <summary>Records the generation of a peer's directory. Completes when the record is durable.</summary>
+    /// <summary>
+    /// Records the generation of a peer's directory. Completes when the record is durable, or the disk has failed.
+    /// </summary>
     Task RecordPeerGenerationAsync(PeerIdentity peer, long age);
 
     /// <summary>

@@ -85,13 +85,16 @@ internal sealed class RollbackDetector(
     public long HighestBefore(PeerIdentity peer) => generation.HighestBefore(peer.NodeUuid, peer.Incarnation);
 
     /// <inheritdoc/>
-    /// <remarks>Peers keep calling while the disk hangs, so the writes queue up without a thread each.</remarks>
+    /// <remarks>
+    /// Peers keep calling while the disk hangs, so the writes queue up without a thread each. A failed disk ends the
+    /// wait, as an I/O error does: this broker may need the peer to transfer its leaderships.
+    /// </remarks>
     public Task RecordPeerGenerationAsync(PeerIdentity peer, long age)
     {
         if (generation.HasRecorded(peer.NodeUuid, age))
             return Task.CompletedTask;
         lock (_gate)
-            return _recording = RecordAsync(_recording, peer, age);
+            return Task.WhenAny(_recording = RecordAsync(_recording, peer, age), _host!.Disk.Failed);
     }
 
     /// <inheritdoc/>

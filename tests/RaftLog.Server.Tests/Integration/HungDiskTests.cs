@@ -1,6 +1,10 @@
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
+using RaftLog.PeerProtocol;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster.Node;
+using RaftLog.Storage.Node;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
@@ -58,5 +62,33 @@ public sealed class HungDiskTests
         await TestCluster.EventuallyAsync(async () =>
             (await HealthTests.GetAsync(hung, "/readyz")).Status == HttpStatusCode.OK
         );
+    }
+
+    [Fact]
+    public async Task The_handshake_of_a_restarted_peer_completes_once_the_disk_has_failed()
+    {
+        using var disk = new HangingDisk();
+        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 1 ? disk.Disk : null };
+        await cluster.StartAllAsync(1, 2, 3);
+        var generations = new RollbackDetector(
+            DirectoryGeneration.Load(disk.Disk),
+            "",
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        await generations.StartAsync(cluster[1].Node.Host);
+        using var resumeBeforeStop = disk;
+
+        disk.Hang();
+        var recorded = generations.RecordPeerGenerationAsync(
+            cluster[2].Node.Identity with
+            {
+                Incarnation = Guid.NewGuid(),
+            },
+            1000
+        );
+
+        await recorded.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken);
+        Assert.True(cluster[1].Node.Host.Disk.IsFailed);
     }
 }
