@@ -66,7 +66,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
             .. unopened.Length > 0
                 ? [$"cannot be opened here: {ReplicaHealthSnapshot.FormatNames(unopened)}"]
                 : Array.Empty<string>(),
-            .. FailedDisks(),
+            .. SlowDisks(),
             .. Metadata(),
             .. node
                 .Host.Partitions.UserTopicsFirst(static each => each.Name)
@@ -77,9 +77,9 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     }
 
     /// <summary>The idle replicas on a hung disk stay in the ISR, but could not vote or acknowledge.</summary>
-    private IEnumerable<string> FailedDisks() =>
+    private IEnumerable<string> SlowDisks() =>
         node
-            .Host.AlivePeers.Where(peer => node.Host.Disk.StateOf(peer) == DiskState.Failed)
+            .Host.AlivePeers.Where(peer => node.Host.Disk.StateOf(peer) != DiskState.Healthy)
             .Select(static peer => $"the disk of broker {peer} is slow or hung");
 
     private IEnumerable<string> Metadata()

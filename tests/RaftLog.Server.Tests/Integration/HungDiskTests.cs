@@ -91,4 +91,20 @@ public sealed class HungDiskTests
         await recorded.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken);
         Assert.True(cluster[1].Node.Host.Disk.IsFailed);
     }
+
+    [Fact]
+    public async Task The_only_broker_with_a_working_disk_is_not_safe_to_restart()
+    {
+        HangingDisk[] disks = [new(), new(), new()];
+        await using var cluster = new TestCluster(3) { OwnDisk = id => disks[id - 1].Disk };
+        await cluster.StartAllAsync(1, 2, 3);
+        using HangingDisk first = disks[0],
+            second = disks[1];
+
+        first.Hang();
+        second.Hang();
+        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.Disk.StateOf(new(1)) == DiskState.Slow);
+
+        Assert.Contains("the disk of broker 1 is slow or hung", cluster[3].Health.ReasonsAgainstRestart());
+    }
 }
