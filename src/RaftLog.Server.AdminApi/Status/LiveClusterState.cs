@@ -43,11 +43,15 @@ internal sealed class LiveClusterState
         var (controller, voters) = (services.Cluster.Controller.Value, services.Quorum.Status.Configuration.Voters);
         HasMetadataQuorum = voters.Count(voter => _reachable.Contains(voter.Node.Value)) > voters.Count / 2;
         Controller = HasMetadataQuorum && _reachable.Contains(controller) ? controller : null;
-        if (Controller is not null)
+        if (Controller is not null && !services.Cluster.IsStale)
             return;
-        var unreachable = image.Brokers.Keys.Except(_reachable).ToList();
+        var (self, unreachable) = (services.Cluster.SelfId, image.Brokers.Keys.Except(_reachable).ToList());
         StaleNotice =
-            $"Broker {services.Cluster.SelfId} has no controller, so its metadata may be stale."
+            (
+                Controller is null
+                    ? $"Broker {self} has no controller, so its metadata may be stale."
+                    : $"The disk of broker {self} has failed, so its metadata may be stale. Connect to another broker."
+            )
             + (
                 unreachable.Count == 0
                     ? ""

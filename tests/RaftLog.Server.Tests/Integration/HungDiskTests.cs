@@ -38,6 +38,12 @@ public sealed class HungDiskTests
             (await HealthTests.GetAsync(other, "/restartz")).Text,
             StringComparison.Ordinal
         );
+        await TestCluster.EventuallyAsync(async () =>
+            (await HealthTests.GetAsync(hung, "/api/v1/overview")).Text.Contains(
+                "has failed, so its metadata may be stale",
+                StringComparison.Ordinal
+            )
+        );
         Assert.True(cluster.Log.HasMessage("Disk is slow or hung"));
         var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new()
