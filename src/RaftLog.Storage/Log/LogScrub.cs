@@ -58,6 +58,12 @@ public sealed class LogScrub
             using var file = _files.Disk.Open(_files.LogPath(view.Segment), DiskOpenMode.ReadDirect);
             step = Check(view, file, bytesMax);
         }
+        catch (DiskException e) when (e.Failure is DiskFailure.Io or DiskFailure.Access)
+        {
+            // The file is missing or cannot be opened. A descriptor that is still open may have the content.
+            var path = _files.LogPath(view.Segment);
+            step = Found(0, new LogCorruption(CorruptionKind.Missing, path, 0, Position, e.Reason), isUnreadable: true);
+        }
         catch (DiskException e)
         {
             step = new ScrubStep(0) { ReadError = e.Message };

@@ -55,6 +55,19 @@ public sealed class ScrubberTests
     }
 
     [Fact]
+    public void A_segment_file_that_was_deleted_is_reported_as_corruption()
+    {
+        using var cluster = Filled(Frequent);
+        var node = cluster[3];
+
+        node.Disk.DeleteFile(Locate(node.Disk, FolderOf(node), 30).Path);
+        cluster.RunUntil(() => node.Host!.Scrubber.CorruptSegments == 1, 60_000, "the finding");
+
+        cluster.Run(5000);
+        Assert.Equal(CorruptionKind.Missing, node.Partition().Corruption?.Kind);
+    }
+
+    [Fact]
     public void A_pass_checks_every_entry_and_wakes_no_group()
     {
         using var cluster = Filled(Frequent);
