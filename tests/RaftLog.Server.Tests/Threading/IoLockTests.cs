@@ -58,8 +58,8 @@ public sealed class IoLockTests
             typeof(IoLock).GetMethod(nameof(IoLock.EnterScope))!,
         ];
 
-        // A broker's scheduler runs jobs on other threads; only simulations run them inline. A pump is a NonBlockingScope,
-        // so its calls are checked at run time.
+        // A broker's scheduler runs jobs on other threads; only simulations run them inline. A pump is a
+        // NonBlockingScope, so its calls are checked at run time.
         var paths = graph.PathsTo(blocking, except: static method =>
             method.DeclaringType == typeof(InlineIoScheduler) || method.DeclaringType!.Name == "ReplicaPump"
         );
