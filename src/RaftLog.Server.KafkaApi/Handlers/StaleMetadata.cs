@@ -5,11 +5,11 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.KafkaApi.Handlers;
 
-/// <summary>Moves clients off a broker that has lost contact with the controller (ADR 0008).</summary>
+/// <summary>Moves clients off a broker that has lost contact with the controller, or whose disk has failed.</summary>
 /// <remarks>
 /// Clients request metadata over an existing connection. A client connected only to an isolated broker would never
 /// learn of the leaders that the other brokers have elected. Closing that connection makes the client choose among all
-/// brokers again.
+/// brokers again (ADR 0008).
 /// </remarks>
 internal static class StaleMetadata
 {
@@ -21,6 +21,7 @@ internal static class StaleMetadata
 
     /// <summary>
     /// Closes the connection after this response if the client keeps getting errors that newer metadata might resolve.
+    /// If there is a controller, other brokers certainly have current metadata, so asking again is reason enough.
     /// </summary>
     internal static void CloseIfClientIsStuck(
         IClusterMetadata cluster,
@@ -29,7 +30,7 @@ internal static class StaleMetadata
         IEnumerable<ErrorCode> errors
     )
     {
-        if (!cluster.IsStale || !errors.Any(MayBeOutdated))
+        if (!cluster.IsStale || (cluster.Controller.IsNone && !errors.Any(MayBeOutdated)))
             return;
         var since = context.Client.FirstStaleResponse ??= time.GetTimestamp();
         if (time.GetElapsedTime(since) >= CloseAfter)

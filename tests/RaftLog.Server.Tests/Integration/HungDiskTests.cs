@@ -63,6 +63,20 @@ public sealed class HungDiskTests
         );
         Assert.Equal(ErrorCode.None, created.Topics.Single().ErrorCode);
 
+        using var askingForMetadata = await RawClient.ConnectAsync(hung.KafkaEndpoints[0]);
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            try
+            {
+                await askingForMetadata.SendAsync(new MetadataRequest { Topics = [] }, 9, expectsAnswer: false);
+                return await askingForMetadata.ReadFrameAsync() is null;
+            }
+            catch (IOException)
+            {
+                return true;
+            }
+        });
+
         disk.Resume();
         await cluster.EverywhereAsync("orders", static partition => partition.State.InSync.Length == 3);
         await TestCluster.EventuallyAsync(async () =>

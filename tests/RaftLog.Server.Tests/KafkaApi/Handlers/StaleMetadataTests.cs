@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.KafkaApi.Handlers;
@@ -88,6 +89,8 @@ public sealed class StaleMetadataTests
         broker.Cluster.Report("led", 0, leader: 2, epoch: 1);
         broker.Cluster.CreateOn("leaderless", [2, 3]);
         broker.Cluster.IsStale = isStale;
+        if (isStale)
+            broker.Cluster.Controller = NodeId.None;
         return broker;
     }
 }
