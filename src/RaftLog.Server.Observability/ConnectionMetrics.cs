@@ -42,7 +42,7 @@ public sealed class ConnectionMetrics
             "Client connections closed by the broker, by reason: protocol (a protocol violation), idle, "
                 + "request_failed (an error without a response, as with acks=0), login (failed authentication), "
                 + "stalled_reader (an unread response held memory that others needed), "
-                + "stale_metadata (the broker has no controller, and sent the client to another broker), internal (the log says more).",
+                + "stale_metadata (the broker has no controller or a failed disk, and sent the client to another broker), internal (the log says more).",
             "listener",
             "cause"
         );

@@ -38,6 +38,9 @@ public sealed class DiskMonitor
         _ticksPerSecond = Math.Max(1, (int)(TimeSpan.FromSeconds(1) / _tickInterval));
     }
 
+    /// <summary>Raised on the tick thread when <see cref="IsFailed"/> becomes true. Handlers must not block.</summary>
+    public event Action? BecameFailed;
+
     /// <summary>The verdict on this broker's disk, and its recent latency.</summary>
     public DiskReport Report => new(_state, _tickInterval * Volatile.Read(ref _recentWait));
 
@@ -99,7 +102,11 @@ public sealed class DiskMonitor
             _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _state = next;
         if (next == DiskState.Failed)
+        {
             _failed.SetResult();
+            BecameFailed?.Invoke();
+        }
+
         return true;
     }
 

@@ -10,12 +10,16 @@ namespace RaftLog.Server.KafkaApi.Connections;
 /// </summary>
 internal sealed class ConnectionRegistry : IDisposable
 {
+    /// <summary>The time for a broker's leadership transfers after its disk has failed.</summary>
+    private static readonly TimeSpan TransferTime = TimeSpan.FromSeconds(2);
+
     private readonly Lock _lock = new();
     private readonly HashSet<ClientConnection> _connections = [];
     private readonly ConnectionOptions _options;
     private readonly Func<bool> _isMemoryExhausted;
     private readonly ILogger _logger;
     private readonly ITimer _timer;
+    private readonly ITimer _disconnectTimer;
     private TaskCompletionSource? _empty;
     private bool _isDraining;
 
@@ -32,6 +36,12 @@ internal sealed class ConnectionRegistry : IDisposable
         _timer = time.CreateTimer(
             static state => ((ConnectionRegistry)state!).Sweep(),
             this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
+        _disconnectTimer = time.CreateTimer(
+            _ => Abort(ConnectionCloseReason.StaleMetadata),
+            null,
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
         );
@@ -111,15 +121,25 @@ internal sealed class ConnectionRegistry : IDisposable
             connection.Unmute();
     }
 
-    /// <summary>Aborts all connections, simulating a network failure.</summary>
-    internal void Abort()
+    /// <summary>
+    /// Disconnects all clients once, after a failed disk's leaderships have moved. Responses are ordered, so a request
+    /// that waits for the disk would otherwise withhold the redirects for the connection's other partitions.
+    /// </summary>
+    internal void DisconnectAfterTransfers() => _disconnectTimer.Change(TransferTime, Timeout.InfiniteTimeSpan);
+
+    /// <summary>Aborts all connections, which clients take for a network failure.</summary>
+    internal void Abort(ConnectionCloseReason reason = ConnectionCloseReason.ByClient)
     {
         foreach (var connection in Snapshot())
-            connection.Abort(ConnectionCloseReason.ByClient);
+            connection.Abort(reason);
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _disconnectTimer.Dispose();
+    }
 
     private void Sweep()
     {

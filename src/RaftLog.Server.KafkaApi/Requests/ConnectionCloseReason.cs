@@ -20,7 +20,7 @@ internal enum ConnectionCloseReason : byte
     /// <summary>Authentication failed, or the client certificate was revoked.</summary>
     LoginFailed,
 
-    /// <summary>The broker has no controller, and the client kept asking it for a leader.</summary>
+    /// <summary>The broker has no controller or a failed disk, and sends the client to another broker.</summary>
     StaleMetadata,
 
     /// <summary>The client did not read a response whose memory other clients needed.</summary>

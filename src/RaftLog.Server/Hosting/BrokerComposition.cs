@@ -102,6 +102,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             loggers
         );
         _connections = connections;
+        if (!node.IsStandalone)
+            node.Host.Disk.BecameFailed += connections.Connections.DisconnectAfterTransfers;
         metrics.Resources.WatchMemory(
             "requests",
             () => connections.RequestMemory.HeldBytes,

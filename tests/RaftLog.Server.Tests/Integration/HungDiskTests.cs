@@ -21,10 +21,15 @@ public sealed class HungDiskTests
         await cluster.StartAllAsync(1, 2, 3);
         var id = await cluster.ControllerAsync();
         var (hung, other) = (cluster[id], cluster[(id % 3) + 1]);
-        using var client = await RawClient.ConnectAsync(hung.KafkaEndpoints[0]);
+        await cluster.CreateAsync("single", id);
+        using var producer = await RawClient.ConnectAsync(hung.KafkaEndpoints[0]);
         using var disk = disks[id - 1];
 
         disk.Hang();
+        var produce = Batches.Produce("single", 0, Batches.Of("waits for the disk"));
+        produce.TimeoutMs = int.MaxValue;
+        await producer.SendAsync(produce, 9);
+        await TestCluster.EventuallyAsync(() => other.Node.Host.Disk.StateOf(new(id)) == DiskState.Failed);
         await TestCluster.EventuallyAsync(() =>
             other.Member.Metadata.Controller is { IsNone: false } now && now.Value != id
         );
@@ -45,6 +50,8 @@ public sealed class HungDiskTests
             )
         );
         Assert.True(cluster.Log.HasMessage("Disk is slow or hung"));
+        await producer.AssertClosedAsync();
+        using var client = await RawClient.ConnectAsync(hung.KafkaEndpoints[0]);
         var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new()
             {
