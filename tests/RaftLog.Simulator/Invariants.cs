@@ -370,8 +370,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         )
             return;
 
-        // The same holds after a torn write that recovery cannot tell from corruption.
-        if (!MayLoseEntries(at) && nodes.Any(static each => each.WasSuspectAfterTornWrite))
+        // The same holds after a torn write that recovery cannot tell from corruption, and after a refill for read
+        // errors. The broker chooses when to refill, so that may coincide with a fault that costs another replica.
+        if (!MayLoseEntries(at) && nodes.Any(each => each.WasSuspectAfterTornWrite || each.ReadErrors.HaveRefilled(at)))
             return;
         if (!MayLoseEntries(at))
             throw new ViolationException("NoSuspectsWithoutMemoryMode", $"node {node.Id} {group.Id}");

@@ -20,6 +20,7 @@ internal sealed class ReadErrors(World world, Node node)
         "",
     ];
 
+    private readonly HashSet<int> _refilled = [];
     private bool _failsNextStart;
     private int _failedReadsAtStart;
 
@@ -51,9 +52,13 @@ internal sealed class ReadErrors(World world, Node node)
         )
             return;
         world.Statistics.Sometimes("refill after read errors");
+        _refilled.Add(group);
         node.ExpectRefill(group);
         Refills?.Invoke(group);
     }
+
+    /// <summary>True if the replica was ever refilled after read errors.</summary>
+    internal bool HaveRefilled(int group) => _refilled.Contains(group);
 
     /// <summary>Makes some reads of the running broker fail.</summary>
     internal void InjectNow() =>

@@ -84,6 +84,9 @@ internal static class RegressionSeeds
         (5000000000000046, 20_000),
         // A segment header stays unreadable through all retries of the scrub.
         (5000000000001389, 20_000),
+        // A refill after read errors coincides with a rolled-back disk, so suspect replicas elect the leader.
+        (6579960833000222, 20_000),
+        (6579960833000289, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>
