@@ -92,6 +92,14 @@ public sealed partial class ShareFetchRequest
         /// <summary>RaftLog only: the delay of the released records; -1 uses the group's retry backoff.</summary>
         [Field("0+", Default = -1, Tag = FieldAttribute.FirstExtensionTag)]
         public partial long ReleaseDelayMs { get; set; }
+
+        /// <summary>RaftLog only: the reason that the records failed, for their dead letters.</summary>
+        [Field("0+", Tag = FieldAttribute.FirstExtensionTag + 1)]
+        public partial string FailureReason { get; set; }
+
+        /// <summary>RaftLog only: true if the released records were not tried, and so keep their attempt.</summary>
+        [Field("0+", Tag = FieldAttribute.FirstExtensionTag + 2)]
+        public partial bool IsUntried { get; set; }
     }
 }
 
