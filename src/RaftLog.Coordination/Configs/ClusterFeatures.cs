@@ -74,7 +74,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = 6;
+    public const int FormatLevelMax = 7;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -114,6 +114,12 @@ public static class ClusterFeatures
 
     /// <summary>The first format level with the schema registry and schema id validation (ADR 0036).</summary>
     public const int SchemasLevel = 6;
+
+    /// <summary>The first format level at which a cluster and its backup identify their history (ADR 0035).</summary>
+    public const int HistoryLevel = 7;
+
+    /// <summary>The first format level whose delivery state records why a delivery failed (ADR 0034).</summary>
+    public const int DeliveryFailuresLevel = 7;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
