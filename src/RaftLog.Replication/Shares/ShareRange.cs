@@ -16,6 +16,31 @@ public enum DeliveryStatus : byte
 
     /// <summary>The record reached the delivery limit, and its dead letter is not committed yet.</summary>
     Exhausted = 3,
+
+    /// <summary>Retention is about to delete the record, and its dead letter is not committed yet.</summary>
+    Expired = 4,
+}
+
+/// <summary>The cause of a record's last failure. The numbers are stored.</summary>
+public enum FailureCause : byte
+{
+    /// <summary>The record has not failed, or it failed below format level 7 on an earlier leader.</summary>
+    None = 0,
+
+    /// <summary>A member rejected the record.</summary>
+    Rejected = 1,
+
+    /// <summary>A member released the record.</summary>
+    Released = 2,
+
+    /// <summary>The member's lock expired.</summary>
+    LockExpired = 3,
+
+    /// <summary>The member's share session ended without an acknowledgement.</summary>
+    Disconnected = 4,
+
+    /// <summary>The record exceeded the topic's retention.</summary>
+    RetentionExpired = 5,
 }
 
 /// <summary>Consecutive offsets with the same delivery state. Ranges are independent of batch boundaries.</summary>
@@ -33,6 +58,12 @@ public readonly record struct ShareRange(Offset First, Offset End)
     /// The due time of a waiting range in Unix ms, or the expiry of a lock in ms of uptime; otherwise 0.
     /// </summary>
     public long DeadlineMs { get; init; }
+
+    /// <summary>The cause of the last failure.</summary>
+    public FailureCause Cause { get; init; }
+
+    /// <summary>The member's explanation of the failure, or null. Kept only for a dead letter.</summary>
+    public string? Reason { get; init; }
 
     /// <summary>The member that holds the lock, or null. Never stored.</summary>
     public string? Member { get; init; }
