@@ -11,13 +11,6 @@ public static class SchemaValidationConfigs
 
     internal static ConfigDefinition[] Definitions => [Of(Keys, "key"), Of(Values, "value")];
 
-    /// <summary>Returns an error if one of the configs is set while an older broker could ignore it.</summary>
-    internal static string? CheckLevel(IEnumerable<string> names, int formatLevel) =>
-        formatLevel < ClusterFeatures.SchemasLevel
-        && names.FirstOrDefault(static name => name is Keys or Values) is { } set
-            ? $"{set} needs format level {ClusterFeatures.SchemasLevel}, and the cluster is at {formatLevel}. Upgrade all brokers first."
-            : null;
-
     private static ConfigDefinition Of(string name, string part) =>
         Define.Boolean(
             name,

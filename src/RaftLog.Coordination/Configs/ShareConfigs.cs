@@ -33,6 +33,15 @@ public static class ShareConfigs
                 false,
                 "Whether share groups receive a record only at the time in its raftlog-deliver-at header. RaftLog only."
             ),
+            Text(
+                TopicConfigs.ShareRetentionPolicy,
+                TopicConfigs.ShareRetentionDelete,
+                "How retention treats records that a share group has not finished: 'delete' deletes them, 'wait' keeps them, and"
+                    + " 'dead-letter' deletes them after their dead letters are committed. RaftLog only.",
+                TopicConfigs.ShareRetentionDelete,
+                TopicConfigs.ShareRetentionWait,
+                TopicConfigs.ShareRetentionDeadLetter
+            ),
         ];
 
     internal static ConfigDefinition[] OfBrokers() =>

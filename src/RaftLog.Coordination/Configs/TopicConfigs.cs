@@ -95,6 +95,9 @@ public static class TopicConfigs
     /// <summary><c>segment.ms</c></summary>
     public const string SegmentMs = "segment.ms";
 
+    /// <summary><c>share.retention.policy</c></summary>
+    public const string ShareRetentionPolicy = "share.retention.policy";
+
     /// <summary><c>unclean.leader.election.enable</c></summary>
     public const string UncleanLeaderElectionEnable = "unclean.leader.election.enable";
 
@@ -105,6 +108,15 @@ public static class TopicConfigs
     /// Value of <see cref="RaftLogDurability"/>: acknowledged when a majority has written to the page cache.
     /// </summary>
     public const string QuorumMemory = "quorum-memory";
+
+    /// <summary>Value of <see cref="ShareRetentionPolicy"/>: retention ignores share groups.</summary>
+    public const string ShareRetentionDelete = "delete";
+
+    /// <summary>Value of <see cref="ShareRetentionPolicy"/>: retention waits for share groups.</summary>
+    public const string ShareRetentionWait = "wait";
+
+    /// <summary>Value of <see cref="ShareRetentionPolicy"/>: unfinished records first get a dead letter.</summary>
+    public const string ShareRetentionDeadLetter = "dead-letter";
 
     private const long HourMs = 3_600_000;
     private const long WeekMs = 168 * HourMs;
@@ -122,6 +134,24 @@ public static class TopicConfigs
             .. TieredStorage(),
             .. CompatibilityOnly(),
         ]);
+
+    /// <summary>Returns an error if one of the configs is set while an older broker could ignore it.</summary>
+    internal static string? CheckLevel(IEnumerable<string> names, int formatLevel)
+    {
+        foreach (var name in names)
+        {
+            var required = name switch
+            {
+                SchemaValidationConfigs.Keys or SchemaValidationConfigs.Values => ClusterFeatures.SchemasLevel,
+                ShareRetentionPolicy => ClusterFeatures.DeliveryFailuresLevel,
+                _ => 0,
+            };
+            if (formatLevel < required)
+                return $"{name} needs format level {required}, and the cluster is at {formatLevel}. Upgrade all brokers first.";
+        }
+
+        return null;
+    }
 
     private static ConfigDefinition[] Retention() =>
         [

@@ -57,6 +57,7 @@ public class ConfigDefinitionTests
                     "raftlog.share.scheduling.enable",
                     "raftlog.key.schema.validation",
                     "raftlog.value.schema.validation",
+                    "share.retention.policy",
                 ])
                 .Order(StringComparer.Ordinal),
             names

@@ -161,7 +161,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             return rejected;
         if (CheckOperations(target, changes) is { } conflict)
             return conflict;
-        if (SchemaValidationConfigs.CheckLevel(after.Keys, image.FormatLevel) is { } levelError)
+        if (TopicConfigs.CheckLevel(after.Keys, image.FormatLevel) is { } levelError)
             return Reject(target, ErrorCode.InvalidConfig, levelError);
         if (changes.Count > 0)
             _records.Add(target.RecordOf(changes.ToImmutable()));

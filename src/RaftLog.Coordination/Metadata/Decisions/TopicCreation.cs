@@ -120,8 +120,7 @@ internal sealed class TopicCreation(
         if (CheckConfigs(topic) is { } configError)
             return Failed(topic, ErrorCode.InvalidConfig, configError);
         if (
-            SchemaValidationConfigs.CheckLevel(topic.Configs.Select(static each => each.Key), _image.FormatLevel) is
-            { } levelError
+            TopicConfigs.CheckLevel(topic.Configs.Select(static each => each.Key), _image.FormatLevel) is { } levelError
         )
             return Failed(topic, ErrorCode.InvalidConfig, levelError);
         if (Place(topic, out var partitions) is { } placementError)
