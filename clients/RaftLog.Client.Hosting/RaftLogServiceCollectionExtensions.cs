@@ -11,6 +11,26 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds clients of RaftLog and Apache Kafka to an application.</summary>
 public static class RaftLogServiceCollectionExtensions
 {
+    private const string DefaultSection = "RaftLog";
+
+    /// <summary>
+    /// Registers a <see cref="RaftLogClient"/> with the options of the configuration section <c>RaftLog</c>. Without
+    /// that section, the client has the default options and connects to <c>localhost:9092</c>.
+    /// </summary>
+    /// <param name="services">The application's services.</param>
+    public static RaftLogBuilder AddRaftLog(this IServiceCollection services) =>
+        Add(
+            services,
+            Options.Options.DefaultName,
+            static (options, provider) =>
+            {
+                var configuration = provider.GetService<IConfiguration>();
+                if (configuration?.GetSection(DefaultSection) is { } section && section.Exists())
+                    new OptionsReader(section, configuration).Read(options);
+            },
+            DefaultSection
+        );
+
     /// <summary>
     /// Registers a <see cref="RaftLogClient"/> and its <see cref="IRaftLogAdminClient"/>. The client connects on first
     /// use and is disposed after the services that depend on it.

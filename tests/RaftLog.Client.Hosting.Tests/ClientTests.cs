@@ -246,6 +246,18 @@ public sealed class ClientTests
         );
     }
 
+    [Theory]
+    [InlineData("Other:BootstrapServers", "localhost:9092")]
+    [InlineData("RaftLog:BootstrapServers", "node1:9092")]
+    public void AddRaftLog_without_arguments_reads_an_optional_section(string key, string servers)
+    {
+        var builder = Application(new() { [key] = "node1:9092" });
+        builder.Services.AddRaftLog();
+        using var host = builder.Build();
+
+        Assert.Equal(servers, host.Services.GetRequiredService<RaftLogClient>().Options.BootstrapServers);
+    }
+
     [Fact]
     public async Task A_producer_without_a_serializer_fails_startup()
     {
