@@ -16,7 +16,7 @@ public sealed class ReadmeTests
         string[] args = ["--RaftLog:BootstrapServers=node1:9092"];
 
         var builder = Host.CreateApplicationBuilder(args);
-        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog")).AddProducer<string, string>();
+        builder.Services.AddRaftLog().AddProducer<string, string>();
 
         builder.Services.Configure<RaftLogClientOptions>(o => o.RetryBackoffMax = TimeSpan.FromSeconds(5));
 
@@ -33,7 +33,7 @@ public sealed class ReadmeTests
         AssertBillsAsync(builder =>
         {
             builder
-                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .Services.AddRaftLog()
                 .AddProducer<string, string>()
                 .AddHandler<BillOrders, string, string>(o =>
                 {
@@ -49,7 +49,7 @@ public sealed class ReadmeTests
         AssertBillsAsync(builder =>
         {
             builder
-                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .Services.AddRaftLog()
                 .AddExactlyOnceHandler<BillOnce, string, string>(o =>
                 {
                     o.GroupId = "billing";
@@ -85,7 +85,7 @@ public sealed class ReadmeTests
         AssertBillsAsync(builder =>
         {
             builder
-                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .Services.AddRaftLog()
                 .AddProducer<string, string>()
                 .AddMiddleware<AttemptTimeout>()
                 .AddHandler<BillOrders, string, string>(o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
@@ -96,7 +96,7 @@ public sealed class ReadmeTests
         AssertBillsAsync(builder =>
         {
             builder
-                .Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"))
+                .Services.AddRaftLog()
                 .AddProducer<string, string>()
                 .AddBatchHandler<BillInBatches, string, string>(
                     o => (o.GroupId, o.Topics, o.DeadLetterTopic) = ("billing", ["orders"], "orders.dlq"),
