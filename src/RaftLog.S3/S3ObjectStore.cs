@@ -8,7 +8,7 @@ using RaftLog.Storage.Objects;
 
 namespace RaftLog.S3;
 
-/// <summary>An object store in an S3 bucket. The caller applies timeouts.</summary>
+/// <summary>An object store in an S3 bucket. The caller applies timeouts and retries.</summary>
 public sealed class S3ObjectStore : IObjectStore, IDisposable
 {
     private readonly S3Location _location;
@@ -122,7 +122,7 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
         config.IgnoreConfiguredEndpointUrls = true;
         config.ForcePathStyle = location.UsesPathStyle;
         config.HttpClientFactory = new ThreadPoolHttpClientFactory();
-        config.MaxErrorRetry = 1;
+        config.MaxErrorRetry = 0;
         config.BufferSize = 64 << 10;
 
         // Other stores reject the checksum trailers that the SDK sends by default (aws-sdk-net#3615).
@@ -146,7 +146,22 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
         }
         catch (Exception e) when (e is not (OperationCanceledException or ObjectStoreException))
         {
-            throw new ObjectStoreException(Describe(e), e);
+            throw new ObjectStoreException(Describe(e), e)
+            {
+                IsPermanent =
+                    e
+                        is AmazonServiceException
+                        {
+                            StatusCode: >= HttpStatusCode.MultipleChoices
+                                and < HttpStatusCode.InternalServerError
+                                and not (
+                                    HttpStatusCode.RequestTimeout
+                                    or HttpStatusCode.Conflict
+                                    or HttpStatusCode.TooManyRequests
+                                ),
+                            ErrorCode: not "RequestTimeout"
+                        },
+            };
         }
     }
 

@@ -1,12 +1,15 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Primitives;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;
 
 /// <summary>
-/// Sends a broker's requests to the object store, with timeouts and counters, and logs outages. Thread-safe.
+/// Sends a broker's requests to the object store, with retries, timeouts and counters, and logs outages. Thread-safe.
 /// </summary>
 /// <remarks>
+/// This is the only place that retries a single request. A request that still fails, or fails permanently, begins an
+/// outage. During an outage, requests of that type get one attempt, so that their callers fail fast.
 /// Requests throw <see cref="ObjectStoreException"/>, also after <paramref name="stopping"/> is cancelled.
 /// </remarks>
 public sealed class ObjectStoreClient(
@@ -18,6 +21,8 @@ public sealed class ObjectStoreClient(
 )
 {
     private const int Operations = 4;
+    private const int Attempts = 7;
+    private const int TimeoutsMax = 2;
     private const int ReadAttempts = 3;
     private const double BytesPerTimeout = 2 << 20;
     private const int ListingTimeouts = 12;
@@ -26,7 +31,9 @@ public sealed class ObjectStoreClient(
     private readonly Lock _lock = new();
     private readonly (long Requests, long Failures, long Bytes)[] _counts = new (long, long, long)[Operations];
     private readonly string?[] _failures = new string?[Operations];
+    private readonly RequestDeadlines _deadlines = new(time);
     private long _checksumFailures;
+    private long _retries;
 
     /// <summary>The cause of the current outage; null if the last request of each type reached the store.</summary>
     public string? Failure => Array.Find(_failures, static failure => failure is not null);
@@ -38,7 +45,7 @@ public sealed class ObjectStoreClient(
 
     internal bool AcceptsReads => _failures[(int)ObjectOperation.Get] is null;
 
-    /// <summary>Returns the totals since the broker started.</summary>
+    /// <summary>Returns the totals since the broker started. Each attempt counts as a request.</summary>
     public (long Requests, long Failures, long Bytes) CountsOf(ObjectOperation operation)
     {
         lock (_lock)
@@ -120,40 +127,83 @@ public sealed class ObjectStoreClient(
 
     private async Task SendAsync(ObjectOperation operation, int bytes, Func<CancellationToken, Task> request)
     {
+        // Socket buffers hide the progress of an upload's last bytes, and a directory reports no progress at all.
         var limit = timeout * (operation == ObjectOperation.List ? ListingTimeouts : 1 + (bytes / BytesPerTimeout));
-        using var deadline = new CancellationTokenSource(limit, time);
-        using var stop = stopping.Register(deadline.Cancel);
+        var attempts = _failures[(int)operation] is null ? Attempts : 1;
+        for (
+            var (attempt, timeouts) = (1, 0);
+            await TrySendAsync(operation, bytes, request, limit) is { } failure;
+            attempt++
+        )
+        {
+            timeouts += failure.InnerException is OperationCanceledException ? 1 : 0;
+            if (failure.IsPermanent || attempt == attempts || timeouts == TimeoutsMax)
+            {
+                SetOutage(operation, failure.IsBadObject ? null : failure.Message);
+                throw failure;
+            }
+
+            await Task.Delay(BackoffAfter(attempt), time, stopping)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing
+                );
+        }
+
+        SetOutage(operation, cause: null);
+    }
+
+    /// <summary>Makes one attempt. Returns its failure, or null.</summary>
+    private async Task<ObjectStoreException?> TrySendAsync(
+        ObjectOperation operation,
+        int bytes,
+        Func<CancellationToken, Task> request,
+        TimeSpan limit
+    )
+    {
         try
         {
-            deadline.Token.ThrowIfCancellationRequested();
-            await request(deadline.Token);
-            Count(operation, bytes, failure: null);
+            await _deadlines.RunAsync(request, limit, stopping);
+            Count(operation, bytes, failures: 0);
+            return null;
         }
         catch (Exception e) when (e is ObjectStoreException or OperationCanceledException)
         {
             if (stopping.IsCancellationRequested)
                 throw new ObjectStoreException("The broker is stopping.", e);
-            var failure =
-                e as ObjectStoreException
+            Count(operation, bytes: 0, failures: 1);
+            return e as ObjectStoreException
                 ?? new ObjectStoreException(
                     $"The object store did not respond within {limit.TotalSeconds:0.#} s. Check tiering.endpoint and the network.",
                     e
                 );
-            Count(operation, 0, failure);
-            throw failure;
         }
     }
 
-    private void Count(ObjectOperation operation, int bytes, ObjectStoreException? failure)
+    /// <summary>
+    /// Returns a delay that doubles, from 50 ms with the default timeout. The jitter of up to half comes from a
+    /// counter, which spreads requests that failed together, and keeps the simulator deterministic.
+    /// </summary>
+    private TimeSpan BackoffAfter(int attempt) =>
+        ExponentialBackoff.Delay(timeout / 200, timeout, attempt)
+        * (1 - (Interlocked.Increment(ref _retries) * 7 % 16 / 32.0));
+
+    private void Count(ObjectOperation operation, int bytes, int failures)
+    {
+        lock (_lock)
+        {
+            ref var counts = ref _counts[(int)operation];
+            counts = (counts.Requests + 1, counts.Failures + failures, counts.Bytes + bytes);
+        }
+    }
+
+    private void SetOutage(ObjectOperation operation, string? cause)
     {
         string? before,
             after;
         lock (_lock)
         {
-            ref var counts = ref _counts[(int)operation];
-            counts = (counts.Requests + 1, counts.Failures + (failure is null ? 0 : 1), counts.Bytes + bytes);
             before = Failure;
-            _failures[(int)operation] = failure is { IsBadObject: false } ? failure.Message : null;
+            _failures[(int)operation] = cause;
             after = Failure;
         }
 

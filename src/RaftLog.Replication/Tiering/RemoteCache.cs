@@ -10,7 +10,8 @@ namespace RaftLog.Replication.Tiering;
 /// An item counts from the moment its load starts, and loads take at most half of the capacity. Items that were read
 /// ahead and not used yet take at most a quarter, so that many readers do not evict each other's next blocks. Consumed
 /// blocks are evicted first. If the cache is full of new, unread blocks, a load waits for room, so that readers take
-/// turns instead of downloading their blocks repeatedly.
+/// turns instead of downloading their blocks repeatedly. Nothing is read ahead while blocks load slowly, because a
+/// saturated link would take the bandwidth from the blocks that consumers wait for.
 /// </remarks>
 internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider time)
 {
@@ -35,6 +36,7 @@ internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider tim
     private long _unreadBytes;
     private long _readAheadBytes;
     private int _readers;
+    private bool _isLinkSlow;
 
     /// <summary>The buffers for blocks.</summary>
     internal PayloadPool Payloads { get; } = new(options.CacheBytes / 4);
@@ -85,7 +87,8 @@ internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider tim
             if (_items.ContainsKey(id))
                 return true;
             if (
-                !_loads.HasFree
+                _isLinkSlow
+                || !_loads.HasFree
                 || _readAheadBytes + bytes > options.CacheBytes / 4
                 || _unreadBytes + bytes > options.CacheBytes * 3 / 4
             )
@@ -119,6 +122,16 @@ internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider tim
     {
         lock (_lock)
         {
+            // A consumer that waits for a block has not abandoned the blocks after that block.
+            foreach (var blocks in _unread.Values)
+            {
+                var awaited = blocks
+                    .Where(static item => !item.Loaded.IsCompleted)
+                    .Min(static item => item.Unread?.End);
+                foreach (var item in blocks.Where(item => item.Unread?.Start >= awaited))
+                    Touch(_items[item.Id]);
+            }
+
             RemoveOldestWhile(item => time.GetElapsedTime(item.UsedAt) > IdleLifetime, static _ => true);
             if (_items.Count == 0)
                 Payloads.Trim(0);
@@ -176,6 +189,7 @@ internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider tim
             await freed.Task;
         }
 
+        var started = time.GetTimestamp();
         (object? Value, Exception? Failure) result;
         try
         {
@@ -193,6 +207,8 @@ internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider tim
             node.Value.LoadedAt = node.Value.UsedAt;
             if (result.Failure is not null)
                 MarkConsumed(node.Value);
+            else if (node.Value.IsBlock)
+                _isLinkSlow = time.GetElapsedTime(started) > options.RequestTimeout / 2;
         }
     }
 

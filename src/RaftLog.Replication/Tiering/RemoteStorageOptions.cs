@@ -9,7 +9,7 @@ public sealed record RemoteStorageOptions
     /// <summary>The shortest time for which an object stays after the backup has stopped referring to it.</summary>
     public TimeSpan DeleteDelay { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>The timeout of a small request. Large requests and listings get a multiple.</summary>
+    /// <summary>The longest time without progress of a small request. Large ones and listings get a multiple.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The size at which an object is full.</summary>

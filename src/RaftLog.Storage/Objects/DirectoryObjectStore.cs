@@ -57,13 +57,16 @@ public sealed class DirectoryObjectStore(string root) : IObjectStore
             throw new ObjectStoreException(
                 $"Directory {root} cannot be used: {e.Message.TrimEnd('.')}. Check tiering.url, the mount and its free space.",
                 e
-            );
+            )
+            {
+                IsPermanent = e is UnauthorizedAccessException,
+            };
         }
     }
 
     private string PathOf(string key) =>
         Path.IsPathRooted(key) || key.Split('/', '\\').Contains("..")
-            ? throw new ObjectStoreException($"The key {key} is outside {root}.")
+            ? throw new ObjectStoreException($"The key {key} is outside {root}.") { IsPermanent = true }
             : Path.Combine(root, key);
 
     private void Put(string key, ReadOnlySpan<byte> content)
