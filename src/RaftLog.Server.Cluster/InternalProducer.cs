@@ -30,6 +30,9 @@ internal sealed class InternalProducer(
     /// <summary>The most that a batch may hold after decompression.</summary>
     internal const int DecompressedBytesMax = 128 << 20;
 
+    /// <summary>The largest batch that can be sent to another broker.</summary>
+    internal const int BatchBytesMax = IPeerCalls.BytesMax - PartitionBytes;
+
     private const int PartitionBytes = 16 + 4;
 
     /// <summary>Appends the records in order, as one batch.</summary>

@@ -1,6 +1,6 @@
 using System.Globalization;
 using RaftLog.Records;
-using static RaftLog.Server.CoordinatorRuntime.Shares.DeadLetterBatches;
+using RaftLog.Server.CoordinatorRuntime.Shares;
 using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
 namespace RaftLog.Cli.Queues;
@@ -53,7 +53,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             )
                 yield return (letter, source, offset);
 
-            string? Header(string name) => letter.Headers.GetText(HeaderPrefix + name);
+            string? Header(string name) => letter.Headers.GetText(LetterHeaders.Prefix + name);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     )
     {
         var headers = record.Headers.Where(static header =>
-            !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal)
+            !header.Key.StartsWith(LetterHeaders.Prefix, StringComparison.Ordinal)
         );
         try
         {

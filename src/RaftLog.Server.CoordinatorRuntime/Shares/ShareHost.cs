@@ -1,17 +1,24 @@
 using System.Text;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Partitions.Delivery;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Transactions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
+using RaftLog.Storage.Log;
 
 namespace RaftLog.Server.CoordinatorRuntime.Shares;
 
 /// <summary>Gives partitions their share groups' configs, and writes their dead letters.</summary>
 internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer producer, TimeProvider calendar) : IShareHost
 {
+    /// <summary>A large letter gets more time, because every write that times out may leave a duplicate.</summary>
+    private const int BytesPerTimeout = 8 << 20;
+
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
 
     public ShareSettings SettingsOf(Partition partition, string groupId)
@@ -66,47 +73,71 @@ internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer produ
     private static bool HasDeadLetters(GroupSettings group, Partition source) =>
         group.DeadLetterTopic.Length > 0 && group.DeadLetterTopic != source.Name.Topic;
 
+    /// <summary>Returns the transaction outcomes that are known for some batches. May read the disk.</summary>
+    private static (Offset StableEnd, AbortedTransactions Aborted) OutcomesOf(FailedRecords records)
+    {
+        var stableEnd = records.Partition.Status.LastStableOffset;
+        if (!records.Batches.Any(static batch => new RecordBatchHeader(batch.Span).IsTransactional))
+            return (stableEnd, AbortedTransactions.None);
+        try
+        {
+            var first = new RecordBatchHeader(records.Batches[0].Span).BaseOffset;
+            var end = Offset.Min(stableEnd, records.Ranges[^1].End);
+            return (stableEnd, first < end ? records.Partition.AbortedBetween(first, end) : AbortedTransactions.None);
+        }
+        catch (LogCorruptException)
+        {
+            return (Offset.Zero, AbortedTransactions.None);
+        }
+    }
+
     private async Task<DeadLetterOutcome> TryWriteAsync(FailedRecords records)
     {
         using var timeout = new CancellationTokenSource(WriteTimeout);
+        var end = records.Ranges[0].First;
         try
         {
-            return await WriteAsync(records, timeout.Token);
+            // A new leader's metadata may predate the config, and stale metadata must not discard records.
+            if (!SettingsOf(records.Partition, records.GroupId).HasDeadLetters)
+                await cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, timeout.Token);
+            var group = cluster.Configs.GroupSettings(cluster.Image, records.GroupId);
+            if (!HasDeadLetters(group, records.Partition))
+                return new(IsWritten: false);
+
+            var topic = group.DeadLetterTopic;
+            if (await CheckTopicAsync(topic, timeout.Token) is { } problem)
+                return new(IsWritten: false, $"topic {topic} {problem}") { End = end };
+
+            (var batch, end) = BatchOf(records, group.CopiesDeadLetters);
+            timeout.CancelAfter(WriteTimeout * (1 + (batch.Length / BytesPerTimeout)));
+
+            // Each retry uses the next partition, so that one offline partition does not block the letters.
+            var selector = records.Partition.Name.Partition + records.Failures;
+            return await producer.AppendBatchAsync(topic, selector, batch, timeout.Token) is { } failure
+                ? new(IsWritten: false, $"topic {topic} is unavailable ({failure})") { End = end }
+                : new(IsWritten: true) { End = end };
         }
 #pragma warning disable CA1031 // The write's exception boundary: the partition logs the reason and retries.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            return new(IsWritten: false, e is OperationCanceledException ? "the write timed out" : e.Message);
+            return new(IsWritten: false, e is OperationCanceledException ? "the write timed out" : e.Message)
+            {
+                End = Offset.Max(end, records.Ranges[0].First + 1),
+            };
         }
     }
 
-    private async Task<DeadLetterOutcome> WriteAsync(FailedRecords records, CancellationToken cancellationToken)
+    private (byte[] Batch, Offset End) BatchOf(FailedRecords records, bool copiesRecords)
     {
-        // A new leader's metadata may predate the config, and stale metadata must not discard records.
-        if (!SettingsOf(records.Partition, records.GroupId).HasDeadLetters)
-            await cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, cancellationToken);
-        var group = cluster.Configs.GroupSettings(cluster.Image, records.GroupId);
-        if (!HasDeadLetters(group, records.Partition))
-            return new(IsWritten: false);
-
-        var topic = group.DeadLetterTopic;
-        if (await CheckTopicAsync(topic, cancellationToken) is { } problem)
-            return new(IsWritten: false, $"topic {topic} {problem}");
-
-        // Each retry uses the next partition, so that one offline partition does not block the letters.
-        var selector = records.Partition.Name.Partition + records.Failures;
-        foreach (
-            var batch in new DeadLetterBatches(records, calendar.GetUtcNow().ToUnixTimeMilliseconds()).Build(
-                group.CopiesDeadLetters
-            )
-        )
+        var (source, nowMs) = (records.Partition, calendar.GetUtcNow().ToUnixTimeMilliseconds());
+        var (stableEnd, aborted) = OutcomesOf(records);
+        return new DeadLetterBatch(records.GroupId, source.Name, source.Id.TopicId, nowMs)
         {
-            if (await producer.AppendBatchAsync(topic, selector, batch, cancellationToken) is { } failure)
-                return new(IsWritten: false, $"topic {topic} is unavailable ({failure})");
-        }
-
-        return new(IsWritten: true);
+            CopiesRecords = copiesRecords,
+            StableEnd = stableEnd,
+            Aborted = aborted,
+        }.Build(records.Ranges, records.Batches);
     }
 
     /// <summary>The broker writes without ACL checks, so the topic must opt in.</summary>

@@ -7,6 +7,10 @@ namespace RaftLog.Replication.Partitions.Delivery;
 /// Moves one group's failed records to its dead-letter topic: commits the failure, writes the letters, and only then
 /// finishes the records. A new leader repeats an interrupted write, so a letter may appear twice.
 /// </summary>
+/// <remarks>
+/// The writes go round the failed records in offset order. The next write starts after a failed write's records, so a
+/// letter that cannot be read or written does not block the others.
+/// </remarks>
 internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
 {
     private const int ReadBytes = 512 << 10;
@@ -15,7 +19,9 @@ internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
     private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(5);
 
     private bool _isWriting;
+    private Offset _next;
     private int _failures;
+    private int _failuresTotal;
     private long _retryAtMs;
 
     /// <summary>The reason why the last write failed, or null.</summary>
@@ -30,35 +36,40 @@ internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
         if (NextDeadlineMs > leader.UptimeMs)
             return;
         _isWriting = true;
-        List<ShareRange> ranges = [.. group.State.Archiving.Take(RangesMax)];
+        var from = group.State.Archiving.Any(range => range.End > _next) ? _next : Offset.Zero;
+        var ranges = Between(group.State.Archiving, from, RangeMap.Unbounded);
         leader.Commits.Await(new ShareReply(leader.Partition.Replica, committed => Read(ranges, committed)));
     }
+
+    private static List<ShareRange> Between(IEnumerable<ShareRange> ranges, Offset first, Offset end) =>
+        [.. ranges.Select(range => range.Clip(first, end)).Where(static range => range.Count > 0).Take(RangesMax)];
 
     private void Read(List<ShareRange> ranges, ShareResult committed)
     {
         if (committed.IsOk)
             leader.Reader.Read(new ShareReadQuery(ranges[0].First, ReadBytes), read => Write(ranges, read));
         else
-            Fail($"the source partition could not commit ({committed.Error})");
+            Fail($"the source partition could not commit ({committed.Error})", ranges[0].First);
     }
 
     private void Write(List<ShareRange> ranges, ShareRead read)
     {
         // A record that retention has deleted still gets a letter with its offset.
         var end = read.Batches?.EndOffset ?? leader.Partition.Status.LogStartOffset;
-        ranges = [.. ranges.Where(range => range.First < end).Select(range => range.Clip(range.First, end))];
-        if (ranges.Count == 0)
+        if (end <= ranges[0].First)
         {
-            Fail($"the records could not be read ({read.Error})");
+            // The unreadable part may be shorter than the range.
+            Fail($"the records could not be read ({read.Error})", ranges[0].First + ((ranges[0].Count + 1) / 2));
             return;
         }
 
+        ranges = Between(ranges, Offset.Zero, end);
         var records = new FailedRecords(
             leader.Partition,
             group.State.GroupId,
             ranges,
             read.Batches?.Batches ?? [],
-            _failures
+            _failuresTotal
         );
         leader.Host.WriteDeadLetters(records, outcome =>
         {
@@ -67,13 +78,15 @@ internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
         });
     }
 
-    private void Fail(string reason) =>
-        group.Post(() => Completed([], new DeadLetterOutcome(IsWritten: false, reason)));
+    private void Fail(string reason, Offset next) =>
+        group.Post(() => Completed([], new DeadLetterOutcome(IsWritten: false, reason) { End = next }));
 
     private void Completed(List<ShareRange> ranges, DeadLetterOutcome outcome)
     {
+        _next = outcome.End ?? ranges[^1].End;
         if (outcome.Failure is { } reason)
         {
+            _failuresTotal++;
             if (reason != Failure)
                 ShareLog.DeadLettersFailed(leader.Logger, group.State.GroupId, leader.Partition.Name, reason);
             _retryAtMs =
@@ -84,7 +97,7 @@ internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
             if (_failures > 0 && outcome.IsWritten)
                 ShareLog.DeadLettersResumed(leader.Logger, group.State.GroupId, leader.Partition.Name);
             _failures = 0;
-            group.State.Archived(ranges, outcome.IsWritten);
+            group.State.Archived(Between(ranges, Offset.Zero, _next), outcome.IsWritten);
         }
 
         (_isWriting, Failure) = (false, outcome.Failure);

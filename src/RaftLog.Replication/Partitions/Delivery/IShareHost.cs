@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Replication.Shares;
 
 namespace RaftLog.Replication.Partitions.Delivery;
@@ -19,7 +20,7 @@ public interface IShareHost
 /// <param name="Batches">
 /// The batches with those offsets, valid until the write completes. Retention or compaction may have removed records.
 /// </param>
-/// <param name="Failures">The number of consecutive writes that have failed.</param>
+/// <param name="Failures">The number of the group's writes that have failed on this leader.</param>
 public sealed record FailedRecords(
     Partition Partition,
     string GroupId,
@@ -29,8 +30,12 @@ public sealed record FailedRecords(
 );
 
 /// <summary>The result of a dead-letter write.</summary>
-/// <param name="IsWritten">True if all letters are committed.</param>
+/// <param name="IsWritten">True if the letters below <see cref="End"/> are committed.</param>
 /// <param name="Failure">
 /// The reason to try again. If nothing is written and there is no failure, the group no longer has a dead-letter topic.
 /// </param>
-public readonly record struct DeadLetterOutcome(bool IsWritten, string? Failure = null);
+public readonly record struct DeadLetterOutcome(bool IsWritten, string? Failure = null)
+{
+    /// <summary>The end of the offsets that the write has covered or attempted; null for all of them.</summary>
+    public Offset? End { get; init; }
+}
