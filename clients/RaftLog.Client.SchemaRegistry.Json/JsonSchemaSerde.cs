@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using RaftLog.Records;
 
 namespace RaftLog.Client.SchemaRegistry;
 
@@ -18,7 +19,8 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
         "This constructor uses reflection. Pass the JsonTypeInfo of a JsonSerializerContext instead.";
 
     private readonly ISerde<T> _json;
-    private readonly SchemaIds<Type> _ids;
+    private readonly ISerde<T> _strictJson;
+    private readonly AsyncCache<SerializationContext, int> _ids;
 
     /// <summary>Writes property names as declared, and rejects null in a non-nullable property.</summary>
     [RequiresUnreferencedCode(NeedsReflection)]
@@ -30,22 +32,12 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     public JsonSchemaSerde(SchemaRegistryClient registry, SchemaSerdeOptions options)
-        : this(
-            registry,
-            (JsonTypeInfo<T>)
-                new JsonSerializerOptions
-                {
-                    PropertyNameCaseInsensitive = true,
-                    RespectNullableAnnotations = true,
-                    TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
-                }.GetTypeInfo(typeof(T)),
-            options
-        ) { }
+        : this(registry, ReflectedContract(), options) { }
 
     /// <summary>Uses the given contract, which also works with trimming and native AOT.</summary>
     public JsonSchemaSerde(SchemaRegistryClient registry, JsonTypeInfo<T> type, SchemaSerdeOptions? options = null)
     {
-        _json = Serdes.Json(type);
+        (_json, _strictJson) = (Serdes.Json(type), Serdes.Json(WithRequiredProperties(type)));
         var schema = type.GetJsonSchemaAsNode(
             new() { TreatNullObliviousAsNonNullable = true, TransformSchemaNode = PrepareForEvolution }
         );
@@ -56,7 +48,18 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
         }
 
         Schema = new(SchemaFormat.Json, schema.ToJsonString());
-        _ids = new(registry, options, static each => each.ToString(), _ => Task.FromResult(Schema));
+        var ids = new SchemaIds(registry, options, SchemaFormat.Json);
+        _ids = new(context =>
+            ids.FindAsync(
+                context,
+                typeof(T).ToString(),
+                () => Task.FromResult(Schema),
+                version =>
+                    Task.FromResult(
+                        JsonNode.DeepEquals(JsonNode.Parse(version.Schema.Text), JsonNode.Parse(Schema.Text))
+                    )
+            )
+        );
     }
 
     /// <summary>The schema to register. It may be replaced, but values are not validated against it.</summary>
@@ -73,16 +76,77 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
         // Encode before waiting for the registry, because the caller may reuse the value after this method returns.
         var encoded = new ArrayBufferWriter<byte>();
         _json.Serialize(value, encoded, context);
-        await _ids.WriteAsync(typeof(T), writer, context, ct).ConfigureAwait(false);
+        SchemaFraming.WriteId(await _ids.GetAsync(new(context.Topic, context.IsKey), ct).ConfigureAwait(false), writer);
         writer.Write(encoded.WrittenSpan);
     }
 
     /// <inheritdoc/>
-    public ValueTask<T> DeserializeAsync(
-        ReadOnlyMemory<byte> data,
-        SerializationContext context,
-        CancellationToken ct
-    ) => new(_json.Deserialize(SchemaIds<Type>.Read(data, context).Payload.Span, context));
+    public ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken ct)
+    {
+        try
+        {
+            return new(_strictJson.Deserialize(SchemaIds.Read(data, context).Payload.Span, context));
+        }
+        catch (NotSupportedException e) when (e.Message.Contains("discriminator", StringComparison.OrdinalIgnoreCase))
+        {
+            // System.Text.Json uses one exception type for a record without a discriminator and for an unsupported type.
+            throw new JsonException(e.Message);
+        }
+    }
+
+    [RequiresUnreferencedCode(NeedsReflection)]
+    [RequiresDynamicCode(NeedsReflection)]
+    private static JsonTypeInfo<T> ReflectedContract()
+    {
+        var options = new JsonSerializerOptions
+        {
+            PropertyNameCaseInsensitive = true,
+            RespectNullableAnnotations = true,
+            AllowOutOfOrderMetadataProperties = true,
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+        };
+        options.MakeReadOnly();
+        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+    }
+
+    /// <summary>Returns a contract that requires the same properties as the derived schema.</summary>
+    private static JsonTypeInfo<T> WithRequiredProperties(JsonTypeInfo<T> type)
+    {
+        // A contract that was built or changed by hand cannot be resolved again.
+        var options = type.Options;
+        if (
+            options.TypeInfoResolver is not { } resolver
+            || !options.TryGetTypeInfo(typeof(T), out var resolved)
+            || resolved != type
+        )
+            return type;
+        var strict = new JsonSerializerOptions(options)
+        {
+            RespectRequiredConstructorParameters = true,
+            TypeInfoResolver = resolver.WithAddedModifier(contract =>
+            {
+                foreach (var property in contract.Properties.Where(static each => each.IsRequired))
+                    property.IsRequired = options
+                        .GetTypeInfo(contract.Type)
+                        .Properties.Any(original => original.Name == property.Name && !IsOptional(original));
+            }),
+        };
+        return (JsonTypeInfo<T>)strict.GetTypeInfo(typeof(T));
+    }
+
+    /// <summary>
+    /// Returns whether a property may be missing, even if it is a constructor parameter without a default.
+    /// </summary>
+    private static bool IsOptional(JsonPropertyInfo property) =>
+        !property.IsRequired
+        && (
+            property.Options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault
+            || property
+                is { IsGetNullable: true }
+                    or { ShouldSerialize: not null }
+                    or { Get: null }
+                    or { IsExtensionData: true }
+        );
 
     /// <summary>Closes each object and makes nullable properties optional, so that adding one is compatible.</summary>
     private static JsonNode PrepareForEvolution(JsonSchemaExporterContext context, JsonNode schema)
@@ -92,12 +156,8 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
         var type = context.TypeInfo;
         if (!type.Properties.Any(static property => property.IsExtensionData))
             keywords["additionalProperties"] = false;
-        var omitsDefaults = type.Options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault;
-        var optional = type.Properties.Where(property =>
-            !property.IsRequired && (omitsDefaults || property.IsGetNullable || property.ShouldSerialize is not null)
-        );
         (keywords["required"] as JsonArray)?.RemoveAll(name =>
-            optional.Any(property => property.Name == name?.ToString())
+            type.Properties.Any(property => property.Name == name?.ToString() && IsOptional(property))
         );
         return schema;
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using RaftLog.Records;
@@ -94,26 +95,53 @@ public sealed class SchemaRegistryClient(SchemaRegistryClientOptions options) : 
     internal static RegisteredSchema ReadVersion(JsonElement json) =>
         new(json.GetProperty("id").GetInt32(), json.GetProperty("version").GetInt32(), ReadSchema(json));
 
-    /// <summary>Returns a schema's texts, each after the schemas that it references.</summary>
-    internal async Task<List<string>> GetTextsAsync(SchemaId id)
+    /// <summary>Returns the schema that a record names. A Protobuf schema is a serialized file descriptor.</summary>
+    /// <exception cref="InvalidDataException">The schema has another format.</exception>
+    internal async Task<SchemaDefinition> GetSchemaAsync(SchemaId id, SchemaFormat format)
+    {
+        var schema = await GetAsync(id.Path + (format == SchemaFormat.Protobuf ? "?format=serialized" : ""), ReadSchema)
+            .ConfigureAwait(false);
+        return schema.Format == format
+            ? schema
+            : throw new InvalidDataException($"Schema {id} has the format {schema.Format}, not {format}.");
+    }
+
+    /// <summary>Returns the texts of a schema and its references, each after the texts that it references.</summary>
+    internal async Task<List<string>> GetTextsAsync(SchemaDefinition root)
     {
         var (texts, seen) = (new List<string>(), new HashSet<string>());
-        await AddAsync(id.Path).ConfigureAwait(false);
+        await AddAsync(root).ConfigureAwait(false);
         return texts;
 
-        async Task AddAsync(string path)
+        async Task AddAsync(SchemaDefinition schema)
         {
-            if (!seen.Add(path))
-                return;
-            var schema = await Transport
-                .SendAsync(HttpMethod.Get, path, null, ReadSchema, CancellationToken.None)
-                .ConfigureAwait(false);
-            foreach (var reference in schema.References)
-                await AddAsync($"{PathOf(reference.Subject)}/versions/{reference.Version}?deleted=true")
-                    .ConfigureAwait(false);
+            var paths = schema.References.Select(static each =>
+                $"{PathOf(each.Subject)}/versions/{each.Version}?deleted=true"
+            );
+            foreach (var path in paths.Where(seen.Add))
+                await AddAsync(await GetAsync(path, ReadSchema).ConfigureAwait(false)).ConfigureAwait(false);
             texts.Add(schema.Text);
         }
     }
+
+    /// <summary>Returns a subject's versions, the latest first; none if the subject does not exist.</summary>
+    internal async Task<int[]> GetVersionsAsync(string subject)
+    {
+        try
+        {
+            return await GetAsync<int[]>($"{PathOf(subject)}/versions", static json =>
+                    [.. json.EnumerateArray().Select(static each => each.GetInt32()).OrderDescending()]
+                )
+                .ConfigureAwait(false);
+        }
+        catch (SchemaRegistryException e) when (e.StatusCode == HttpStatusCode.NotFound)
+        {
+            return [];
+        }
+    }
+
+    private Task<T> GetAsync<T>(string path, Func<JsonElement, T> read) =>
+        Transport.SendAsync(HttpMethod.Get, path, null, read, CancellationToken.None);
 
     private static string QueryOf(bool normalize) => normalize ? "?normalize=true" : "";
 

@@ -6,6 +6,17 @@ public sealed class SchemaSerdeOptions
     /// <summary>Whether to register a new schema. If false, the subject must already have the schema.</summary>
     public bool AutoRegister { get; init; } = true;
 
+    /// <summary>
+    /// Whether to write with the subject's latest version, and register nothing. A serializer keeps the version that
+    /// was the latest at its first record.
+    /// </summary>
+    public bool UseLatestVersion { get; init; }
+
+    /// <summary>
+    /// The id of the schema to write with, whatever the subject; null for none. Nothing is registered.
+    /// </summary>
+    public int? UseSchemaId { get; init; }
+
     /// <summary>Whether the registry normalizes the schema before it registers it or looks it up.</summary>
     public bool Normalize { get; init; }
 

@@ -45,7 +45,24 @@ public abstract class BrokerTest : IAsyncLifetime
     {
         await using var reader = Kafka.CreateReader<string, T>(topic, new() { ValueDeserializer = deserializer });
         return Assert.IsType<T>(
-            (await reader.ReadAsync(Position.Earliest, Position.End, Cancel).LastAsync(Cancel)).Value
+            (await reader.ReadAsync(Position.Earliest, Position.End, Cancel).LastAsync(Cancel)).Value,
+            exactMatch: false
         );
     }
+
+    private protected async Task<List<T?>> AllAsync<T>(string topic, IDeserializer<T> deserializer)
+    {
+        await using var reader = Kafka.CreateReader<string, T>(topic, new() { ValueDeserializer = deserializer });
+        return await reader
+            .ReadAsync(Position.Earliest, Position.End, Cancel)
+            .Select(static each => each.Value)
+            .ToListAsync(Cancel);
+    }
+
+    private protected Task<int> RegisterAsync(
+        string subject,
+        SchemaFormat format,
+        string text,
+        params SchemaReference[] references
+    ) => Registry.RegisterAsync(subject, new(format, Quoted(text)) { References = references }, ct: Cancel);
 }

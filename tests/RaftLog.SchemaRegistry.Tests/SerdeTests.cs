@@ -117,7 +117,16 @@ public class SerdeTests : BrokerTest
         await ProduceAsync("t", new ProtobufSerde<MetricDescriptor>(Registry), new());
         await ProduceAsync("t", strict, value);
 
-        Assert.Equal(value, await LastAsync("t", strict));
+        Assert.Equal(
+            value,
+            await LastAsync(
+                "t",
+                new ProtobufSerde(
+                    Registry,
+                    [MetricDescriptor.Descriptor, MetricDescriptor.Types.MetricDescriptorMetadata.Descriptor]
+                )
+            )
+        );
         Assert.Equal([0, 0, 0, 0, 3, 4, 0, 0], (await LastAsync("t", Serdes.ByteArray))[..8]);
         await Api.ExpectAsync("GET /subjects", "['google/api/label.proto','google/api/launch_stage.proto','t-value']");
     }

@@ -1,0 +1,115 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Avro;
+using Avro.Generic;
+using Avro.IO;
+using Avro.Specific;
+
+namespace RaftLog.Client.SchemaRegistry;
+
+/// <summary>Parses registered Avro schemas, and relates them to the schemas of a program's classes.</summary>
+internal static class AvroSchemas
+{
+    internal const string NeedsReflection = "Apache.Avro finds generated classes by reflection.";
+
+    /// <summary>Parses the last text, which can use the named types of the texts before it.</summary>
+    internal static Schema Parse(List<string> texts)
+    {
+        var fields = texts.Select(static (text, index) => $$"""{"name":"f{{index}}","type":{{text}}}""");
+        try
+        {
+            var all = Schema.Parse(
+                $$"""{"type":"record","name":"__References","fields":[{{string.Join(',', fields)}}]}"""
+            );
+            return ((RecordSchema)all).Fields[^1].Schema;
+        }
+        catch (AvroException e)
+        {
+            // The registry accepted the schema, so its records may be valid. An AvroException would mark them invalid.
+            throw new NotSupportedException($"Apache.Avro cannot parse a registered schema: {e.Message}");
+        }
+    }
+
+    /// <summary>Returns the schema of the generated class with a record's name.</summary>
+    /// <exception cref="InvalidDataException">The program has no such class.</exception>
+    [RequiresUnreferencedCode(NeedsReflection)]
+    internal static Schema OfClass(string name, Type baseType)
+    {
+        // The assembly with the classes is not loaded until the program first uses one of them.
+        var referenced = Assembly.GetEntryAssembly()?.GetReferencedAssemblies() ?? [];
+        foreach (var assembly in AppDomain.CurrentDomain.GetAssemblies().Concat(referenced.Select(TryLoad)))
+        {
+            if (
+                assembly?.GetType(name) is { } type
+                && type.IsAssignableTo(baseType)
+                && type.IsAssignableTo(typeof(ISpecificRecord))
+                && Activator.CreateInstance(type) is ISpecificRecord record
+            )
+                return record.Schema;
+        }
+
+        throw new InvalidDataException(
+            $"The record has the type {name}, but the program has no generated {baseType.Name} of that name. Add the class, or read GenericRecord."
+        );
+    }
+
+    /// <summary>Returns a reader that resolves a value to the selected schema; null if the schemas are equal.</summary>
+    /// <exception cref="InvalidOperationException">The selected schema cannot hold the whole value.</exception>
+    internal static DefaultReader? ConversionOf(Schema own, Schema selected, int id)
+    {
+        if (own.ToString() == selected.ToString() || (own.Tag, selected.Tag) is (Schema.Type.Bytes, Schema.Type.Bytes))
+            return null;
+        var problem =
+            own.Tag == Schema.Type.Bytes || !selected.CanRead(own) ? "is incompatible with it"
+            : Dropped(own, selected, []).FirstOrDefault() is { } dropped ? $"has no {dropped}"
+            : null;
+        return problem is null
+            ? new(own, selected)
+            : throw new InvalidOperationException(
+                $"Cannot write {own.Fullname} with schema {id}, which {problem}. Register a version that fits, or select one with UseSchemaId."
+            );
+    }
+
+    internal static byte[] Convert(MemoryStream encoded, DefaultReader conversion)
+    {
+        encoded.Position = 0;
+        using var converted = new MemoryStream();
+        var value = conversion.Read<object?>(null, new BinaryDecoder(encoded));
+        new DefaultWriter(conversion.ReaderSchema).Write(value, new BinaryEncoder(converted));
+        return converted.ToArray();
+    }
+
+    /// <summary>Returns the fields and enum symbols that schema resolution would silently drop.</summary>
+    private static IEnumerable<string> Dropped(Schema own, Schema selected, HashSet<string> seen) =>
+        (own, selected) switch
+        {
+            (UnionSchema union, _) => union.Schemas.SelectMany(branch => Dropped(branch, selected, seen)),
+            (_, UnionSchema union) => union
+                .Schemas.Where(branch => branch.CanRead(own))
+                .Take(1)
+                .SelectMany(branch => Dropped(own, branch, seen)),
+            (ArraySchema from, ArraySchema to) => Dropped(from.ItemSchema, to.ItemSchema, seen),
+            (MapSchema from, MapSchema to) => Dropped(from.ValueSchema, to.ValueSchema, seen),
+            (EnumSchema from, EnumSchema to) => from
+                .Symbols.Except(to.Symbols)
+                .Select(symbol => $"symbol {from.Name}.{symbol}"),
+            (RecordSchema from, RecordSchema to) when seen.Add(from.Fullname) => from.Fields.SelectMany(field =>
+                to.TryGetField(field.Name, out var same) || to.TryGetFieldAlias(field.Name, out same)
+                    ? Dropped(field.Schema, same.Schema, seen)
+                    : [$"field {from.Name}.{field.Name}"]
+            ),
+            _ => [],
+        };
+
+    private static Assembly? TryLoad(AssemblyName name)
+    {
+        try
+        {
+            return Assembly.Load(name);
+        }
+        catch (FileNotFoundException)
+        {
+            return null;
+        }
+    }
+}

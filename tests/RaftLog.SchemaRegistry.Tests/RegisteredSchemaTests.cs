@@ -1,0 +1,163 @@
+using Avro;
+using Avro.Generic;
+using Google.Api;
+using Google.Type;
+using RaftLog.Client;
+using RaftLog.Client.SchemaRegistry;
+
+namespace RaftLog.SchemaRegistry.Tests;
+
+/// <summary>Serializers write with schemas that were registered before, as by a CI job.</summary>
+public class RegisteredSchemaTests : BrokerTest
+{
+    private const string Item = "{'name':'item','type':'string'}";
+    private const string MoneyFile =
+        "syntax='proto3'; package google.type; message Other {} message Money { string currency_code=1; int64 units=2; int32 nanos=3; }";
+
+    [Fact]
+    public async Task Avro_finds_an_earlier_version_that_has_a_reference_and_a_sort_order()
+    {
+        await RegisterAsync("part", SchemaFormat.Avro, RecordOf());
+        var id = await RegisterAsync(
+            "t-value",
+            SchemaFormat.Avro,
+            OrderOf("{'name':'item','type':'R','order':'ignore'}"),
+            new SchemaReference("R", "part", 1)
+        );
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf(""));
+        var part = new GenericRecord((RecordSchema)Schema.Parse(RecordOf()));
+
+        await ProduceAsync(
+            "t",
+            new AvroSerde<GenericRecord>(Registry, new() { AutoRegister = false }),
+            ValueOf($"{{'name':'item','type':{RecordOf()}}}", part)
+        );
+
+        Assert.Equal([0, 0, 0, 0, (byte)id], await LastAsync("t", Serdes.ByteArray));
+    }
+
+    [Fact]
+    public async Task A_schema_that_is_not_registered_fails_with_its_subject_and_type()
+    {
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf("{'name':'item','type':'long'}"));
+
+        var failure = await Assert.ThrowsAsync<SchemaRegistryException>(() =>
+            ProduceAsync(
+                "t",
+                new AvroSerde<GenericRecord>(Registry, new() { AutoRegister = false }),
+                ValueOf(Item, "tea")
+            )
+        );
+
+        Assert.Equal(40403, failure.ErrorCode);
+        Assert.StartsWith(
+            "No version of subject t-value has the schema of Order",
+            failure.Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Avro_converts_a_value_to_the_latest_or_the_given_schema()
+    {
+        var first = await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf(Item));
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf("{'name':'count','type':'int','default':7}," + Item));
+
+        await ProduceAsync(
+            "t",
+            new AvroSerde<GenericRecord>(Registry, new() { UseSchemaId = first }),
+            ValueOf(Item, "tea")
+        );
+        await ProduceAsync(
+            "t",
+            new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }),
+            ValueOf(Item, "milk")
+        );
+
+        var read = await AllAsync("t", new AvroSerde<GenericRecord>(Registry));
+        Assert.Equal(ValueOf(Item, "tea"), read[0]);
+        Assert.Equal<object?>([7, "milk"], [read[1]?["count"], read[1]?["item"]]);
+        await Api.ExpectAsync("GET /subjects/t-value/versions", "[1,2]");
+    }
+
+    [Theory]
+    [InlineData("", "has no field Order.item")]
+    [InlineData("{'name':'item','type':'long'}", "is incompatible")]
+    [InlineData(Item + ",{'name':'count','type':'int'}", "is incompatible")]
+    public async Task Avro_rejects_a_selected_schema_that_cannot_hold_the_value(string fields, string problem)
+    {
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf(fields));
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            ProduceAsync(
+                "t",
+                new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }),
+                ValueOf(Item, "tea")
+            )
+        );
+
+        Assert.Contains(problem, failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Protobuf_writes_the_position_that_its_message_has_in_the_registered_file()
+    {
+        await RegisterAsync("t-value", SchemaFormat.Protobuf, MoneyFile);
+        SchemaSerdeOptions[] choices =
+        [
+            new() { UseLatestVersion = true },
+            new() { UseSchemaId = 1 },
+            new() { AutoRegister = false },
+        ];
+
+        foreach (var options in choices)
+        {
+            await ProduceAsync("t", new ProtobufSerde<Money>(Registry, options), new() { Units = 5 });
+
+            Assert.Equal([0, 0, 0, 0, 1, 2, 2, 16, 5], await LastAsync("t", Serdes.ByteArray));
+            Assert.Equal(5, (await LastAsync("t", new ProtobufSerde<Money>(Registry))).Units);
+        }
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            ProduceAsync("t", new ProtobufSerde<LabelDescriptor>(Registry, choices[0]), new())
+        );
+    }
+
+    [Fact]
+    public async Task Json_writes_the_id_of_the_latest_version()
+    {
+        await RegisterAsync("other", SchemaFormat.Avro, "'long'");
+        await RegisterAsync("t-value", SchemaFormat.Json, "{'type':'object'}");
+
+        await ProduceAsync(
+            "t",
+            new JsonSchemaSerde<SerdeTests.Order>(Registry, new SchemaSerdeOptions { UseLatestVersion = true }),
+            new("tea")
+        );
+
+        Assert.Equal([0, 0, 0, 0, 2], (await LastAsync("t", Serdes.ByteArray))[..5]);
+    }
+
+    [Fact]
+    public async Task Options_that_select_no_usable_schema_are_rejected()
+    {
+        await RegisterAsync("t-value", SchemaFormat.Protobuf, MoneyFile);
+
+        Assert.Throws<ArgumentException>(() =>
+            new AvroSerde<string>(Registry, new() { UseLatestVersion = true, UseSchemaId = 1 })
+        );
+        Assert.Throws<ArgumentException>(() => new AvroSerde<string>(Registry, new() { UseSchemaId = 0 }));
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            ProduceAsync("t", new AvroSerde<string>(Registry, new() { UseSchemaId = 1 }), "tea")
+        );
+    }
+
+    private static string OrderOf(string fields) => $"{{'type':'record','name':'Order','fields':[{fields}]}}";
+
+    private static GenericRecord ValueOf(string field, object item)
+    {
+        var record = new GenericRecord((RecordSchema)Schema.Parse(Quoted(OrderOf(field))));
+        record.Add("item", item);
+        return record;
+    }
+}
