@@ -19,12 +19,11 @@ internal sealed class RegistryTransport : IDisposable
 
     internal RegistryTransport(SchemaRegistryClientOptions options)
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(options.Url);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.CallTimeout, TimeSpan.Zero);
         _options = options;
 
         // The error does not quote the URL, which may contain a password.
-        _urls = Array.ConvertAll(options.Url.Split(',', StringSplitOptions.TrimEntries), text =>
+        _urls = Array.ConvertAll((options.Url ?? "").Split(',', StringSplitOptions.TrimEntries), text =>
             ParseUrl(text)
             ?? throw new ArgumentException(
                 "Url must look like http://localhost:8081. Put credentials in Username and Password.",
@@ -83,31 +82,40 @@ internal sealed class RegistryTransport : IDisposable
                 _current,
                 TimeSpan.FromMilliseconds(Random.Shared.Next(25, 50) << Math.Min(attempt, 5))
             );
-            using var request = new HttpRequestMessage(method, new Uri(_urls[index], path));
-            request.Headers.Accept.Add(new(MediaType));
-
-            // Without this header, Confluent Cloud omits the GUIDs that an import must keep.
-            request.Headers.Add("Confluent-Accept-Unknown-Properties", "true");
-            request.Headers.Authorization = await CredentialsAsync(ct).ConfigureAwait(false);
-            request.Content = body is null
-                ? null
-                : new StringContent(body.ToJsonString(), new MediaTypeHeaderValue(MediaType));
             try
             {
-                // One URL that does not respond must leave time for the others.
-                var timeout = TimeSpan.FromTicks(
-                    Math.Clamp(Remaining().Ticks, 0, _options.CallTimeout.Ticks / _urls.Length)
-                );
-                return await AttemptAsync(request, read, timeout, ct).ConfigureAwait(false);
+                using var request = new HttpRequestMessage(method, new Uri(_urls[index], path));
+                request.Headers.Accept.Add(new(MediaType));
+
+                // Without this header, Confluent Cloud omits the GUIDs that an import must keep.
+                request.Headers.Add("Confluent-Accept-Unknown-Properties", "true");
+                request.Headers.Authorization = await CredentialsAsync(Remaining(), ct).ConfigureAwait(false);
+                request.Content = body is null
+                    ? null
+                    : new StringContent(body.ToJsonString(), new MediaTypeHeaderValue(MediaType));
+                return await AttemptAsync(request, read, AttemptTimeout(Remaining()), ct).ConfigureAwait(false);
             }
-            catch (SchemaRegistryException e) when (Retries && e.IsRetriable && Remaining() > 2 * delay)
+            catch (SchemaRegistryException e)
+                when (Retries && e is { IsRetriable: true, IsAccessDenied: false } && Remaining() > 2 * delay)
             {
                 _current = (index + 1) % _urls.Length;
                 await Task.Delay(delay, ct).ConfigureAwait(false);
             }
         }
 
-        TimeSpan Remaining() => _options.CallTimeout - Stopwatch.GetElapsedTime(started);
+        TimeSpan Remaining() =>
+            TimeSpan.FromTicks(Math.Max(0, (_options.CallTimeout - Stopwatch.GetElapsedTime(started)).Ticks));
+    }
+
+    /// <summary>
+    /// Starts short, so that a lost request leaves time for another attempt and for every URL. Grows with the time
+    /// spent, so that a slow registry can still respond: 5, 10 and 15 of 30 seconds with one URL.
+    /// </summary>
+    private TimeSpan AttemptTimeout(TimeSpan remaining)
+    {
+        var call = _options.CallTimeout;
+        var share = (call / Math.Max(6, 2 * _urls.Length)) + ((call - remaining) / _urls.Length);
+        return Retries && share < remaining ? share : remaining;
     }
 
     private static T Read<T>(HttpResponseMessage response, byte[] body, Func<JsonElement, T> read, Uri? url)
@@ -136,7 +144,10 @@ internal sealed class RegistryTransport : IDisposable
                 (int)response.StatusCode,
                 $"{url} returned HTTP {(int)response.StatusCode} without a schema registry's response. Check the URL.",
                 e
-            );
+            )
+            {
+                IsForeignResponse = true,
+            };
         }
     }
 
@@ -160,21 +171,35 @@ internal sealed class RegistryTransport : IDisposable
             );
         }
         catch (Exception e)
-            when (e is (HttpRequestException and not SchemaRegistryException)
-                || (e is OperationCanceledException && !ct.IsCancellationRequested)
-            )
+            when (e is not (SchemaRegistryException or ObjectDisposedException) && !ct.IsCancellationRequested)
         {
             throw new SchemaRegistryException(
                 0,
-                $"The schema registry at {request.RequestUri?.Authority} is unreachable: {(e is HttpRequestException ? e.GetBaseException().Message : "the request timed out")}",
+                $"The schema registry at {request.RequestUri?.Authority} is unreachable: {ReasonOf(e)}",
                 e
             );
         }
     }
 
-    private async ValueTask<AuthenticationHeaderValue?> CredentialsAsync(CancellationToken ct) =>
-        _options.TokenProvider is { } provider ? new("Bearer", await provider(ct).ConfigureAwait(false))
-        : _options.Username is { } user
-            ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{_options.Password}")))
-        : null;
+    private async ValueTask<AuthenticationHeaderValue?> CredentialsAsync(TimeSpan timeout, CancellationToken ct)
+    {
+        if (_options.TokenProvider is not { } provider)
+            return _options.Username is { } user
+                ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{_options.Password}")))
+                : null;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        deadline.CancelAfter(timeout);
+        try
+        {
+            var token = provider(deadline.Token).AsTask();
+            return new("Bearer", await token.WaitAsync(deadline.Token).ConfigureAwait(false));
+        }
+        catch (Exception e) when (!ct.IsCancellationRequested)
+        {
+            throw new SchemaRegistryException(0, $"The schema registry's TokenProvider failed: {ReasonOf(e)}", e);
+        }
+    }
+
+    private static string ReasonOf(Exception failure) =>
+        failure is OperationCanceledException ? "the request timed out" : failure.GetBaseException().Message;
 }
