@@ -1,9 +1,11 @@
+using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using System.Runtime.InteropServices;
-using Amazon;
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
+using RaftLog.Records;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.S3;
@@ -11,80 +13,94 @@ namespace RaftLog.S3;
 /// <summary>An object store in an S3 bucket. The caller applies timeouts and retries.</summary>
 public sealed class S3ObjectStore : IObjectStore, IDisposable
 {
-    private readonly S3Location _location;
-    private readonly Lazy<AmazonS3Client> _client;
+    private readonly S3Settings _settings;
+    private readonly HttpClient _http;
+    private readonly S3Credentials _credentials;
+    private Session? _session;
+    private bool _needsMd5;
 
-    private S3ObjectStore(S3Location location, Func<AmazonS3Config, AmazonS3Client> connect) =>
-        (_location, _client) = (location, new(() => connect(ConfigOf(location)), LazyThreadSafetyMode.PublicationOnly));
-
-    /// <summary>Creates a store that signs requests with an access key.</summary>
-    public static S3ObjectStore WithKeys(S3Location location, string accessKey, string secretKey) =>
-        new(location, config => new AmazonS3Client(new BasicAWSCredentials(accessKey, secretKey), config));
-
-    /// <summary>Creates a store that uses the SDK's default credential chain.</summary>
-    public static S3ObjectStore WithAmbientCredentials(S3Location location) =>
-        new(location, static config => new AmazonS3Client(config));
+    /// <summary>Creates the store without sending a request.</summary>
+    public S3ObjectStore(S3Settings settings)
+    {
+        (_settings, _http) = (settings, StoreHttp.CreateClient(settings.Authorities));
+        _credentials = new S3Credentials(settings, _http);
+    }
 
     /// <inheritdoc/>
+    /// <remarks>
+    /// Object Lock requires a checksum header. CRC-32C costs almost nothing, whereas MD5 costs more CPU time than the
+    /// rest of the upload. Only a store that rejects the first and accepts the second gets MD5.
+    /// </remarks>
     public Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-        RunAsync(key, async client =>
-        {
-            using var body =
-                MemoryMarshal.TryGetArray(content, out var bytes) && bytes.Array is { } array
-                    ? new MemoryStream(array, bytes.Offset, bytes.Count, writable: false)
-                    : new MemoryStream(content.ToArray());
-            var request = new PutObjectRequest
+        RunAsync(
+            key,
+            async client =>
             {
-                BucketName = _location.Bucket,
-                Key = _location.Prefix + key,
-                InputStream = body,
-                ContentType = "application/octet-stream",
-
-                // Some stores lack chunked signing. The signature's SHA-256 of the body protects the upload.
-                UseChunkEncoding = false,
-            };
-            await client.PutObjectAsync(request, cancellationToken);
-        });
+                var usesMd5 = _needsMd5;
+                try
+                {
+                    await SendAsync(client, key, content, usesMd5, cancellationToken);
+                }
+                catch (AmazonS3Exception e)
+                    when (!usesMd5
+                        && e.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.NotImplemented
+                        && S3Errors.Translate(e, _settings, key).IsPermanent
+                    )
+                {
+                    await SendAsync(client, key, content, usesMd5: true, cancellationToken);
+                    _needsMd5 = true;
+                }
+            },
+            cancellationToken
+        );
 
     /// <inheritdoc/>
     public Task ReadAsync(string key, long position, Memory<byte> destination, CancellationToken cancellationToken) =>
-        RunAsync(key, async client =>
-        {
-            var request = new GetObjectRequest
+        RunAsync(
+            key,
+            async client =>
             {
-                BucketName = _location.Bucket,
-                Key = _location.Prefix + key,
-                ByteRange = new ByteRange(position, position + destination.Length - 1),
-            };
-            using var response = await client.GetObjectAsync(request, cancellationToken);
-            if (response.ContentLength > 0 && response.ContentLength < destination.Length)
-                throw ObjectStoreException.Missing(key);
-            await response.ResponseStream.ReadExactlyAsync(destination, cancellationToken);
-        });
+                var request = new GetObjectRequest
+                {
+                    BucketName = _settings.Bucket,
+                    Key = _settings.Prefix + key,
+                    ByteRange = new ByteRange(position, position + destination.Length - 1),
+                };
+                using var response = await client.GetObjectAsync(request, cancellationToken);
+                if (response.ContentLength > 0 && response.ContentLength < destination.Length)
+                    throw ObjectStoreException.Missing(key);
+                await response.ResponseStream.ReadExactlyAsync(destination, cancellationToken);
+            },
+            cancellationToken
+        );
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellationToken)
     {
-        var prefix = _location.Prefix + folder;
+        var prefix = _settings.Prefix + folder;
         var request = new ListObjectsV2Request
         {
-            BucketName = _location.Bucket,
+            BucketName = _settings.Bucket,
             Prefix = prefix,
             Delimiter = "/",
         };
         HashSet<StoredObject> children = [];
-        await RunAsync(folder, async client =>
-        {
-            do
+        await RunAsync(
+            folder,
+            async client =>
             {
-                var page = await client.ListObjectsV2Async(request, cancellationToken);
-                foreach (var item in page.S3Objects ?? [])
-                    children.Add(new StoredObject(item.Key[prefix.Length..], item.Size ?? 0));
-                foreach (var subfolder in page.CommonPrefixes ?? [])
-                    children.Add(new StoredObject(subfolder[prefix.Length..], 0));
-                request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
-            } while (request.ContinuationToken is not null);
-        });
+                do
+                {
+                    var page = await client.ListObjectsV2Async(request, cancellationToken);
+                    foreach (var item in page.S3Objects ?? [])
+                        children.Add(new StoredObject(item.Key[prefix.Length..], item.Size ?? 0));
+                    foreach (var subfolder in page.CommonPrefixes ?? [])
+                        children.Add(new StoredObject(subfolder[prefix.Length..], 0));
+                    request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
+                } while (request.ContinuationToken is not null);
+            },
+            cancellationToken
+        );
 
         // Some tools create an empty object with the name of the folder itself.
         return [.. children.Where(static child => child.Name.Length > 0)];
@@ -95,8 +111,10 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
     {
         try
         {
-            await RunAsync(key, client =>
-                client.DeleteObjectAsync(_location.Bucket, _location.Prefix + key, cancellationToken)
+            await RunAsync(
+                key,
+                client => client.DeleteObjectAsync(_settings.Bucket, _settings.Prefix + key, cancellationToken),
+                cancellationToken
             );
         }
         catch (ObjectStoreException e) when (e.IsBadObject)
@@ -106,87 +124,74 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => _http.Dispose();
+
+    [SuppressMessage("Security", "CA5351", Justification = "Content-MD5 is a checksum, and the request is signed.")]
+    private async Task SendAsync(
+        AmazonS3Client client,
+        string key,
+        ReadOnlyMemory<byte> content,
+        bool usesMd5,
+        CancellationToken cancellationToken
+    )
     {
-        if (_client.IsValueCreated)
-            _client.Value.Dispose();
+        using var body = StoreHttp.BodyOf(content);
+        var request = new PutObjectRequest
+        {
+            BucketName = _settings.Bucket,
+            Key = _settings.Prefix + key,
+            InputStream = body,
+            ContentType = "application/octet-stream",
+
+            // Some stores lack chunked signing.
+            UseChunkEncoding = false,
+        };
+        if (usesMd5)
+            request.MD5Digest = Convert.ToBase64String(MD5.HashData(content.Span));
+        else
+            request.ChecksumCRC32C = Base64Of(Crc32C.Compute(content.Span));
+        if (_settings.KmsKeyId is { } kmsKey)
+            (request.ServerSideEncryptionMethod, request.ServerSideEncryptionKeyManagementServiceKeyId) = (
+                ServerSideEncryptionMethod.AWSKMS,
+                kmsKey
+            );
+        await client.PutObjectAsync(request, cancellationToken);
+
+        static string Base64Of(uint crc)
+        {
+            Span<byte> bytes = stackalloc byte[sizeof(uint)];
+            BinaryPrimitives.WriteUInt32BigEndian(bytes, crc);
+            return Convert.ToBase64String(bytes);
+        }
     }
 
-    private static AmazonS3Config ConfigOf(S3Location location)
-    {
-        // Set the destination first. Without one, the SDK would ask the instance metadata service for a region.
-        var config = location.Endpoint is { } endpoint
-            ? new AmazonS3Config { ServiceURL = endpoint, AuthenticationRegion = location.Region }
-            : new AmazonS3Config { RegionEndpoint = RegionEndpoint.GetBySystemName(location.Region) };
-        config.DefaultConfigurationMode = DefaultConfigurationMode.Standard;
-        config.IgnoreConfiguredEndpointUrls = true;
-        config.ForcePathStyle = location.UsesPathStyle;
-        config.HttpClientFactory = new ThreadPoolHttpClientFactory();
-        config.MaxErrorRetry = 0;
-        config.BufferSize = 64 << 10;
-
-        // Other stores reject the checksum trailers that the SDK sends by default (aws-sdk-net#3615).
-        config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
-        config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
-        return config;
-    }
-
-    private async Task RunAsync(string key, Func<AmazonS3Client, Task> request)
+    private async Task RunAsync(string key, Func<AmazonS3Client, Task> request, CancellationToken cancellationToken)
     {
         try
         {
-            // The broker completes socket operations inline. Signing and verifying must not use a socket thread.
+            // The caller may be on a socket thread, and so may the SDK's own requests for credentials.
             await Task.Yield();
-            await request(_client.Value);
-            await Task.Yield();
+            var credentials = await _credentials
+                .GetAsync(cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await request(ClientFor(credentials));
         }
-        catch (AmazonS3Exception e) when (e.ErrorCode is "NoSuchKey" or "InvalidRange")
+        catch (Exception e) when (e is not ObjectStoreException)
         {
-            throw ObjectStoreException.Missing(key);
-        }
-        catch (Exception e) when (e is not (OperationCanceledException or ObjectStoreException))
-        {
-            throw new ObjectStoreException(Describe(e), e)
-            {
-                IsPermanent =
-                    e
-                        is AmazonServiceException
-                        {
-                            StatusCode: >= HttpStatusCode.MultipleChoices
-                                and < HttpStatusCode.InternalServerError
-                                and not (
-                                    HttpStatusCode.RequestTimeout
-                                    or HttpStatusCode.Conflict
-                                    or HttpStatusCode.TooManyRequests
-                                ),
-                            ErrorCode: not "RequestTimeout"
-                        },
-            };
+            cancellationToken.ThrowIfCancellationRequested();
+            throw S3Errors.Translate(e, _settings, key);
         }
     }
 
-    private string Describe(Exception failure)
+    /// <summary>A replaced client needs no disposal, because all clients share the store's connections.</summary>
+    private AmazonS3Client ClientFor(ImmutableCredentials credentials)
     {
-        var (store, bucket) = (_location.Endpoint ?? $"Amazon S3 in {_location.Region}", _location.Bucket);
-        var detail = failure.Message.TrimEnd('.');
-        return failure switch
-        {
-            AmazonS3Exception { ErrorCode: "NoSuchBucket" } =>
-                $"Bucket {bucket} does not exist at {store}. Create the bucket, or correct tiering.url.",
-            AmazonS3Exception { ErrorCode: "InvalidAccessKeyId" } =>
-                $"{store} does not know the access key. Check tiering.accessKey.",
-            AmazonS3Exception { ErrorCode: "SignatureDoesNotMatch" } =>
-                $"{store} rejected the request's signature. Check tiering.secretKey.",
-            AmazonS3Exception { ErrorCode: "AuthorizationHeaderMalformed" or "PermanentRedirect" } =>
-                $"Bucket {bucket} is not in region {_location.Region}: {detail}. Check tiering.region.",
-            AmazonS3Exception { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized } =>
-                $"{store} denied access to bucket {bucket}: {detail}. Check tiering.url, tiering.accessKey and tiering.secretKey. The key must be allowed to put, get, list and delete objects.",
-            AmazonServiceException { StatusCode: > 0 and var status } =>
-                $"{store} returned HTTP {(int)status}: {detail}. Check the store's health, and that tiering.endpoint is its S3 API.",
-            AmazonClientException =>
-                $"A request to {store} failed: {detail}. Check the credentials and tiering.endpoint.",
-            _ =>
-                $"{store} cannot be reached: {failure.GetBaseException().Message.TrimEnd('.')}. Check tiering.endpoint and the network.",
-        };
+        if (_session is { } current && current.Credentials.Equals(credentials))
+            return current.Client;
+        var config = SdkConfig.Create<AmazonS3Config>(_settings.Endpoint, _settings.Region, _http);
+        config.ForcePathStyle = _settings is { UsesPathStyle: true, Endpoint: not null };
+        return (_session = new(credentials, new AmazonS3Client(new FixedCredentials(credentials), config))).Client;
     }
+
+    private sealed record Session(ImmutableCredentials Credentials, AmazonS3Client Client);
 }

@@ -3,8 +3,6 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The configuration keys of tiered storage, and the constraints between them.</summary>
 internal static class TieringKeys
 {
-    internal const string S3Scheme = "s3://";
-
     internal static SectionKey<BrokerOptions, TieringOptions> Root() =>
         new(
             "tiering",
@@ -12,7 +10,12 @@ internal static class TieringKeys
             "The object store for tiered storage and backup. Every broker of a cluster must use the same store.",
             Key(
                 "url",
-                new OptionalText(new Text("a URL such as s3://bucket/prefix or file:///path", IsStoreUrl)),
+                new OptionalText(
+                    new Text(
+                        "a URL such as azure://account/container/prefix, s3://bucket/prefix or file:///path",
+                        static text => StoreUrl.TryParse(text) is not null
+                    )
+                ),
                 o => o.Url,
                 (o, v) => o.Url = v,
                 "The store. Once it is set, every topic is uploaded unless it has `remote.storage.enable=false`. Null for no tiered storage and no backup."
@@ -22,11 +25,11 @@ internal static class TieringKeys
                 new OptionalText(new Text("a URL such as https://host:9000", IsEndpoint)),
                 o => o.Endpoint,
                 (o, v) => o.Endpoint = v,
-                "The address of an S3-compatible store. Null for Amazon S3."
+                "The address of an S3-compatible store, or of an Azure account's blob service. Null for Amazon S3 or the public Azure cloud."
             ),
             Key(
                 "region",
-                new Text("a region such as eu-west-1", IsName),
+                new Text("a region such as eu-west-1", StoreUrl.IsName),
                 o => o.Region,
                 (o, v) => o.Region = v,
                 "The bucket's region."
@@ -39,6 +42,13 @@ internal static class TieringKeys
                 "Whether requests to `endpoint` have the bucket in the path. Set it to false for a store that needs the bucket in the host name."
             ),
             Key(
+                "caFile",
+                new OptionalText(new Text("a file")),
+                o => o.CaFile,
+                (o, v) => o.CaFile = v,
+                "A PEM file with the private CAs of the store and of its token service, which are trusted in addition to the system's. It is read at startup."
+            ),
+            Key(
                 "accessKey",
                 new OptionalText(new Text("an access key id")),
                 o => o.AccessKey,
@@ -46,25 +56,53 @@ internal static class TieringKeys
                 "The access key id."
             ),
             Key(
+                "accessKeyFile",
+                new OptionalText(new Text("a file")),
+                o => o.AccessKeyFile,
+                (o, v) => o.AccessKeyFile = v,
+                "A file with the access key id. A change takes effect at once."
+            ),
+            Key(
                 "secretKey",
                 new OptionalText(new Text("a secret key")),
                 o => o.SecretKey,
                 (o, v) => o.SecretKey = v,
-                "The secret access key. Better kept in a file, or in the environment."
+                "The secret access key, or the Azure account key. Better kept in a file, or in the environment."
             ),
             Key(
                 "secretKeyFile",
                 new OptionalText(new Text("a file")),
                 o => o.SecretKeyFile,
                 (o, v) => o.SecretKeyFile = v,
-                "A file with the secret access key. It is read at startup."
+                "A file with the secret access key, or the Azure account key. A change takes effect at once."
+            ),
+            Key(
+                "sasTokenFile",
+                new OptionalText(new Text("a file")),
+                o => o.SasTokenFile,
+                (o, v) => o.SasTokenFile = v,
+                "A file with a shared access signature for the Azure container. A change takes effect at once."
             ),
             Key(
                 "ambientCredentials",
                 new TrueOrFalse(),
                 o => o.AmbientCredentials,
                 (o, v) => o.AmbientCredentials = v,
-                "Use the AWS SDK's default credential chain instead of a configured key: `AWS_*` variables, the shared profile, or the role of the container or instance."
+                "Use the environment's identity instead of a configured key. For S3: `AWS_*` variables, a web identity, the shared profile, or the role of the container or instance. For Azure: a workload identity or a managed identity."
+            ),
+            Key(
+                "roleArn",
+                new OptionalText(new Text("a role's ARN")),
+                o => o.RoleArn,
+                (o, v) => o.RoleArn = v,
+                "An AWS role to assume with the configured key or the ambient credentials."
+            ),
+            Key(
+                "kmsKeyId",
+                new OptionalText(new Text("a KMS key's id, ARN or alias")),
+                o => o.KmsKeyId,
+                (o, v) => o.KmsKeyId = v,
+                "The key for SSE-KMS. Null for the bucket's default encryption."
             ),
             Key(
                 "uploadInterval",
@@ -100,38 +138,68 @@ internal static class TieringKeys
     {
         if (!errors.IsValid("tiering.url"))
             return;
+        var kind = StoreUrl.TryParse(tiering.Url ?? "")?.Kind;
+        var hasAccessKey = (tiering.AccessKey ?? tiering.AccessKeyFile) is not null;
         var hasSecret = (tiering.SecretKey ?? tiering.SecretKeyFile) is not null;
-        var hasKeys = hasSecret || tiering.AccessKey is not null;
-        if (tiering.Url?.StartsWith(S3Scheme, StringComparison.Ordinal) != true)
+        var hasSas = tiering.SasTokenFile is not null;
+        var hasKeys = hasAccessKey || hasSecret || hasSas;
+        var needsS3 = hasAccessKey || (tiering.RoleArn ?? tiering.KmsKeyId) is not null;
+        var needsServer = hasKeys || tiering.AmbientCredentials || (tiering.Endpoint ?? tiering.CaFile) is not null;
+        var (key, problem) = kind switch
         {
-            if (hasKeys || tiering.AmbientCredentials || tiering.Endpoint is not null)
-                errors.Add("tiering.url", "must be s3://bucket/prefix, because an S3 endpoint or credentials are set");
-        }
-        else if (tiering.AmbientCredentials && hasKeys)
-            errors.Add("tiering.ambientCredentials", "cannot be combined with a configured key; remove one of them");
-        else if (!tiering.AmbientCredentials && (tiering.AccessKey is null || !hasSecret))
-            errors.Add(
-                "tiering.url",
+            not StoreKind.S3 when needsS3 => (
+                "url",
+                "must be s3://bucket/prefix, because an access key, a role or a KMS key is set"
+            ),
+            not StoreKind.Azure when hasSas => (
+                "url",
+                "must be azure://account/container/prefix, because tiering.sasTokenFile is set"
+            ),
+            null or StoreKind.Directory => (
+                "url",
+                needsServer
+                    ? "must be s3://bucket/prefix or azure://account/container/prefix, because an endpoint, a CA or credentials are set"
+                    : null
+            ),
+            _ when tiering.AmbientCredentials && hasKeys => (
+                "ambientCredentials",
+                "cannot be combined with a configured key; remove one of them"
+            ),
+            StoreKind.S3 when !tiering.AmbientCredentials && !(hasAccessKey && hasSecret) => (
+                "url",
                 "needs credentials; set tiering.accessKey and tiering.secretKeyFile, or tiering.ambientCredentials: true"
-            );
-        else if (tiering is { SecretKey: not null, SecretKeyFile: not null })
-            errors.Add("tiering.secretKeyFile", "cannot be combined with tiering.secretKey; remove one of them");
+            ),
+            StoreKind.Azure when !tiering.AmbientCredentials && !hasKeys => (
+                "url",
+                "needs credentials; set tiering.secretKeyFile, tiering.sasTokenFile or tiering.ambientCredentials: true"
+            ),
+            StoreKind.Azure
+                when tiering.AmbientCredentials
+                    && tiering.Endpoint?.StartsWith("http:", StringComparison.OrdinalIgnoreCase) == true => (
+                "endpoint",
+                "must begin with https://, because requests carry the token of an Azure identity"
+            ),
+            _ when hasSas && hasSecret => (
+                "sasTokenFile",
+                "cannot be combined with an account key; remove one of them"
+            ),
+            _ when tiering is { AccessKey: not null, AccessKeyFile: not null } => (
+                "accessKeyFile",
+                "cannot be combined with tiering.accessKey; remove one of them"
+            ),
+            _ when tiering is { SecretKey: not null, SecretKeyFile: not null } => (
+                "secretKeyFile",
+                "cannot be combined with tiering.secretKey; remove one of them"
+            ),
+            _ => ("", null),
+        };
+        if (problem is not null)
+            errors.Add($"tiering.{key}", problem);
     }
-
-    private static bool IsStoreUrl(string text) =>
-        text.StartsWith(S3Scheme, StringComparison.Ordinal)
-            ? text[S3Scheme.Length..].TrimEnd('/').Split('/').All(IsName)
-            : text.StartsWith("file:///", StringComparison.Ordinal)
-                && Uri.TryCreate(text, UriKind.Absolute, out var url)
-                && url is { Query: "", Fragment: "" };
 
     private static bool IsEndpoint(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url)
         && url is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" };
-
-    private static bool IsName(string text) =>
-        text is not ("" or "." or "..")
-        && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '=');
 
     private static ValueKey<TieringOptions, T> Key<T>(
         string name,

@@ -222,7 +222,10 @@ try
             break;
         case "tiering" or "tiering-cost" or "tiering-chaos":
             if (Programs.Find(args.Length > 2 ? args[2] : "weed") is not { } store)
-                verdict.Skip(args[0], "the S3 server is not installed; conda-forge has seaweedfs and garage");
+                verdict.Skip(
+                    args[0],
+                    "the store is not installed; conda-forge has seaweedfs and garage, and npm has azurite"
+                );
             else if (args[0] == "tiering")
                 await new TieringSuite(broker, store, Number(3, 256), Number(4, 10), verdict).RunAsync();
             else if (args[0] == "tiering-cost")

@@ -29,6 +29,7 @@ public class ProjectGraphTests
         ["Net"] = ["Primitives"],
         ["Storage"] = ["Primitives", "Records"],
         ["S3"] = ["Storage"],
+        ["Azure"] = ["Storage"],
         ["Protocol.Generator"] = [],
         ["Protocol"] = ["Records", "Primitives", "Protocol.Generator"],
         ["PeerProtocol"] = ["Raft", "Net", "Records", "Primitives"],
@@ -51,6 +52,7 @@ public class ProjectGraphTests
         ["Server.Cluster"] =
         [
             "S3",
+            "Azure",
             "Server.Configuration",
             "Server.Security",
             "Server.Observability",

@@ -23,6 +23,7 @@ LINKED = {
     "K4os.Compression.LZ4": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
     "K4os.Compression.LZ4.Streams": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
     "K4os.Hash.xxHash": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
+    "System.Security.Cryptography.ProtectedData": ("MIT", "Copyright (c) .NET Foundation and Contributors"),
 }
 
 # Packages that are ported from C and omit the original's licence.

@@ -1,10 +1,12 @@
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using RaftLog.Azure;
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.S3;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Security;
+using RaftLog.Server.Security.Tls;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
@@ -15,7 +17,7 @@ internal static class TieringSetup
     /// <summary>
     /// Returns null for a broker without an object store. Sends no request, so an outage cannot delay a start.
     /// </summary>
-    /// <exception cref="BrokerStartException">The secret key file cannot be used.</exception>
+    /// <exception cref="BrokerStartException">A key file or the CA file cannot be used.</exception>
     internal static RemoteStorage? Open(
         BrokerOptions options,
         MemoryBudget memory,
@@ -26,12 +28,8 @@ internal static class TieringSetup
     {
         if (options.Tiering is not { Url: { } url } tiering)
             return null;
-        var store = replacement
-            ?? (
-                url.StartsWith(TieringKeys.S3Scheme, StringComparison.Ordinal)
-                    ? (IObjectStore)OpenBucket(url, tiering)
-                    : new DirectoryObjectStore(new Uri(url).LocalPath)
-            );
+        var logger = loggers.CreateLogger("RaftLog.Tiering");
+        var store = replacement ?? OpenStore(StoreUrl.Parse(url), tiering, logger);
         var limits = new RemoteStorageOptions
         {
             UploadInterval = tiering.UploadInterval,
@@ -39,34 +37,58 @@ internal static class TieringSetup
             ConcurrentUploads = tiering.ConcurrentUploads,
             CacheBytes = tiering.CacheSize,
         };
-        return new RemoteStorage(
-            store,
-            memory.Apply(limits),
-            new NodeId(options.Node.Id),
-            time,
-            loggers.CreateLogger("RaftLog.Tiering")
+        return new RemoteStorage(store, memory.Apply(limits), new NodeId(options.Node.Id), time, logger);
+    }
+
+    private static IObjectStore OpenStore(StoreUrl url, TieringOptions tiering, ILogger logger)
+    {
+        var secretKey = SourceOf("tiering.secretKey", tiering.SecretKey, tiering.SecretKeyFile, logger);
+        if (url.Kind == StoreKind.Directory)
+            return new DirectoryObjectStore(url.Path);
+        if (url.Kind == StoreKind.Azure)
+        {
+            var sas = SourceOf("tiering.sasToken", value: null, tiering.SasTokenFile, logger);
+            return new AzureObjectStore(
+                new(url.Account, url.Bucket, url.Path, tiering.Endpoint, sas ?? secretKey)
+                {
+                    UsesSas = sas is not null,
+                    Authorities = ReadAuthorities(tiering.CaFile),
+                }
+            );
+        }
+
+        var accessKey = SourceOf("tiering.accessKey", tiering.AccessKey, tiering.AccessKeyFile, logger);
+        Func<(string, string)>? keys = accessKey is null || secretKey is null ? null : () => (accessKey(), secretKey());
+        return new S3ObjectStore(
+            new(url.Bucket, url.Path, tiering.Region, tiering.Endpoint, keys)
+            {
+                UsesPathStyle = tiering.PathStyle,
+                RoleArn = tiering.RoleArn,
+                KmsKeyId = tiering.KmsKeyId,
+                Authorities = ReadAuthorities(tiering.CaFile),
+            }
         );
     }
 
-    private static S3ObjectStore OpenBucket(string url, TieringOptions tiering)
+    /// <summary>Returns the source of a secret that is set directly or in a file; null if it is not set.</summary>
+    private static Func<string>? SourceOf(string key, string? value, string? path, ILogger logger) =>
+        (path, value) switch
+        {
+            ({ } file, _) => new ReloadedSecret(key + "File", file, logger).Read,
+            (_, "") => throw new BrokerStartException($"{key} is empty."),
+            (_, { } secret) => () => secret,
+            _ => null,
+        };
+
+    private static X509Certificate2Collection? ReadAuthorities(string? path)
     {
-        var parts = (url[TieringKeys.S3Scheme.Length..].TrimEnd('/') + "/").Split('/', 2);
-        var location = new S3Location(
-            parts[0],
-            parts[1],
-            tiering.Region,
-            tiering.Endpoint,
-            tiering.PathStyle && tiering.Endpoint is not null
-        );
-        if (tiering.AmbientCredentials)
-            return S3ObjectStore.WithAmbientCredentials(location);
-        var secret = tiering.SecretKeyFile is { } path
-            ? SecretFile.Read("tiering.secretKeyFile", path)
-            : tiering.SecretKey;
-        return tiering.AccessKey is { Length: > 0 } accessKey && secret is { Length: > 0 }
-            ? S3ObjectStore.WithKeys(location, accessKey, secret)
-            : throw new BrokerStartException(
-                "tiering: the access key or the secret key is empty. Check tiering.accessKey and tiering.secretKeyFile."
-            );
+        try
+        {
+            return path is null ? null : CertificateReader.ReadPem(path);
+        }
+        catch (Exception e) when (CertificateLoader.IsLoadFailure(e))
+        {
+            throw new BrokerStartException($"tiering.caFile: {path} cannot be used: {e.Message}", e);
+        }
     }
 }

@@ -14,6 +14,7 @@ public interface IObjectStore
     Task ReadAsync(string key, long position, Memory<byte> destination, CancellationToken cancellationToken);
 
     /// <summary>Lists the direct children of a folder, which is empty or ends with a slash, in any order.</summary>
+    /// <remarks>Some stores, such as SeaweedFS, still list a subfolder whose last object was deleted.</remarks>
     Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellationToken);
 
     /// <summary>Deletes an object. Succeeds if the object does not exist.</summary>

@@ -1,6 +1,6 @@
 namespace RaftLog.Storage.Objects;
 
-/// <summary>Lets a store report that a request is transferring bytes, so that a slow request is not timed out.</summary>
+/// <summary>Lets a store report that a request is transferring bytes, so that it is not timed out.</summary>
 /// <remarks>The callback flows with the execution context, because it must pass through the stores' SDKs.</remarks>
 public static class TransferProgress
 {

@@ -7,7 +7,7 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Tiering;
 
-/// <summary>Broker processes with an S3 endpoint on loopback.</summary>
+/// <summary>Broker processes with an object store on loopback.</summary>
 internal sealed class TieredCluster : IDisposable
 {
     internal static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
@@ -17,10 +17,10 @@ internal sealed class TieredCluster : IDisposable
 
     /// <summary>Creates brokers that connect directly to the store.</summary>
     internal TieredCluster(IReadOnlyList<string> broker, int storePort, int brokers) =>
-        Brokers = new ChaosCluster(broker, brokers, S3Server.SettingsFor(storePort));
+        Brokers = new ChaosCluster(broker, brokers, StoreServer.SettingsFor(storePort));
 
     /// <summary>Creates three brokers that connect through <see cref="Proxy"/>.</summary>
-    internal TieredCluster(IReadOnlyList<string> broker, S3Server server, params string[] settings)
+    internal TieredCluster(IReadOnlyList<string> broker, StoreServer server, params string[] settings)
     {
         // The proxies share the thread pool with blocking waits.
         ThreadPool.SetMinThreads(workerThreads: 8, completionPortThreads: 1);
@@ -29,7 +29,7 @@ internal sealed class TieredCluster : IDisposable
             broker,
             3,
             [
-                .. S3Server.SettingsFor(Proxy.Port),
+                .. StoreServer.SettingsFor(Proxy.Port, server.IsAzure),
                 "groups.offsets.topic.num.partitions=3",
                 "transactions.transaction.state.log.num.partitions=3",
                 .. settings,

@@ -25,7 +25,7 @@ internal sealed class TieringChaosSuite(
     internal async Task RunAsync()
     {
         Console.WriteLine($"tiering-chaos: {faults} faults, seed {seed}");
-        using var server = new S3Server(storeProgram);
+        using var server = new StoreServer(storeProgram);
         await server.StartAsync();
         using var cluster = new TieredCluster(
             broker,

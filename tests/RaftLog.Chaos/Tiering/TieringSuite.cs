@@ -5,7 +5,7 @@ using RaftLog.Chaos.Clusters;
 namespace RaftLog.Chaos.Tiering;
 
 /// <summary>
-/// Tiered storage against a real S3 server: misconfiguration, upload memory, remote reads, a new replica, an
+/// Tiered storage against a real object store: upload memory, remote reads, a new replica, an
 /// outage, and a restore. Performance targets apply only at full size; a smaller run prints the figures.
 /// </summary>
 internal sealed class TieringSuite(
@@ -28,9 +28,8 @@ internal sealed class TieringSuite(
 
     internal async Task RunAsync()
     {
-        using var server = new S3Server(storeProgram);
+        using var server = new StoreServer(storeProgram);
         await server.StartAsync();
-        await CheckErrorsAsync(server);
         using var cluster = new TieredCluster(broker, server, "tiering.uploadInterval=5s");
         await cluster.Brokers.StartAllAsync();
         await UploadAsync(cluster);
@@ -50,23 +49,6 @@ internal sealed class TieringSuite(
             using var process = Process.GetProcessById(cluster.Brokers.ProcessOf(index).Id);
             return process.PeakWorkingSet64;
         });
-
-    private async Task CheckErrorsAsync(S3Server server)
-    {
-        foreach (
-            var (key, store) in new[]
-            {
-                ("tiering.url", S3Server.Connect("absent", S3Server.AccessKey, S3Server.SecretKey, server.Port)),
-                ("tiering.accessKey", S3Server.Connect(S3Server.Bucket, "dummy", S3Server.SecretKey, server.Port)),
-                ("tiering.secretKey", S3Server.Connect(S3Server.Bucket, S3Server.AccessKey, "dummy", server.Port)),
-            }
-        )
-        {
-            var message = await S3Server.TryPutAsync(store) ?? "no error";
-            store.Dispose();
-            verdict.Check($"a wrong {key} is named", message.Contains(key, StringComparison.Ordinal), message);
-        }
-    }
 
     private async Task UploadAsync(TieredCluster cluster)
     {

@@ -26,7 +26,7 @@ internal sealed class UploadCostSuite(
 
     internal async Task RunAsync()
     {
-        using var server = new S3Server(storeProgram);
+        using var server = new StoreServer(storeProgram);
         using var discarding = new DiscardingStore();
         await server.StartAsync();
         using var alone = new TieredCluster(broker, discarding.Port, brokers);
@@ -93,7 +93,7 @@ internal sealed class UploadCostSuite(
             Console.WriteLine($"    {name, -28} {Spread(mode.Runs.Select(value), format)}");
     }
 
-    private async Task<Run> MeasureAsync(Mode mode, string topic, long bytes, S3Server server)
+    private async Task<Run> MeasureAsync(Mode mode, string topic, long bytes, StoreServer server)
     {
         var cluster = mode.Cluster;
         await cluster.CreateTopicAsync(

@@ -56,7 +56,8 @@ public class StoreRequestTests
     public void A_hung_request_is_retried_although_younger_requests_succeed()
     {
         using var broker = new TieredBroker();
-        broker.Store.Intercept = (_, _, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+        broker.Store.Intercept = (_, _, cancellationToken) =>
+            new TaskCompletionSource().Task.WaitAsync(cancellationToken);
         var hung = broker.Storage.Client.DeleteAsync("key");
         broker.Store.Intercept = null;
 

@@ -1,29 +1,32 @@
 using System.Diagnostics;
+using Azure.Storage;
+using Azure.Storage.Blobs;
+using RaftLog.Azure;
 using RaftLog.S3;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Chaos.Tiering;
 
 /// <summary>
-/// A SeaweedFS or Garage process with one bucket and dummy keys. It listens on loopback, without telemetry.
+/// A SeaweedFS, Garage or Azurite process with one bucket and dummy keys. It listens on loopback, without telemetry.
 /// </summary>
-internal sealed class S3Server : IDisposable
+internal sealed class StoreServer : IDisposable
 {
-    internal const string Bucket = "bucket";
-    internal const string AccessKey = "GK000000000000000000000000";
-    internal const string Region = "us-east-1";
+    private const string Bucket = "bucket";
+    private const string AccessKey = "GK000000000000000000000000";
+    private const string Region = "us-east-1";
+    private const string Account = "account";
 
-    internal static readonly string SecretKey = new('0', 64);
-
+    private static readonly string SecretKey = new('0', 64);
     private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(2);
 
-    private readonly string _work = Directory.CreateTempSubdirectory("raftlog-s3-").FullName;
+    private readonly string _work = Directory.CreateTempSubdirectory("raftlog-store-").FullName;
     private readonly List<int> _ports = FreePorts.Take(8);
     private readonly string _program;
     private Process? _process;
 
-    /// <param name="program">The path of <c>weed</c> or <c>garage</c>.</param>
-    internal S3Server(string program)
+    /// <param name="program">The path of <c>weed</c>, <c>garage</c> or <c>azurite-blob</c>.</param>
+    internal StoreServer(string program)
     {
         // Nothing here uses the SDK's credential chain. These settings also keep the SDK away from the host's profile.
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
@@ -31,38 +34,72 @@ internal sealed class S3Server : IDisposable
         Environment.SetEnvironmentVariable("AWS_SHARED_CREDENTIALS_FILE", Path.Combine(_work, "none"));
         Environment.SetEnvironmentVariable("no_proxy", "127.0.0.1");
         _program = program;
-        Store = Connect(Bucket, AccessKey, SecretKey, Port);
+        Store = Connect();
     }
 
     internal int Port => _ports[0];
 
     internal int ProcessId => _process!.Id;
 
+    internal bool IsAzure => Path.GetFileName(_program) == "azurite-blob";
+
     /// <summary>A direct connection to the brokers' prefix.</summary>
-    internal S3ObjectStore Store { get; }
+    internal IObjectStore Store { get; }
 
-    internal static S3ObjectStore Connect(string bucket, string accessKey, string secretKey, int port) =>
-        S3ObjectStore.WithKeys(
-            new(bucket, "prefix/", Region, $"http://127.0.0.1:{port}", UsesPathStyle: true),
-            accessKey,
-            secretKey
-        );
+    /// <summary>Returns the settings of a broker that reaches a store through a port.</summary>
+    internal static string[] SettingsFor(int port, bool isAzure = false) =>
+        isAzure
+            ?
+            [
+                $"tiering.url=azure://{Account}/{Bucket}/prefix",
+                $"tiering.endpoint=http://127.0.0.1:{port}/{Account}",
+                $"tiering.secretKey={SecretKey}",
+            ]
+            :
+            [
+                $"tiering.url=s3://{Bucket}/prefix",
+                $"tiering.endpoint=http://127.0.0.1:{port}",
+                $"tiering.accessKey={AccessKey}",
+                $"tiering.secretKey={SecretKey}",
+            ];
 
-    /// <summary>Returns the settings of a broker that reaches the store through a port.</summary>
-    internal static string[] SettingsFor(int port) =>
-        [
-            $"tiering.url=s3://{Bucket}/prefix",
-            $"tiering.endpoint=http://127.0.0.1:{port}",
-            $"tiering.accessKey={AccessKey}",
-            $"tiering.secretKey={SecretKey}",
-        ];
+    /// <summary>Connects to the server, by default with the right settings. The store is disposable.</summary>
+    internal IObjectStore Connect(string bucket = Bucket, string accessKey = AccessKey, string? secretKey = null) =>
+        IsAzure
+            ? new AzureObjectStore(
+                new(Account, bucket, "prefix/", $"http://127.0.0.1:{Port}/{Account}", () => secretKey ?? SecretKey)
+            )
+            : new S3ObjectStore(
+                new(bucket, "prefix/", Region, $"http://127.0.0.1:{Port}", () => (accessKey, secretKey ?? SecretKey))
+            );
+
+    internal async Task StartAsync()
+    {
+        if (Path.GetFileName(_program) == "garage")
+            StartGarage();
+        else if (IsAzure)
+            await StartAzuriteAsync();
+        else
+            StartSeaweed();
+        if (!await Polling.UntilAsync(async () => await TryPutAsync() is null, StartMax))
+            throw new TimeoutException($"The store accepts no object: {await TryPutAsync()}");
+    }
+
+    public void Dispose()
+    {
+        ((IDisposable)Store).Dispose();
+        _process?.Kill();
+        _process?.WaitForExit();
+        _process?.Dispose();
+        Directory.Delete(_work, recursive: true);
+    }
 
     /// <summary>Writes an object. Returns the error message, or null.</summary>
-    internal static async Task<string?> TryPutAsync(S3ObjectStore store)
+    private async Task<string?> TryPutAsync()
     {
         try
         {
-            await store.PutAsync("ready", new byte[1], CancellationToken.None);
+            await Store.PutAsync("ready", new byte[1], CancellationToken.None);
             return null;
         }
         catch (ObjectStoreException e)
@@ -71,23 +108,14 @@ internal sealed class S3Server : IDisposable
         }
     }
 
-    internal async Task StartAsync()
+    private async Task StartAzuriteAsync()
     {
-        if (Path.GetFileName(_program) == "garage")
-            StartGarage();
-        else
-            StartSeaweed();
-        if (!await Polling.UntilAsync(async () => await TryPutAsync(Store) is null, StartMax))
-            throw new TimeoutException($"The store accepts no object: {await TryPutAsync(Store)}");
-    }
-
-    public void Dispose()
-    {
-        Store.Dispose();
-        _process?.Kill();
-        _process?.WaitForExit();
-        _process?.Dispose();
-        Directory.Delete(_work, recursive: true);
+        Serve($"--blobHost 127.0.0.1 --blobPort {Port} --location . --silent --disableTelemetry");
+        await new BlobContainerClient(
+            new Uri($"http://127.0.0.1:{Port}/{Account}/{Bucket}"),
+            new StorageSharedKeyCredential(Account, SecretKey),
+            new BlobClientOptions(BlobClientOptions.ServiceVersion.V2025_01_05)
+        ).CreateAsync();
     }
 
     private void StartSeaweed()
@@ -173,6 +201,7 @@ internal sealed class S3Server : IDisposable
             new ProcessStartInfo(_program, arguments)
             {
                 WorkingDirectory = _work,
+                Environment = { ["AZURITE_ACCOUNTS"] = $"{Account}:{SecretKey}" },
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,

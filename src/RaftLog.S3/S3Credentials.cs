@@ -1,0 +1,154 @@
+using System.Runtime.CompilerServices;
+using Amazon.Runtime;
+using Amazon.Runtime.Credentials;
+using Amazon.SecurityToken;
+using Amazon.SecurityToken.Model;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.S3;
+
+/// <summary>Provides the credentials that sign a store's requests, and renews them. Thread-safe.</summary>
+/// <remarks>
+/// The SDK's default chain finds the ambient credentials, but this class calls STS. The SDK would load its STS client
+/// by reflection, which Native AOT lacks, and would not use the store's HTTP client.
+/// </remarks>
+internal sealed class S3Credentials
+{
+    private const string SessionName = "raftlog";
+
+    private readonly S3Settings _settings;
+    private readonly HttpClient _http;
+    private readonly ConditionalWeakTable<AWSCredentials, AWSCredentials> _replacements = [];
+    private readonly AWSCredentials? _role;
+
+    internal S3Credentials(S3Settings settings, HttpClient http)
+    {
+        (_settings, _http) = (settings, http);
+        _role = settings.RoleArn is { } arn ? AssumeRole(GetBaseAsync, arn, SessionName, options: null) : null;
+    }
+
+    /// <exception cref="ObjectStoreException">No credentials are available.</exception>
+    internal async Task<ImmutableCredentials> GetAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await (_role?.GetCredentialsAsync() ?? GetBaseAsync()).WaitAsync(cancellationToken);
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            var detail = (e is AmazonServiceException { StatusCode: > 0 } ? e : e.GetBaseException())
+                .Message.ReplaceLineEndings(" ")
+                .TrimEnd('.', ' ');
+            throw StoreHttp.HandshakeFailure("STS", e)
+                ?? new ObjectStoreException(
+                    $"AWS credentials cannot be obtained: {detail}. Check the AWS_* variables, tiering.roleArn and the role's trust policy.",
+                    e
+                )
+                {
+                    IsPermanent =
+                        e
+                            is AmazonSecurityTokenServiceException
+                            {
+                                ErrorCode: not ("Throttling" or "IDPCommunicationError")
+                            } sts
+                        && StoreHttp.IsPermanent(sts.StatusCode),
+                };
+        }
+    }
+
+    private static string? Variable(string name) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+
+    private async Task<ImmutableCredentials> GetBaseAsync()
+    {
+        if (_settings.Keys?.Invoke() is var (accessKey, secretKey))
+            return new ImmutableCredentials(accessKey, secretKey, token: null);
+
+        // The chain returns the same instance until a profile changes.
+        var found = await DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync();
+        return await _replacements.GetValue(found, Replace).GetCredentialsAsync();
+    }
+
+    private AWSCredentials Replace(AWSCredentials found) =>
+        found switch
+        {
+            AssumeRoleWithWebIdentityCredentials web => AssumeRoleWithWebIdentity(web),
+            AssumeRoleAWSCredentials role => AssumeRole(
+                Replace(role.SourceCredentials).GetCredentialsAsync,
+                role.RoleArn,
+                role.RoleSessionName,
+                role.Options
+            ),
+            _ => found,
+        };
+
+    private RoleSession AssumeRoleWithWebIdentity(AssumeRoleWithWebIdentityCredentials web) =>
+        new(async cancellationToken =>
+        {
+            using var sts = ConnectToSts(new AnonymousAWSCredentials());
+            var request = new AssumeRoleWithWebIdentityRequest
+            {
+                RoleArn = web.RoleArn,
+                RoleSessionName = web.RoleSessionName,
+                WebIdentityToken = (await File.ReadAllTextAsync(web.WebIdentityTokenFile, cancellationToken)).Trim(),
+            };
+            return (await sts.AssumeRoleWithWebIdentityAsync(request, cancellationToken)).Credentials;
+        });
+
+    private RoleSession AssumeRole(
+        Func<Task<ImmutableCredentials>> source,
+        string arn,
+        string sessionName,
+        AssumeRoleAWSCredentialsOptions? options
+    ) =>
+        new(async cancellationToken =>
+        {
+            using var sts = ConnectToSts(new FixedCredentials(await source()));
+            var request = new AssumeRoleRequest
+            {
+                RoleArn = arn,
+                RoleSessionName = sessionName,
+                ExternalId = options?.ExternalId,
+                DurationSeconds = options?.DurationSeconds,
+            };
+            return (await sts.AssumeRoleAsync(request, cancellationToken)).Credentials;
+        });
+
+    private AmazonSecurityTokenServiceClient ConnectToSts(AWSCredentials caller) =>
+        new(
+            caller,
+            SdkConfig.Create<AmazonSecurityTokenServiceConfig>(
+                Variable("AWS_ENDPOINT_URL_STS") ?? Variable("AWS_ENDPOINT_URL"),
+                Variable("AWS_REGION") ?? _settings.Region,
+                _http
+            )
+        );
+
+    /// <summary>A role's temporary credentials, which the base class renews in the background.</summary>
+    private sealed class RoleSession : RefreshingAWSCredentials
+    {
+        private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
+
+        private readonly Func<CancellationToken, Task<Credentials>> _assume;
+
+        internal RoleSession(Func<CancellationToken, Task<Credentials>> assume) =>
+            (_assume, PreemptExpiryTime) = (assume, TimeSpan.FromMinutes(5));
+
+        protected override async Task<CredentialsRefreshState> GenerateNewCredentialsAsync()
+        {
+            using var timeout = new CancellationTokenSource(RequestTimeout);
+            try
+            {
+                var issued = await _assume(timeout.Token);
+                return new(
+                    new(issued.AccessKeyId, issued.SecretAccessKey, issued.SessionToken),
+                    issued.Expiration ?? default
+                );
+            }
+            catch (OperationCanceledException)
+            {
+                throw new TimeoutException("STS did not respond.");
+            }
+        }
+    }
+}
