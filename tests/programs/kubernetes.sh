@@ -45,6 +45,7 @@ check "helm template: TLS and SASL" render secure "${secure[@]}"
 check "helm template: four brokers" render four "${secure[@]}" --set replicas=4
 check "helm template: node ports" render nodeport "${secure[@]}" --set external.type=NodePort
 check "helm template: other values" render other -f "$work/retention.yaml" --set antiAffinity=preferred,networkPolicy.enabled=false,config.admin.anonymousLoopback=false
+check "helm template: object store" render store --set serviceAccountName=backup,podLabels.identity=use,objectStore.secret=keys
 [ "$failed" -eq 0 ] || finish
 
 while read -r values message; do
@@ -68,6 +69,9 @@ check "the chart has the manifest's resources, security contexts and NetworkPoli
   'pod.securityContext, container.securityContext, container.resources, kind("NetworkPolicy").spec'
 check "large numbers are not in scientific notation" query other 'config | contains("604800000")'
 check "config overrides the chart's defaults" query other 'config | contains("anonymousLoopback: false")'
+check "the pods get the object store's identity and secret" query store \
+  'pod.serviceAccountName == "backup" and spec.template.metadata.labels == {app: "raftlog", identity: "use"}
+    and any(pod.volumes[]; .secret.secretName == "keys") and any(container.volumeMounts[]; .mountPath == "/run/secrets/object-store")'
 check "the node ports are the advertised ports" query nodeport \
   '[kind("Service").spec.ports[].nodePort | values] == [30090, 30091, 30092] and (config | contains(":3009{node.id}"))'
 check "the registry's port is in both Services, and open to the Kafka clients" query secure \

@@ -23,11 +23,15 @@ zoneSpread: ScheduleAnyway  # DoNotSchedule enforces an even spread, and needs z
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
+podLabels: {}
+serviceAccountName: ""    # an existing service account, for the object store's role or identity
 
 tls:
   secret: ""              # a secret with tls.crt, tls.key and ca.crt; enables TLS on every port
 sasl:
   secret: ""              # a secret with admin.password and metrics.token; enables SCRAM and ACLs; requires TLS
+objectStore:
+  secret: ""              # a secret that is mounted at /run/secrets/object-store, for the files of config.tiering
 
 external:                 # a listener for clients outside Kubernetes, with one Service per broker; requires SASL
   host: ""                # the advertised host, such as "kafka-{node.id}.example.com"; enables the listener

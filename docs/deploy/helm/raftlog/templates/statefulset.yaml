@@ -3,6 +3,7 @@
 {{- $secrets := dict "raftlog" (.Values.clusterSecret | default $name) }}
 {{- with .Values.tls.secret }}{{ $_ := set $secrets "tls" . }}{{ end }}
 {{- with .Values.sasl.secret }}{{ $_ := set $secrets "sasl" . }}{{ end }}
+{{- with (.Values.objectStore).secret }}{{ $_ := set $secrets "object-store" . }}{{ end }}
 # docs/deploy/kubernetes.yaml explains the probes and timeouts.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -16,7 +17,7 @@ spec:
     matchLabels: { app: {{ $name }} }
   template:
     metadata:
-      labels: { app: {{ $name }} }
+      labels: {{ merge (dict "app" $name) (.Values.podLabels | default dict) | toJson }}
       annotations:
         # A changed configuration causes a rolling restart.
         checksum/config: {{ include "raftlog.config" . | sha256sum | quote }}
@@ -30,6 +31,9 @@ spec:
     spec:
       terminationGracePeriodSeconds: 330
       enableServiceLinks: false
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
