@@ -86,8 +86,9 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// replaced.
     /// </summary>
     /// <param name="clusterId">1 to 255 bytes of UTF-8. Repeating the same id has no effect.</param>
+    /// <param name="history">Rejects peers of another history; null accepts every peer with this cluster id.</param>
     /// <exception cref="InvalidOperationException">The node already belongs to a different cluster.</exception>
-    public void BindToCluster(string clusterId)
+    public void BindToCluster(string clusterId, IHistoryCheck? history = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(clusterId);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(
@@ -101,7 +102,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
                 return;
             if (_context.ClusterId is { } other)
                 throw new InvalidOperationException($"This node belongs to cluster {other}, not to {clusterId}.");
-            _context.ClusterId = clusterId;
+            _context.Bind(clusterId, history);
         }
 
         _acceptor.RetireCallsOnly();
@@ -133,8 +134,9 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <summary>
-    /// Completes when each currently known peer has completed a handshake or failed a connection attempt. By then,
-    /// every reachable peer that can detect a rollback of this broker's data directory has reported it.
+    /// Completes when each currently known peer has failed a connection attempt, or has completed a handshake after
+    /// <see cref="BindToCluster"/>. By then, every reachable peer that can detect a rollback of this broker's data
+    /// directory has reported it.
     /// </summary>
     public Task WaitForFirstAttemptsAsync() =>
         Task.WhenAll(Links.Values.Select(static link => link.Urgent.FirstAttempt));

@@ -288,7 +288,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             _services,
             recovered,
             state,
-            settings.SegmentsKept
+            settings
         );
         Invariant.Check(_stateMachineReplicas.TryAdd(id, replica));
         _reopenings[id] = Reopen;

@@ -20,6 +20,7 @@ public sealed class StateMachineReplica
     private readonly IReplicatedState _state;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long _keptSegmentsMax;
+    private readonly Func<NodeId, bool>? _trustsLeader;
     private Incarnation _incarnation;
     private StateMachineReplicaStatus _status;
 
@@ -29,11 +30,12 @@ public sealed class StateMachineReplica
         ReplicationServices services,
         RecoveredReplica recovered,
         IReplicatedState state,
-        int keptSegmentsMax
+        StateMachineReplicaSettings options
     )
     {
         Id = id;
-        (_settings, _services, _state, _keptSegmentsMax) = (settings, services, state, keptSegmentsMax);
+        (_settings, _services, _state) = (settings, services, state);
+        (_keptSegmentsMax, _trustsLeader) = (options.SegmentsKept, options.TrustsLeader);
         _incarnation = new Incarnation(this, recovered);
         _status = _incarnation.Current();
     }
@@ -103,6 +105,7 @@ public sealed class StateMachineReplica
         {
             _owner = owner;
             Replica = new RaftReplica(owner.Id, owner._settings, owner._services, recovered, owner._state, this);
+            Replica.Divergence.TrustsLeader = owner._trustsLeader;
         }
 
         internal RaftReplica Replica { get; }

@@ -1,3 +1,5 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Replication;
 
 /// <summary>The log settings of a <see cref="StateMachineReplica"/>.</summary>
@@ -11,4 +13,9 @@ public sealed record StateMachineReplicaSettings
     /// snapshot is committed.
     /// </summary>
     public int SegmentsKept { get; init; } = 2;
+
+    /// <summary>
+    /// Returns false for a leader whose messages the replica must drop. Called on the pump. Null trusts every leader.
+    /// </summary>
+    public Func<NodeId, bool>? TrustsLeader { get; init; }
 }

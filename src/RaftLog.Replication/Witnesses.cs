@@ -41,7 +41,7 @@ internal sealed class Witnesses(
         var state = new WitnessState();
         var recovered = Recover(corruption: null, failed: null);
         var settings = ReplicaSettings.Of(environment, acksFromMemory: false);
-        var replica = new StateMachineReplica(id, settings, services, recovered, state, keptSegmentsMax: 1);
+        var replica = new StateMachineReplica(id, settings, services, recovered, state, new() { SegmentsKept = 1 });
         _open[id] = new Witness(replica, Recover);
         replica.Replica.Start();
         return true;

@@ -233,7 +233,7 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         try
         {
-            await node.ConnectAsync();
+            await node.ConnectAsync(cancellationToken);
             var endpoints = await (await endpointsTask).BindAsync(node.Network, cancellationToken);
             node.Limits.Report(node.Logger);
             try
@@ -243,6 +243,7 @@ public sealed class BrokerServer : IAsyncDisposable
                 var server = new BrokerServer(node, member, endpoints, health, loggers);
                 _ = server.WatchJournalFailureAsync();
                 _ = server.WatchMetadataRecoveryAsync();
+                _ = server.WatchHistoryAsync();
                 return server;
             }
             catch
@@ -280,9 +281,12 @@ public sealed class BrokerServer : IAsyncDisposable
             _completion.TrySetException(new MetadataSupersededException());
     }
 
+    /// <summary>Faults <c>Completion</c> when the cluster was rolled back while this broker kept running.</summary>
+    private async Task WatchHistoryAsync() => _completion.TrySetException(await _node.History.Abandoned);
+
     /// <summary>
-    /// Joins the cluster, but aborts if the journal fails or the metadata is superseded. Startup would otherwise wait
-    /// for other brokers forever.
+    /// Joins the cluster, but aborts if the journal fails, or the metadata is superseded or abandoned. Startup would
+    /// otherwise wait for other brokers forever.
     /// </summary>
     private static async Task<ClusterMember> FormOrFailAsync(
         BrokerNode node,
@@ -295,13 +299,15 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var forming = FormAsync(node, endpoints, metrics, health, loggers, cancellation.Token);
-        await Task.WhenAny(forming, node.JournalFailed, node.Recovery.Superseded);
+        await Task.WhenAny(forming, node.JournalFailed, node.Recovery.Superseded, node.History.Abandoned);
         if (forming.IsCompleted && !node.Recovery.Superseded.IsCompleted)
             return await forming;
         await cancellation.CancelAsync();
         await Task.WhenAny(forming);
         if (forming.IsCompletedSuccessfully)
             await (await forming).DisposeAsync();
+        if (node.History.Abandoned.IsCompleted)
+            throw await node.History.Abandoned;
         if (!node.JournalFailed.IsCompleted)
             throw new MetadataSupersededException();
         var failure = await node.JournalFailed;

@@ -32,6 +32,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The highest format level supported by brokers started from now on. Simulates another release.</summary>
     internal int FormatLevelMax { get; set; } = ClusterFeatures.FormatLevelMax;
 
+    /// <summary>The configured <c>cluster.id</c>; null for a random id.</summary>
+    internal string? ClusterId { get; init; }
+
     /// <summary>The skew of each broker's wall clock.</summary>
     internal Func<int, TimeSpan> ClockAhead { get; init; } = static _ => TimeSpan.Zero;
 
@@ -100,6 +103,7 @@ internal sealed class TestCluster : IAsyncDisposable
             Node = { Id = id, DataDir = $"/data/node-{id}" },
             Cluster =
             {
+                Id = ClusterId,
                 Heartbeat = TimeSpan.FromMilliseconds(50),
                 ElectionTimeout = TimeSpan.FromMilliseconds(IsSteady ? 3000 : 300),
                 PreferredLeaderDelay = TimeSpan.Zero,

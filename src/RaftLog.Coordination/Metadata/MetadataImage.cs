@@ -54,6 +54,9 @@ public sealed record MetadataImage
     /// </summary>
     public ImmutableSortedSet<int> MetadataVoters { get; internal init; } = [];
 
+    /// <summary>The random ids that distinguish this log from any other continuation of its past states.</summary>
+    public Lineage Lineage { get; internal init; } = Lineage.Empty;
+
     /// <summary>The registered brokers by id.</summary>
     public ImmutableSortedDictionary<int, BrokerImage> Brokers { get; internal init; } =
         ImmutableSortedDictionary<int, BrokerImage>.Empty;

@@ -64,7 +64,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// contains uncommitted records.
     /// </summary>
     public static void TakeSnapshot(MetadataImage image, IBufferWriter<byte> output) =>
-        MetadataRecordCodec.Write(output, MetadataSnapshot.RecordsOf(image));
+        MetadataRecordCodec.Write(output, MetadataSnapshot.Of(image));
 
     /// <summary>Restores the image from a snapshot. On error the image is unchanged.</summary>
     /// <exception cref="MetadataFormatException">

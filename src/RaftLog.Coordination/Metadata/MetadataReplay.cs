@@ -17,6 +17,7 @@ internal static class MetadataReplay
             FormatLevelRecord r => SetFormatLevel(image, r),
             FeatureLevelRecord r => SetFeatureLevel(image, r),
             RegisterBrokerRecord r => image with { Brokers = image.Brokers.SetItem(r.Broker.Id.Value, r.Broker) },
+            ExtendLineageRecord r => image with { Lineage = image.Lineage.Append(r.Added) },
             FenceBrokerRecord r => Fence(image, r),
             UnregisterBrokerRecord r => Unregister(image, r),
             CreateTopicRecord r => Create(image, r),

@@ -10,7 +10,11 @@ namespace RaftLog.Coordination.Metadata;
 /// </summary>
 internal static class MetadataSnapshot
 {
-    /// <summary>Returns an image's records in a deterministic order.</summary>
+    /// <summary>Returns all records of an image in a deterministic order.</summary>
+    public static List<MetadataRecord> Of(MetadataImage image) =>
+        image.Lineage.Length == 0 ? RecordsOf(image) : [.. RecordsOf(image), new ExtendLineageRecord(image.Lineage)];
+
+    /// <summary>Returns the records that another cluster may replay, which excludes the lineage of this log.</summary>
     public static List<MetadataRecord> RecordsOf(MetadataImage image)
     {
         var records = new List<MetadataRecord>();

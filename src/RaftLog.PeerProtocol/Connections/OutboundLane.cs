@@ -45,8 +45,8 @@ internal sealed class OutboundLane : IAsyncDisposable
     internal OutboundConnection? RaftConnection => Current is { Handshake.IsCallsOnly: false } current ? current : null;
 
     /// <summary>
-    /// Completes when a connection attempt has failed, or when a handshake has succeeded and the peer found no rollback
-    /// of this broker's data directory.
+    /// Completes when a connection attempt has failed, or when a handshake as a cluster member has succeeded and the
+    /// peer found no rollback of this broker's data directory.
     /// </summary>
     internal Task FirstAttempt => _firstAttempt.Task;
 
@@ -219,7 +219,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         _link.OnConnected(this, connection);
         if (connection.Handshake.RememberedAge > 0)
             _ = HandleRollbackAsync(connection);
-        else
+        else if (!connection.Handshake.IsBeforeCluster)
             _firstAttempt.TrySetResult();
         await connection.Ended;
         lock (_gate)

@@ -7,7 +7,7 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <summary>The state shared by all peer connections of a broker.</summary>
 internal sealed class TransportContext
 {
-    private string? _clusterId;
+    private volatile Binding? _binding;
     private long _readTimeoutTicks;
 
     internal TransportContext(
@@ -39,11 +39,7 @@ internal sealed class TransportContext
     internal ILogger Logger { get; }
 
     /// <summary>The id of this node's cluster; null until the node has joined. Set once.</summary>
-    internal string? ClusterId
-    {
-        get => Volatile.Read(ref _clusterId);
-        set => Volatile.Write(ref _clusterId, value);
-    }
+    internal string? ClusterId => _binding?.ClusterId;
 
     /// <summary>
     /// The silence after which a connection is closed; at least <see cref="PeerTransportOptions.SilenceMax"/>.
@@ -61,11 +57,19 @@ internal sealed class TransportContext
     internal Action? LanesChanged { get; set; }
 
     /// <summary>Creates a handshake with this node's current identity.</summary>
-    internal PeerHandshake NewHandshake() =>
-        new(
-            new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, ClusterId),
+    internal PeerHandshake NewHandshake()
+    {
+        var binding = _binding;
+        return new(
+            new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, binding?.ClusterId),
             Options.Versions,
             Options.SharedSecret,
-            Options.Generations
+            Options.Generations,
+            binding?.History
         );
+    }
+
+    internal void Bind(string clusterId, IHistoryCheck? history) => _binding = new Binding(clusterId, history);
+
+    private sealed record Binding(string ClusterId, IHistoryCheck? History);
 }

@@ -13,15 +13,17 @@ namespace RaftLog.PeerProtocol.Handshake;
 ///  | "RAFTPEER"  | length | zero | CRC        | body      the CRC covers bytes 0-11 and the body
 ///  | 8 B         | u16    | u16  | u32        |           length counts the body, at most 640
 ///  +-------------+--------+------+------------+------
-///  hello      1 u8 · versions min u16, max u16 · lane u8 · has secret u8 · identity · expected node i32 · nonce 32 B · age i64
-///  challenge  2 u8 · version u16 · has secret u8 · identity · nonce 32 B · remembered age i64
+///  hello      1 u8 · versions min u16, max u16 · lane u8 · has secret u8 · identity · expected node i32 · nonce 32 B
+///             · age i64 · history
+///  challenge  2 u8 · version u16 · has secret u8 · identity · nonce 32 B · remembered age i64 · history
 ///  proof      3 u8 · HMAC 32 B, all zero without a secret
 ///  welcome    4 u8 · HMAC 32 B, all zero without a secret
 ///  refusal    5 u8 · code u8 · versions min u16, max u16 · text length u16 · text UTF-8
 ///  identity   node i32 · node uuid 16 B · incarnation 16 B · cluster id length u8 (0 for none) · cluster id UTF-8
+///  history    origin 16 B · metadata term i32 · lineage length i64 · latest lineage id i64
 /// </code>
 /// Bytes after the last field are ignored, so later versions can add fields. "Age" is the data directory's generation,
-/// omitted if 0.
+/// omitted if it is 0 and no history follows.
 /// </summary>
 internal static class HandshakeCodec
 {
@@ -52,8 +54,7 @@ internal static class HandshakeCodec
         writer.Identity(hello.Self);
         writer.Int32(hello.Expected.Value);
         writer.Bytes(hello.Nonce);
-        if (hello.Generation != 0)
-            writer.Int64(hello.Generation);
+        writer.Trailer(hello.Generation, hello.History);
         return writer.Finish();
     }
 
@@ -64,8 +65,7 @@ internal static class HandshakeCodec
         writer.Byte(challenge.HasSecret ? (byte)1 : (byte)0);
         writer.Identity(challenge.Self);
         writer.Bytes(challenge.Nonce);
-        if (challenge.LastSeenGeneration != 0)
-            writer.Int64(challenge.LastSeenGeneration);
+        writer.Trailer(challenge.LastSeenGeneration, challenge.History);
         return writer.Finish();
     }
 
@@ -125,7 +125,8 @@ internal static class HandshakeCodec
             self!,
             new NodeId(expected),
             nonce.ToArray(),
-            reader.GenerationOrNone()
+            reader.GenerationOrNone(),
+            reader.HistoryOrNone()
         );
         return true;
     }
@@ -138,7 +139,14 @@ internal static class HandshakeCodec
             return false;
         if (!reader.Identity(out var self) || !reader.Bytes(NonceBytes, out var nonce))
             return false;
-        challenge = new Challenge(version, hasSecret == 1, self!, nonce.ToArray(), reader.GenerationOrNone());
+        challenge = new Challenge(
+            version,
+            hasSecret == 1,
+            self!,
+            nonce.ToArray(),
+            reader.GenerationOrNone(),
+            reader.HistoryOrNone()
+        );
         return true;
     }
 
@@ -212,6 +220,19 @@ internal static class HandshakeCodec
             Bytes(cluster);
         }
 
+        /// <summary>Writes the optional fields, which earlier releases ignore.</summary>
+        internal void Trailer(long generation, HistoryPosition? history)
+        {
+            if (generation != 0 || history is not null)
+                Int64(generation);
+            if (history is not { } position)
+                return;
+            Bytes(position.Origin.ToByteArray(bigEndian: true));
+            Int32(position.MetadataTerm.Value);
+            Int64(position.Length);
+            Int64(position.Latest);
+        }
+
         internal byte[] Finish()
         {
             var message = _bytes.ToArray();
@@ -261,11 +282,23 @@ internal static class HandshakeCodec
             return isThere;
         }
 
+        internal bool Int64(out long value)
+        {
+            var isThere = Bytes(sizeof(long), out var bytes);
+            value = isThere ? BinaryPrimitives.ReadInt64LittleEndian(bytes) : 0;
+            return isThere;
+        }
+
         /// <summary>
         /// Reads the trailing directory generation. Returns 0 if it is absent, as in earlier releases.
         /// </summary>
-        internal long GenerationOrNone() =>
-            Bytes(sizeof(long), out var bytes) ? Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(bytes)) : 0;
+        internal long GenerationOrNone() => Int64(out var generation) ? Math.Max(0, generation) : 0;
+
+        /// <summary>Reads the trailing history. Returns null if it is absent, as in earlier releases.</summary>
+        internal HistoryPosition? HistoryOrNone() =>
+            Bytes(16, out var origin) && Int32(out var term) && Int64(out var length) && Int64(out var latest)
+                ? new HistoryPosition(new Guid(origin, bigEndian: true), new Term(term), Math.Max(0, length), latest)
+                : null;
 
         internal bool Versions(out PeerVersionRange versions)
         {

@@ -12,7 +12,8 @@ internal sealed record HandshakeIdentity(NodeId Node, Guid NodeUuid, Guid Incarn
 
 /// <summary>
 /// The dialler's first message. <c>Generation</c> is the generation of the dialler's data directory. It is 0 if the
-/// dialler runs an earlier release, which does not send the field.
+/// dialler runs an earlier release, which does not send the field. <c>History</c> is null likewise, and before the
+/// dialler has joined a cluster.
 /// </summary>
 internal sealed record Hello(
     PeerVersionRange Versions,
@@ -21,19 +22,21 @@ internal sealed record Hello(
     HandshakeIdentity Self,
     NodeId Expected,
     byte[] Nonce,
-    long Generation = 0
+    long Generation = 0,
+    HistoryPosition? History = null
 );
 
 /// <summary>
 /// The response to the hello: the negotiated version, the acceptor's identity, a nonce, and the highest directory
-/// generation seen from the dialler's earlier incarnations.
+/// generation seen from the dialler's earlier incarnations. <c>History</c> is the acceptor's, as in the hello.
 /// </summary>
 internal sealed record Challenge(
     ushort Version,
     bool HasSecret,
     HandshakeIdentity Self,
     byte[] Nonce,
-    long LastSeenGeneration = 0
+    long LastSeenGeneration = 0,
+    HistoryPosition? History = null
 );
 
 /// <summary>A message that rejects the handshake and gives the reason.</summary>

@@ -34,11 +34,13 @@ internal sealed record HandshakeResult(
 /// <param name="versions">The protocol versions that this node supports.</param>
 /// <param name="secret">The shared secret; null for none.</param>
 /// <param name="generations">Detects rolled-back data directories; null disables the detection.</param>
+/// <param name="history">Rejects peers of another history; null disables the check.</param>
 internal sealed class PeerHandshake(
     HandshakeIdentity self,
     PeerVersionRange versions,
     byte[]? secret,
-    IDirectoryGenerations? generations = null
+    IDirectoryGenerations? generations = null,
+    IHistoryCheck? history = null
 )
 {
     /// <summary>Runs the dialler's side of the handshake.</summary>
@@ -52,18 +54,25 @@ internal sealed class PeerHandshake(
     {
         var generation = generations?.LocalGeneration ?? 0;
         var hello = HandshakeCodec.Encode(
-            new Hello(versions, lane, secret is not null, self, expected, NewNonce(), generation)
+            new Hello(versions, lane, secret is not null, self, expected, NewNonce(), generation, history?.Position)
         );
         await stream.WriteAsync(hello, cancellationToken);
         var challengeBytes = await stream.ReadAsync(HandshakeCodec.ChallengeType, cancellationToken);
         if (!HandshakeCodec.TryReadChallenge(challengeBytes, out var challenge))
             throw Malformed();
         Validate(challenge!, expected);
+        if (CheckHistory(challenge!.Self, challenge.History) is { } mismatch)
+        {
+            // Only the side with the longer lineage can see a divergence, so the acceptor needs the reason.
+            await RejectAsync(stream, mismatch, cancellationToken);
+            throw mismatch;
+        }
+
         var proof = SecretProof.OfDialler(secret, hello, challengeBytes);
         await stream.WriteAsync(HandshakeCodec.EncodeProof(proof), cancellationToken);
         var welcome = await stream.ReadAsync(HandshakeCodec.WelcomeType, cancellationToken);
         Require(welcome, SecretProof.OfAcceptor(secret, hello, challengeBytes, proof));
-        return Result(challenge!.Self, lane, challenge.Version, generation, challenge.LastSeenGeneration);
+        return Result(challenge.Self, lane, challenge.Version, generation, challenge.LastSeenGeneration);
     }
 
     /// <summary>Runs the acceptor's side of the handshake. A rejection is reported to the dialler.</summary>
@@ -79,11 +88,13 @@ internal sealed class PeerHandshake(
             var peer = hello!.Self.ToPeerIdentity();
             var lastSeen = hello.Generation == 0 ? 0 : generations?.HighestBefore(peer) ?? 0;
             var challenge = HandshakeCodec.Encode(
-                new Challenge(version, secret is not null, self, NewNonce(), lastSeen)
+                new Challenge(version, secret is not null, self, NewNonce(), lastSeen, history?.Position)
             );
             await stream.WriteAsync(challenge, cancellationToken);
             var proof = SecretProof.OfDialler(secret, helloBytes, challenge);
             Require(await stream.ReadAsync(HandshakeCodec.ProofType, cancellationToken), proof);
+            if (CheckHistory(hello.Self, hello.History) is { } mismatch)
+                throw mismatch;
 
             // Persist the peer's directory generation before accepting any Raft message from this run of the peer, so
             // that a later rollback of the peer's directory is detected.
@@ -204,6 +215,11 @@ internal sealed class PeerHandshake(
             );
         }
     }
+
+    private HandshakeRejectedException? CheckHistory(HandshakeIdentity peer, HistoryPosition? position) =>
+        peer.ClusterId is not null && history?.Check(peer.Node, position) is { } reason
+            ? new HandshakeRejectedException(HandshakeRejectionCode.History, reason)
+            : null;
 
     private void ValidateSecret(bool hasSecret, NodeId peer)
     {

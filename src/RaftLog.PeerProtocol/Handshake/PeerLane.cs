@@ -37,4 +37,7 @@ internal enum HandshakeRejectionCode : byte
 
     /// <summary>Too many handshakes are in progress.</summary>
     Busy = 7,
+
+    /// <summary>The nodes have the same cluster id, but not the same history.</summary>
+    History = 8,
 }

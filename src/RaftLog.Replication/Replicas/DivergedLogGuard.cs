@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
+using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas;
 
@@ -12,10 +13,25 @@ internal sealed class DivergedLogGuard(RaftReplica replica, ILogger logger)
 {
     private bool _isLogged;
 
+    /// <inheritdoc cref="StateMachineReplicaSettings.TrustsLeader"/>
+    internal Func<NodeId, bool>? TrustsLeader { get; set; }
+
+    /// <summary>True if the replica must drop the message.</summary>
+    internal bool Rejects(in RaftMessage message) =>
+        IsDivergedFrom(message.Term)
+        || (
+            TrustsLeader is { } trusts
+            && message.Kind
+                is RaftMessageKind.AppendEntries
+                    or RaftMessageKind.Heartbeat
+                    or RaftMessageKind.InstallSnapshot
+            && !trusts(message.From)
+        );
+
     /// <summary>
     /// True if messages with this term must be ignored. A witness or an empty log has nothing to protect.
     /// </summary>
-    internal bool IsDivergedFrom(Term sender)
+    private bool IsDivergedFrom(Term sender)
     {
         var node = replica.Node;
         if (!sender.IsInOtherHistoryThan(node.Term) || replica.IsWitness || node.LastIndex == LogIndex.Zero)

@@ -66,7 +66,7 @@ internal sealed partial class RaftReplica
 
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Divergence.IsDivergedFrom(message.Term))
+            if (replica.Divergence.Rejects(message))
             {
                 Abandon(replica);
                 return;

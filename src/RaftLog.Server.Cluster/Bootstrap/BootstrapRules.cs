@@ -76,6 +76,12 @@ internal sealed class BootstrapRules(
 
         if (!first.Formation!.IsSameAs(formation) && !first.Formation.CompetesWith(formation))
         {
+            if (first.Formation.ClusterId == formation.ClusterId)
+            {
+                return $"Cluster history mismatch: seeds {first.Node} and {other.Node} both have cluster id {formation.ClusterId}, but their clusters were"
+                    + " bootstrapped separately. Stop the seed with the obsolete data directory, and start this broker again.";
+            }
+
             return $"seed {first.Node} belongs to cluster {first.Formation.ClusterId} and seed {other.Node} to cluster {formation.ClusterId}."
                 + " Correct cluster.seeds, or empty the data directory of the seed that is in the wrong cluster.";
         }

@@ -47,6 +47,9 @@ internal sealed class ClusterFormation
         _self = new SeedDescription(directory.NodeId, directory.NodeUuid, ReadPersisted(directory));
     }
 
+    /// <summary>The persisted formation if it is complete; otherwise null.</summary>
+    internal Formation? Completed => _self.Formation is { IsComplete: true } formation ? formation : null;
+
     /// <summary>Registers the DescribeSeed handler.</summary>
     internal void Register(PeerCallDispatcher dispatcher) =>
         dispatcher.Register(PeerCallKind.DescribeSeed, (_, _, _) =>
@@ -56,7 +59,7 @@ internal sealed class ClusterFormation
     /// <summary>Forms the single-node cluster of a standalone broker. Blocks on a disk write the first time.</summary>
     internal Formation FormStandalone()
     {
-        if (_self.Formation is { IsComplete: true } persisted)
+        if (Completed is { } persisted)
             return persisted;
         var id = _directory.ClusterId ?? _options.Id ?? _newClusterId();
         var formation = new Formation(

@@ -38,10 +38,10 @@ internal sealed class ControllerCalls(
     private int _lastFailedController = NodeId.None.Value;
 
     /// <summary>
-    /// Runs before a registration is sent to another broker. It prevents registering with a controller whose metadata
-    /// has diverged from this broker's through a metadata recovery (ADR 0030).
+    /// Runs before a registration is sent to another broker. Returns false to prevent registering with a controller
+    /// whose metadata has diverged from this broker's (ADR 0008, ADR 0030).
     /// </summary>
-    internal required Func<NodeId, CancellationToken, Task> BeforeRegistering { get; init; }
+    internal required Func<NodeId, CancellationToken, Task<bool>> MayRegisterWith { get; init; }
 
     /// <summary>Registers the handlers that let other brokers find the controller.</summary>
     internal void Register(MetadataState metadata)
@@ -91,9 +91,15 @@ internal sealed class ControllerCalls(
             var controller = await FindAsync(cancellationToken);
             if (!controller.IsNone)
             {
-                if (kind == PeerCallKind.RegisterBroker && controller != self.Node)
-                    await BeforeRegistering(controller, cancellationToken);
-                if (await TryCallAsync(controller, kind, request, started, timeout, cancellationToken) is { } response)
+                var mayCall =
+                    kind != PeerCallKind.RegisterBroker
+                    || controller == self.Node
+                    || await MayRegisterWith(controller, cancellationToken);
+                if (
+                    mayCall
+                    && await TryCallAsync(controller, kind, request, started, timeout, cancellationToken)
+                        is { } response
+                )
                 {
                     if (response.Error != ErrorCode.NotController)
                         Volatile.Write(ref _lastFailedController, NodeId.None.Value);

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -132,10 +134,7 @@ internal sealed class ControllerRpcHandler(
         }
 
         var before = state.Committed.FormatLevel;
-        var result = await decider.DecideAsync(
-            m => m.DecideRegisterBroker(broker with { IsFenced = StartsFenced(m.Image, broker) }),
-            cancellationToken
-        );
+        var result = await decider.DecideAsync(m => DecideRegistration(m, broker), cancellationToken);
         if (!result.Succeeded)
             return ResultCodec.Encode(result);
         if (state.Committed.FormatLevel is var level && level > before)
@@ -143,6 +142,14 @@ internal sealed class ControllerRpcHandler(
         sessions?.Registered(broker.Id, incarnation, state.CommittedIndex);
         ControllerLog.BrokerRegistered(logger, broker.Id.Value, broker.NodeUuid.ToKafkaString());
         return ResultCodec.Encode(result);
+    }
+
+    /// <summary>A standalone broker has no peers to compare a lineage with, so it does not extend one.</summary>
+    private Decision<MetadataResult> DecideRegistration(MetadataMachine machine, BrokerImage broker)
+    {
+        var decision = machine.DecideRegisterBroker(broker with { IsFenced = StartsFenced(machine.Image, broker) });
+        var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+        return sessions is null ? decision : LineageDecisions.Extend(machine.Image, decision, id);
     }
 
     /// <summary>

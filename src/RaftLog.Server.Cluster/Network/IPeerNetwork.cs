@@ -36,8 +36,8 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// </summary>
     Task WaitForFirstContactAsync();
 
-    /// <summary>Sets the cluster id once it is known. Until then the network carries only RPCs.</summary>
-    void BindToCluster(string clusterId);
+    /// <summary>Sets the cluster id and history. Until then the network carries only RPCs.</summary>
+    void BindToCluster(string clusterId, IHistoryCheck history);
 
     /// <summary>Serves an inbound peer connection until it closes.</summary>
     Task OnConnectedAsync(ConnectionContext connection);

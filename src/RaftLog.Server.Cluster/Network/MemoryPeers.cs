@@ -13,7 +13,7 @@ namespace RaftLog.Server.Cluster.Network;
 
 /// <summary>
 /// An in-process network between brokers. Messages arrive in order and are dropped on cut links. As on the real
-/// network, brokers of different clusters cannot communicate.
+/// network, brokers of different clusters or histories cannot communicate.
 /// </summary>
 internal sealed class MemoryPeers
 {
@@ -59,9 +59,9 @@ internal sealed class MemoryPeers
             return null;
         if (!from.Knows(to))
             return null;
-        var isSameCluster = from.Self.ClusterId == port.Self.ClusterId;
-        var isBootstrapCall = isCall && (from.Self.ClusterId is null || port.Self.ClusterId is null);
-        return (isSameCluster && (isCall || from.Self.ClusterId is not null)) || isBootstrapCall ? port : null;
+        if (from.Self.ClusterId is null || port.Self.ClusterId is null)
+            return isCall ? port : null;
+        return from.Self.ClusterId == port.Self.ClusterId && from.TryHandshake(port) ? port : null;
     }
 
     private void Closed(Port port)
@@ -75,6 +75,8 @@ internal sealed class MemoryPeers
     {
         private readonly ConcurrentDictionary<NodeId, Channel<Action>> _queues = [];
         private readonly CancellationTokenSource _closed = new();
+        private readonly ConcurrentDictionary<NodeId, Guid> _acceptedIncarnations = [];
+        private volatile IHistoryCheck? _history;
         private IPeerReceiver? _receiver;
         private IPeerCallHandler? _calls;
         private volatile IReadOnlyDictionary<NodeId, PeerEndpoint> _peers = new Dictionary<NodeId, PeerEndpoint>();
@@ -115,7 +117,22 @@ internal sealed class MemoryPeers
 
         public void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers) => _peers = peers;
 
-        public void BindToCluster(string clusterId) => Self = Self with { ClusterId = clusterId };
+        public void BindToCluster(string clusterId, IHistoryCheck history) =>
+            (_history, Self) = (history, Self with { ClusterId = clusterId });
+
+        /// <summary>Compares the histories of two bound ports. Success lasts until either broker restarts.</summary>
+        public bool TryHandshake(Port peer)
+        {
+            if (_acceptedIncarnations.GetValueOrDefault(peer.Self.Node) == peer.Self.Incarnation)
+                return true;
+            if (
+                (_history, peer._history) is not ({ } own, { } other)
+                || (own.Check(peer.Self.Node, other.Position) ?? other.Check(Self.Node, own.Position)) is not null
+            )
+                return false;
+            _acceptedIncarnations[peer.Self.Node] = peer.Self.Incarnation;
+            return true;
+        }
 
         public Task OnConnectedAsync(ConnectionContext connection) =>
             throw new InvalidOperationException("The in-memory peer network does not accept connections.");

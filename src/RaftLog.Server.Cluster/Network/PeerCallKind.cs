@@ -34,6 +34,11 @@ internal enum PeerCallKind : byte
     /// </summary>
     CompareMetadataHistory = 5,
 
+    /// <summary>
+    /// Returns the receiver's origin and lineage (ADR 0008). Earlier releases reject this call, which is harmless.
+    /// </summary>
+    DescribeHistory = 6,
+
     /// <summary>To the controller: register a broker.</summary>
     RegisterBroker = 16,
 

@@ -15,7 +15,6 @@ namespace RaftLog.Server.Cluster.Network;
 internal sealed class TcpPeerNetwork : IPeerNetwork
 {
     private readonly PeerTransportOptions _options;
-    private readonly string? _clusterId;
     private readonly PeerTls? _tls;
     private PeerTransport? _transport;
     private Dictionary<NodeId, PeerAddress> _peers = [];
@@ -31,7 +30,6 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         ILoggerFactory loggers
     )
     {
-        _clusterId = self.ClusterId;
         _tls = PeerTls.Open(options.Listener.Tls, certificates.Expire, time, loggers.CreateLogger("RaftLog.Transport"));
         _options = memory.Apply(
             new PeerTransportOptions
@@ -83,8 +81,6 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     {
         var transport = new PeerTransport(_options, receiver, calls);
         transport.SetPeers(_peers);
-        if (_clusterId is { } id)
-            transport.BindToCluster(id);
         transport.Start();
         _tls?.Watch();
         Volatile.Write(ref _transport, transport);
@@ -101,7 +97,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public Task WaitForFirstContactAsync() => _transport?.WaitForFirstAttemptsAsync() ?? Task.CompletedTask;
 
     /// <inheritdoc/>
-    public void BindToCluster(string clusterId) => _transport?.BindToCluster(clusterId);
+    public void BindToCluster(string clusterId, IHistoryCheck history) => _transport?.BindToCluster(clusterId, history);
 
     /// <inheritdoc/>
     public Task OnConnectedAsync(ConnectionContext connection)

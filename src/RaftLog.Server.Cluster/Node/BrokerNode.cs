@@ -7,6 +7,7 @@ using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Bootstrap;
 using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.History;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Partitions;
@@ -25,6 +26,7 @@ internal sealed class BrokerNode
 {
     private readonly BrokerStorage _storage;
     private bool _isWriting;
+    private volatile bool _isBound;
     private readonly ClusterFormation _formation;
     private readonly IPeerNetwork? _network;
     private readonly RollbackDetector _rollbacks;
@@ -57,7 +59,7 @@ internal sealed class BrokerNode
         _rollbacks = new RollbackDetector(storage.Generation, BrokerStorage.PathOf(options.Node), time, Logger);
         if (!PeerListener.IsStandalone(options))
         {
-            _network = dependencies.OpenPeerNetwork?.Invoke(Identity)
+            _network = dependencies.OpenPeerNetwork?.Invoke(Identity with { ClusterId = null })
                 ?? new TcpPeerNetwork(
                     Identity,
                     options.Cluster,
@@ -122,6 +124,8 @@ internal sealed class BrokerNode
             KafkaUuid.NewTypeable().ToKafkaString()
         );
         _formation.Register(Calls);
+        History = new HistoryGuard(directory, storage.Lineage, storage.Journal, PeerCalls, time, Logger);
+        History.Register(Calls);
         Partitions = new BrokerPartitions(Host, BrokerStorage.PathOf(options.Node));
         Blocking = new BlockingThreads(storage.Io);
         metrics.Resources.SetMemoryBudget(memory.Bytes);
@@ -165,6 +169,12 @@ internal sealed class BrokerNode
 
     /// <summary>Detects a metadata recovery on another broker.</summary>
     internal MetadataRecoveryDetector Recovery { get; }
+
+    /// <summary>Keeps this broker apart from brokers of another history.</summary>
+    internal HistoryGuard History { get; }
+
+    /// <summary>True once the network checks each peer's cluster id and history, and carries Raft messages.</summary>
+    internal bool IsBound => _isBound;
 
     internal BrokerPartitions Partitions { get; }
 
@@ -235,14 +245,25 @@ internal sealed class BrokerNode
     }
 
     /// <summary>Starts connecting to other brokers and serving their calls.</summary>
-    internal async Task ConnectAsync()
+    /// <exception cref="BrokerStartException">The seeds run another history of this cluster.</exception>
+    internal async Task ConnectAsync(CancellationToken cancellationToken)
     {
         // Skip rollback detection on a standalone broker. It has no peers to compare with, so its data directory may be
         // moved or restored freely.
         if (_network is null)
             return;
-        await _rollbacks.StartAsync(Host);
         Peers!.ConnectToSeeds();
+        _network.Start(Host, Calls);
+
+        // Check the history before the first write, so that a rejected directory stays unchanged.
+        var formation = _formation.Completed;
+        if (formation is not null)
+        {
+            History.Bind(formation);
+            await History.CheckSeedsAsync(Peers.Others, cancellationToken);
+        }
+
+        await _rollbacks.StartAsync(Host);
         _generationUpdater = DirectoryGenerationUpdater.Start(
             _storage,
             _rollbacks,
@@ -251,7 +272,8 @@ internal sealed class BrokerNode
             Calls,
             Time
         );
-        _network.Start(Host, Calls);
+        if (formation is not null)
+            Bind(_network, formation);
     }
 
     /// <summary>Joins or bootstraps the cluster and opens its metadata. May wait until all seeds are up.</summary>
@@ -265,7 +287,7 @@ internal sealed class BrokerNode
         }
 
         var formation = await _formation.RunAsync(cancellationToken);
-        _network.BindToCluster(formation.ClusterId);
+        Bind(_network, formation);
         await _rollbacks.WaitForPeersAsync(_network, cancellationToken);
         await Recovery.PrepareAsync(cancellationToken);
         var member = await Task.Run(() => new ClusterMember(this, formation, _sessions), cancellationToken);
@@ -327,10 +349,11 @@ internal sealed class BrokerNode
 
     /// <summary>Flushes and closes every log, and writes the clean-shutdown marker.</summary>
     internal Task CloseAsync(bool canMarkCleanStop = true) =>
-        Task.Run(() =>
+        Task.Run(async () =>
         {
             var logs = Host.Stop();
             Host.Dispose();
+            await _storage.Lineage.Saved;
             _storage.Close(logs, Host.IsStoppedDurably && canMarkCleanStop);
             _storage.Dispose();
         });
@@ -358,6 +381,14 @@ internal sealed class BrokerNode
     {
         await DisconnectAsync();
         Host.Dispose();
+        await _storage.Lineage.Saved;
         _storage.Dispose();
+    }
+
+    private void Bind(IPeerNetwork network, Formation formation)
+    {
+        History.Bind(formation);
+        network.BindToCluster(formation.ClusterId, History);
+        _isBound = true;
     }
 }

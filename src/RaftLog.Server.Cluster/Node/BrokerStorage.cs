@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
+using RaftLog.Server.Cluster.History;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
@@ -35,6 +36,7 @@ internal sealed class BrokerStorage : IDisposable
     )
     {
         Generation = DirectoryGeneration.Load(directory.Disk);
+        Lineage = new LineageFile(directory);
         (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
         Checkpoints = ReadCheckpoints(journal, checkpoint);
         Probe = new DiskProbe(directory.Disk, _probeFlusher, failure =>
@@ -52,6 +54,8 @@ internal sealed class BrokerStorage : IDisposable
 
     /// <summary>The directory's generation, used to detect a rollback.</summary>
     internal DirectoryGeneration Generation { get; }
+
+    internal LineageFile Lineage { get; }
 
     internal DiskProbe Probe { get; }
 

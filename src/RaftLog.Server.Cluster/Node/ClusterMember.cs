@@ -85,13 +85,18 @@ internal sealed class ClusterMember : IAsyncDisposable
             MetadataState.LogDirectory,
             voters,
             _state,
-            new StateMachineReplicaSettings()
+            new StateMachineReplicaSettings { TrustsLeader = node.History.TrustsLeader }
         );
         node.Recovery.Watch(_group, _state);
+        node.History.Watch(_group, _state);
         var decider = new MetadataDecider(_state, _group, node.Payloads, _logger);
         var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger)
         {
-            BeforeRegistering = node.Recovery.CompareAsync,
+            MayRegisterWith = async (controller, token) =>
+            {
+                await node.Recovery.CompareAsync(controller, token);
+                return await node.History.VerifyAsync(controller, token);
+            },
         };
         calls.Register(_state);
         var brokerSessions = node.IsStandalone ? null : new BrokerSessions(node.Time, sessions.Timeout);
@@ -219,6 +224,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         _periodicTasks?.Start(_stopping.Token);
         await _registration.RegisterAsync(Self(endpoints, peer), cancellationToken);
         await CatchUpAsync(cancellationToken);
+        await _node.History.MarkJoinedAsync().WaitAsync(cancellationToken);
         await Task.Run(_node.OnPartitionsOpened, cancellationToken);
         if (!_node.IsStandalone)
             _registration.StartHeartbeats(_stopping.Token);

@@ -78,6 +78,9 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 
             if (hasController)
             {
+                // First, because the lineage counts as part of the recovered history once the term is raised.
+                _storage.Lineage.Clear();
+                await _storage.Lineage.Saved;
                 await Task.Run(() => Quarantine(term), cancellationToken);
                 break;
             }
@@ -186,13 +189,14 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
+        // Unless both brokers have joined, no handshake has shown that their terms belong to one cluster.
+        if (from.ClusterId is null || !_node.IsBound)
+            throw new PeerCallException("Only members of one cluster compare metadata terms.");
         var peerHistory = MetadataHistory.Decode(request);
-        var isSameCluster = from.ClusterId is not null && from.ClusterId == _storage.Directory.ClusterId;
         return await Task.Run(
             () =>
             {
-                if (isSameCluster)
-                    ApplyPeerHistory(from.Node, peerHistory);
+                ApplyPeerHistory(from.Node, peerHistory);
                 return Describe().Encode();
             },
             cancellationToken

@@ -34,13 +34,15 @@ internal sealed class RollbackDetector(
     private Task _advancing = Task.CompletedTask;
     private Task _recording = Task.CompletedTask;
     private bool _isMarkedSuspect;
+    private volatile bool _isStarted;
     private volatile bool _isOpen;
 
     /// <inheritdoc/>
-    public long LocalGeneration => generation.Current;
+    /// <remarks>Before this start has advanced the generation, peers would mistake it for a rollback.</remarks>
+    public long LocalGeneration => _isStarted ? generation.Current : 0;
 
     /// <summary>
-    /// Advances the generation for this start. Call before connecting to peers or opening any replica.
+    /// Advances the generation for this start. Call before accepting peers or opening any replica.
     /// </summary>
     internal async Task StartAsync(ReplicationHost host)
     {
@@ -49,6 +51,7 @@ internal sealed class RollbackDetector(
         if (generation.RollbackEvidence is { } reason)
             await MarkReplicasSuspectAsync(reason);
         await Task.Run(() => generation.Increment());
+        _isStarted = true;
         if (!generation.CanDetectCopies)
             NodeLog.CopiesLookAlike(logger, location);
     }

@@ -202,7 +202,11 @@ public sealed class DataDirectory : IDisposable
         );
     }
 
-    /// <summary>Durably writes a small file for external tools, unless it already has this content.</summary>
+    /// <summary>Reads a small file; null if it does not exist.</summary>
+    /// <exception cref="DiskException">An I/O error, or the file is longer than the limit.</exception>
+    public byte[]? TryReadFile(string name, int bytesMax) => AtomicFile.TryRead(Disk, name, bytesMax);
+
+    /// <summary>Durably writes a small file, unless it already has this content.</summary>
     /// <exception cref="DiskException">An I/O error.</exception>
     public void WriteFileIfChanged(string name, ReadOnlySpan<byte> content)
     {

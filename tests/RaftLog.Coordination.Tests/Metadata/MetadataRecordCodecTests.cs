@@ -83,6 +83,7 @@ public class MetadataRecordCodecTests
             new(new("alice"), QuotaName.Default, null),
             [new(QuotaKeys.ProducerByteRate, 1024), new(QuotaKeys.RequestPercentage, null)]
         ),
+        new ExtendLineageRecord(new(9, [-3, 4])),
         new SetGroupConfigsRecord(
             "mailers",
             [new("share.delivery.count.limit", "3"), new("share.isolation.level", null)]

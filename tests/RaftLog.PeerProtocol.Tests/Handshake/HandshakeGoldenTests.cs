@@ -63,7 +63,7 @@ public class HandshakeGoldenTests
     }
 
     [Fact]
-    public void The_generation_is_the_last_field_and_earlier_releases_omit_it()
+    public void The_generation_is_a_trailing_field_and_earlier_releases_omit_it()
     {
         var hello = HandshakeCodec.Encode(Hello with { Generation = 0x0102030405060708 });
         var challenge = HandshakeCodec.Encode(Challenge with { LastSeenGeneration = 258 });
@@ -76,6 +76,25 @@ public class HandshakeGoldenTests
         Assert.True(HandshakeCodec.TryReadHello(hello, out var said));
         Assert.True(HandshakeCodec.TryReadChallenge(challenge, out var answered));
         Assert.Equal((0x0102030405060708, 258), (said!.Generation, answered!.LastSeenGeneration));
+    }
+
+    [Fact]
+    public void The_history_follows_the_generation_even_if_that_is_zero()
+    {
+        var position = new HistoryPosition(IncarnationJ, new Term(3), Length: 258, Latest: -2);
+        var hello = HandshakeCodec.Encode(Hello with { History = position });
+        var challenge = HandshakeCodec.Encode(Challenge with { History = position });
+
+        const string Trailer =
+            "0000000000000000" + "1112131415161718191a1b1c1d1e1f20" + "030000000201000000000000feffffffffffffff";
+        Assert.Equal(
+            Golden.Hello[(2 * HandshakeCodec.PrefixBytes)..] + Trailer,
+            Convert.ToHexStringLower(hello)[(2 * HandshakeCodec.PrefixBytes)..]
+        );
+        Assert.True(HandshakeCodec.TryReadHello(hello, out var sent));
+        Assert.True(HandshakeCodec.TryReadChallenge(challenge, out var response));
+        Assert.Equal(position, sent!.History);
+        Assert.Equal(position, response!.History);
     }
 
     [Fact]

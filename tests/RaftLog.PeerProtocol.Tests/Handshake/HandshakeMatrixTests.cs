@@ -18,6 +18,10 @@ public class HandshakeMatrixTests
         new()
         {
             { "other cluster", (int)HandshakeRejectionCode.Cluster, true, "correct the addresses" },
+            { "history seen by the acceptor", (int)HandshakeRejectionCode.History, true, "node 1 has length 1" },
+            { "history seen by the dialler", (int)HandshakeRejectionCode.History, false, "node 2 has length 1" },
+            { "dialler without history", (int)HandshakeRejectionCode.History, true, "node 1 has no history" },
+            { "acceptor without history", (int)HandshakeRejectionCode.History, false, "node 2 has no history" },
             { "older dialler", (int)HandshakeRejectionCode.Version, true, "upgrade" },
             { "older acceptor", (int)HandshakeRejectionCode.Version, true, "upgrade" },
             { "other secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
@@ -71,6 +75,15 @@ public class HandshakeMatrixTests
         Assert.Equal(Identity(2, b).ToPeerIdentity(), atDialler.Peer);
         Assert.Equal(Identity(1, a).ToPeerIdentity(), atAcceptor.Peer);
         Assert.Equal(PeerLane.Bulk, atAcceptor.Lane);
+    }
+
+    [Fact]
+    public async Task A_node_without_a_cluster_needs_no_history_in_either_direction()
+    {
+        var (member, empty) = (WithHistory(Identity(1, "c"), 1), New(Identity(2, null)));
+
+        Assert.IsType<HandshakeResult>((await RunAsync(member, empty, 2)).Dialled);
+        Assert.IsType<HandshakeResult>((await RunAsync(empty, member, 1)).Dialled);
     }
 
     [Theory]
@@ -181,6 +194,10 @@ public class HandshakeMatrixTests
         return misfit switch
         {
             "other cluster" => (New(one), New(two with { ClusterId = "c2" }), 2),
+            "history seen by the acceptor" => (WithHistory(one, 1), WithHistory(two, 2), 2),
+            "history seen by the dialler" => (WithHistory(one, 2), WithHistory(two, 1), 2),
+            "dialler without history" => (New(one), WithHistory(two, 1), 2),
+            "acceptor without history" => (WithHistory(one, 1), New(two), 2),
             "older dialler" => (New(one, new PeerVersionRange(1, 2)), New(two, new PeerVersionRange(3, 4)), 2),
             "older acceptor" => (New(one, new PeerVersionRange(3, 4)), New(two, new PeerVersionRange(1, 2)), 2),
             "other secret" => (New(one), New(two, secret: OtherSecret), 2),
@@ -204,6 +221,9 @@ public class HandshakeMatrixTests
 
     private static PeerHandshake New(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret) =>
         new(self, versions, secret);
+
+    private static PeerHandshake WithHistory(HandshakeIdentity self, long length) =>
+        new(self, new PeerVersionRange(1, 1), Secret, history: new RejectsShorter(length));
 
     private static HandshakeStream Stream(PipeReader input, PipeWriter output) =>
         new(input, new StreamOutput(output.AsStream(), new Liveness()));
@@ -232,5 +252,15 @@ public class HandshakeMatrixTests
         {
             return rejected;
         }
+    }
+
+    private sealed class RejectsShorter(long length) : IHistoryCheck
+    {
+        public HistoryPosition Position => new(Guid.Empty, Term.Zero, length, Latest: 0);
+
+        public string? Check(NodeId peer, HistoryPosition? position) =>
+            position is not { } given ? $"node {peer} has no history"
+            : given.Length < length ? $"node {peer} has length {given.Length}"
+            : null;
     }
 }

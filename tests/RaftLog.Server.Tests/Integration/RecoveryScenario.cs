@@ -19,7 +19,9 @@ internal sealed class RecoveryScenario : IAsyncDisposable
     private readonly ConcurrentDictionary<int, SimulatedDisk> _disks = [];
     private long _lastProducerId;
 
-    private RecoveryScenario() => Cluster = new TestCluster(3) { OwnDisk = Disk };
+    /// <summary>Starts no broker.</summary>
+    internal RecoveryScenario(string? clusterId = null) =>
+        Cluster = new TestCluster(3) { OwnDisk = Disk, ClusterId = clusterId };
 
     internal TestCluster Cluster { get; }
 
@@ -33,6 +35,8 @@ internal sealed class RecoveryScenario : IAsyncDisposable
     internal SimulatedDisk Disk(int id) => _disks.GetOrAdd(id, static id => new SimulatedDisk((ulong)id));
 
     internal void Wipe(int id) => _disks.TryRemove(id, out _);
+
+    internal void Mount(int id, SimulatedDisk disk) => _disks[id] = disk;
 
     internal void MoveToNewDisk(int id) => _disks[id] = _disks[id].Copy();
 

@@ -77,6 +77,9 @@ public enum MetadataRecordType
     /// <summary><see cref="SetQuotasRecord"/></summary>
     SetQuotas = 23,
 
+    /// <summary><see cref="ExtendLineageRecord"/></summary>
+    ExtendLineage = 40,
+
     /// <summary><see cref="SetGroupConfigsRecord"/></summary>
     SetGroupConfigs = 48,
 

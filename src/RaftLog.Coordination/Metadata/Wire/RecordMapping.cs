@@ -55,6 +55,8 @@ internal static class RecordMapping
                         }),
                     ],
                 };
+            case ExtendLineageRecord r:
+                return ExtendLineageLayout.Of(r);
             case SetGroupConfigsRecord r:
                 return SetGroupConfigsLayout.Of(r);
             case SetBrokerConfigsRecord r:
@@ -135,6 +137,8 @@ internal static class RecordMapping
                 return FromLayout(Keep(ConfirmTopicDeletionsLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.SetTopicConfigs:
                 return FromLayout(Keep(SetTopicConfigsLayout.Read(ref reader, version), out layout));
+            case MetadataRecordType.ExtendLineage:
+                return Keep(ExtendLineageLayout.Read(ref reader, version), out layout).ToRecord();
             case MetadataRecordType.SetGroupConfigs:
                 return Keep(SetGroupConfigsLayout.Read(ref reader, version), out layout).ToRecord();
             case MetadataRecordType.SetBrokerConfigs:
