@@ -436,6 +436,9 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>Lets the partitions deliver records to share groups.</summary>
     public void ServeShareGroups(IShareHost host) => _partitionServices.ServeShareGroups(host, Partitions);
 
+    /// <summary>The suspect records that share group members have locked on this broker.</summary>
+    public Shares.SuspectLocks SuspectLocks => _partitionServices.Suspects;
+
     /// <summary>Checks the broker-wide producer limit, above which partitions evict producers early.</summary>
     internal void CountProducers() =>
         _producerLimits.IsOverBrokerLimit =

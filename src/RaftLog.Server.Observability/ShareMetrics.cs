@@ -69,7 +69,7 @@ internal sealed class ShareMetrics
         ];
         _records = factory.CreateCounter(
             "raftlog_share_records_total",
-            "Records of share groups, by event: accepted, redelivered, lock_expired, dead_lettered, discarded or trimmed.",
+            "Records of share groups, by event: accepted, redelivered, isolated, lock_expired, dead_lettered, discarded or trimmed.",
             "group",
             "topic",
             "event"

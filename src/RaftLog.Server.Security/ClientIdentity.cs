@@ -56,6 +56,9 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     /// </summary>
     internal Action? Disconnected { get; set; }
 
+    /// <summary>True if the broker has closed the connection because it is stopping or cannot serve.</summary>
+    internal bool IsClosedByBroker { get; set; }
+
     /// <summary>
     /// The key for rate-limiting log lines about this client. Omits the parts that change with each connection: the
     /// port and the client id's numeric suffix. Unauthenticated clients are keyed by address only, so that they cannot

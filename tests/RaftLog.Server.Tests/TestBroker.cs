@@ -151,7 +151,7 @@ internal sealed class TestBroker
             Blocking = this,
             Quorum = this,
             Groups = Groups,
-            Shares = new(coordinators, Groups, new NoPeerCalls(), TimeProvider.System),
+            Shares = new(coordinators, Groups, _host.SuspectLocks, new NoPeerCalls(), TimeProvider.System),
             Transactions = TestTransactions.ServiceOf(coordinators, Groups),
             LogDirectories = this,
             Transfers = new LeadershipTransfers(Cluster.SelfId, this, new NoPeerCalls(), TimeProvider.System),

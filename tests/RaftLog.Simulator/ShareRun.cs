@@ -9,6 +9,7 @@ internal static class ShareRun
     [
         "delivered",
         "redelivered",
+        "isolated",
         "accepted",
         "dead letters written",
         "outcome checked",

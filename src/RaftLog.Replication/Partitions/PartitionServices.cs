@@ -1,4 +1,5 @@
 using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Replication.Partitions;
@@ -15,6 +16,8 @@ internal sealed class PartitionServices
     internal PendingReports Reports { get; } = new();
 
     internal FollowerLags Lags { get; } = new();
+
+    internal SuspectLocks Suspects { get; } = new();
 
     /// <summary>Null until the broker serves share groups.</summary>
     internal IShareHost? ShareHost { get; private set; }

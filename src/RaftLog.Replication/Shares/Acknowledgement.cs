@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Shares;
@@ -26,4 +27,37 @@ public enum AcknowledgeType : sbyte
 /// <param name="End">The exclusive end.</param>
 /// <param name="Type">The acknowledge type.</param>
 /// <param name="DelayMs">The delay of a release; negative for the group's retry backoff.</param>
-public readonly record struct Acknowledgement(Offset First, Offset End, AcknowledgeType Type, long DelayMs = -1);
+public readonly record struct Acknowledgement(Offset First, Offset End, AcknowledgeType Type, long DelayMs = -1)
+{
+    /// <summary>The limit on a reason in UTF-8. Every record in flight may store one.</summary>
+    public const int ReasonBytesMax = 512;
+
+    /// <summary>True for a release of records that the member has not tried.</summary>
+    public bool IsUntried { get; init; }
+
+    /// <summary>The member's explanation of a release or rejection, or null. A longer text is truncated.</summary>
+    public string? Reason
+    {
+        get;
+        init => field = string.IsNullOrEmpty(value) ? null : Truncate(value);
+    }
+
+    private static string Truncate(string reason)
+    {
+        Utf8.FromUtf16(reason, stackalloc byte[ReasonBytesMax], out var charsRead, out _);
+        return reason[..charsRead];
+    }
+}
+
+/// <summary>The ways in which a share session ends.</summary>
+public enum SessionEnd
+{
+    /// <summary>The member closed the session.</summary>
+    Closed,
+
+    /// <summary>The member's connection ended, as it does in a crash.</summary>
+    Disconnected,
+
+    /// <summary>The broker ended the connection for its own reasons, such as a shutdown.</summary>
+    Interrupted,
+}

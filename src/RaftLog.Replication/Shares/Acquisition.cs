@@ -11,7 +11,6 @@ public sealed class Acquisition(string member, int recordsMax, bool completesBat
 {
     private readonly List<ShareRange> _ranges = [];
     private readonly List<ReadOnlyMemory<byte>> _batches = [];
-    private int _halvings;
 
     /// <summary>The locked ranges, in offset order.</summary>
     public IReadOnlyList<ShareRange> Ranges => _ranges;
@@ -25,8 +24,11 @@ public sealed class Acquisition(string member, int recordsMax, bool completesBat
     /// <summary>The size of the batches.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>True for a record's last delivery. The response must contain no other record.</summary>
-    public bool IsLastDelivery { get; private set; }
+    /// <summary>The highest suspicion among the locked records.</summary>
+    public Suspicion Suspicion { get; private set; }
+
+    /// <summary>The highest suspicion among the member's locks on other brokers, as far as it is known.</summary>
+    public Suspicion HeldElsewhere { get; init; }
 
     internal string Member => member;
 
@@ -36,31 +38,17 @@ public sealed class Acquisition(string member, int recordsMax, bool completesBat
     internal bool IsResponseEmpty => isFirstInResponse && Count == 0;
 
     /// <summary>The number of records still wanted.</summary>
-    internal int Remaining => IsLastDelivery ? 0 : Math.Max(0, Math.Max(1, recordsMax >> _halvings) - Count);
+    internal int Remaining => Math.Max(0, recordsMax - Count);
 
-    /// <summary>
-    /// Returns how many records of a range may be added. Late redeliveries shrink and the last delivery goes alone, so
-    /// that a record which crashes its consumer does not use up its neighbours' attempts (KAFKA-17541).
-    /// </summary>
-    internal long Admit(in ShareRange range, ReadOnlyMemory<byte> batch, ShareSettings settings)
-    {
-        if (IsLastDelivery)
-            return 0;
-        if (settings.IsBeforeLastDelivery(range))
-        {
-            IsLastDelivery = true;
-            return 1;
-        }
-
-        var shrinksFrom = Math.Max(2, (settings.DeliveryCountLimit + 1) / 2);
-        _halvings = Math.Max(_halvings, range.DeliveryCount - shrinksFrom + 1);
-        return completesBatches && _halvings == 0 && (Remaining > 0 || EndsWith(batch)) ? range.Count : Remaining;
-    }
+    /// <summary>Returns how many records of a range in a batch may be added.</summary>
+    internal long Admit(in ShareRange range, ReadOnlyMemory<byte> batch) =>
+        completesBatches && (Remaining > 0 || EndsWith(batch)) ? range.Count : Remaining;
 
     internal void Add(in ShareRange locked, ReadOnlyMemory<byte> batch)
     {
         locked.AppendTo(_ranges);
         Count += (int)locked.Count;
+        Suspicion = locked.Suspicion > Suspicion ? locked.Suspicion : Suspicion;
         if (EndsWith(batch))
             return;
         _batches.Add(batch);

@@ -15,11 +15,12 @@ internal sealed record ShareUpdate(string GroupId, long Epoch, Offset StartOffse
 /// The partition command that changes delivery state. It states outcomes and not steps, so a command that is lost to
 /// corruption causes only a redelivery.
 /// <code>
-/// command  u8 type=3 | u8 version=1 | u8 is checkpoint | last epoch | count | updates
+/// command  u8 type=3 | u8 version | u8 is checkpoint | last epoch | count | updates
 /// update   length | UTF-8 group id | epoch | start offset | count | changes
 /// change   first offset - start offset | offset count | u8 status | delivery count | due time in Unix ms
+///          in version 2 also: u8 cause | credits | length | UTF-8 reason
 /// </code>
-/// Numbers without a type are unsigned LEB128.
+/// Numbers without a type are unsigned LEB128. Version 2 needs format level 7.
 /// </summary>
 /// <param name="IsCheckpoint">True if the command replaces the state of all groups.</param>
 /// <param name="LastEpoch">The highest state epoch that the partition has assigned.</param>
@@ -27,14 +28,18 @@ internal sealed record ShareUpdate(string GroupId, long Epoch, Offset StartOffse
 internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnlyList<ShareUpdate> Updates)
 {
     internal const byte Type = 3;
-    private const byte Version = 1;
+    private const byte Version1 = 1;
+    private const byte Version2 = 2;
+
+    /// <summary>The version to write. A command in which a range has a failure cause always has version 2.</summary>
+    internal bool UsesVersion2 { get; init; }
 
     /// <exception cref="InvalidDataException">
     /// The command is malformed, or a later version of RaftLog wrote it.
     /// </exception>
     internal static ShareCommand Read(ReadOnlySpan<byte> bytes)
     {
-        if (bytes is not [Type, Version, 0 or 1, ..])
+        if (bytes is not [Type, Version1 or Version2, 0 or 1, ..])
             throw new InvalidDataException(
                 "Unsupported share command: it was written by an unknown version of RaftLog."
             );
@@ -43,9 +48,12 @@ internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnly
         try
         {
             List<ShareUpdate> updates = [];
-            var command = new ShareCommand(reader.ReadBoolean(), ReadNumber(reader), updates);
+            var command = new ShareCommand(reader.ReadBoolean(), ReadNumber(reader), updates)
+            {
+                UsesVersion2 = bytes[1] == Version2,
+            };
             for (var left = ReadNumber(reader); left > 0; left--)
-                updates.Add(ReadUpdate(reader));
+                updates.Add(ReadUpdate(reader, command.UsesVersion2));
             return reader.BaseStream.ReadByte() < 0 ? command : throw new FormatException("It has trailing bytes.");
         }
         catch (Exception e) when (e is IOException or FormatException)
@@ -58,8 +66,11 @@ internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnly
     {
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
+        var isVersion2 =
+            UsesVersion2
+            || Updates.Any(static update => update.Changes.Any(static change => change.Cause != FailureCause.None));
         writer.Write(Type);
-        writer.Write(Version);
+        writer.Write(isVersion2 ? Version2 : Version1);
         writer.Write(IsCheckpoint);
         writer.Write7BitEncodedInt64(LastEpoch);
         writer.Write7BitEncodedInt64(Updates.Count);
@@ -76,13 +87,18 @@ internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnly
                 writer.Write((byte)change.Status);
                 writer.Write7BitEncodedInt64(change.DeliveryCount);
                 writer.Write7BitEncodedInt64(change.DeadlineMs);
+                if (!isVersion2)
+                    continue;
+                writer.Write((byte)change.Cause);
+                writer.Write7BitEncodedInt64(change.Credits);
+                writer.Write(change.Reason ?? "");
             }
         }
 
         return bytes.ToArray();
     }
 
-    private static ShareUpdate ReadUpdate(BinaryReader reader)
+    private static ShareUpdate ReadUpdate(BinaryReader reader, bool isVersion2)
     {
         List<ShareRange> changes = [];
         var update = new ShareUpdate(reader.ReadString(), ReadNumber(reader), new Offset(ReadNumber(reader)), changes);
@@ -92,9 +108,12 @@ internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnly
             changes.Add(
                 new ShareRange(first, first + ReadNumber(reader, min: 1))
                 {
-                    Status = (DeliveryStatus)ReadNumber(reader, max: (long)DeliveryStatus.Exhausted),
+                    Status = (DeliveryStatus)ReadNumber(reader, max: (long)DeliveryStatus.Expired),
                     DeliveryCount = (short)ReadNumber(reader, max: short.MaxValue),
                     DeadlineMs = ReadNumber(reader),
+                    Cause = isVersion2 ? (FailureCause)ReadNumber(reader, max: (long)FailureCause.RetentionExpired) : 0,
+                    Credits = isVersion2 ? (byte)ReadNumber(reader, max: byte.MaxValue) : default,
+                    Reason = isVersion2 && reader.ReadString() is { Length: > 0 } reason ? reason : null,
                 }
             );
         }

@@ -5,7 +5,7 @@ namespace RaftLog.Replication.Shares;
 
 /// <summary>
 /// Decides one share group's deliveries from one partition. This is the leader's working copy of a
-/// <see cref="ShareState"/>, plus the locks. It is pure: time and log contents are passed in, and
+/// <see cref="ShareState"/>, plus the locks. It does no I/O: time and log contents are passed in, and
 /// <see cref="TakeUpdate"/> returns the outcomes to replicate. Call <see cref="Advance"/> before a decision.
 /// </summary>
 /// <remarks>
@@ -14,13 +14,13 @@ namespace RaftLog.Replication.Shares;
 /// cursor, available → locked     acquired
 /// cursor            → waiting    scheduled by its header
 /// locked            → finished   accepted
-/// locked            → available  released or expired; through waiting if there is a delay
+/// locked            → available  released, lost or untried; through waiting if there is a delay
 /// locked            → archiving  rejected or out of attempts; finished once the dead letter is committed
 /// </code>
 /// </remarks>
 internal sealed class SharePartition
 {
-    /// <summary>Bounds the search for a range that is not on its last delivery.</summary>
+    /// <summary>Bounds the search for a range that is not isolated.</summary>
     private const int SkippedRangesMax = 64;
 
     private readonly RangeMap _available = new();
@@ -28,16 +28,16 @@ internal sealed class SharePartition
     private readonly RangeMap _waiting = new();
     private readonly RangeMap _archiving = new();
     private readonly PriorityQueue<ShareRange, long> _dueTimes = new();
-    private readonly Dictionary<string, Offset> _lastDeliveries = new(StringComparer.Ordinal);
+    private readonly SuspectLocks _suspects;
     private readonly List<ShareRange> _changes = [];
     private ShareContext _context;
     private ShareTotals _totals;
     private Offset _cursor;
     private long _nextExpiryMs = long.MaxValue;
 
-    internal SharePartition(string groupId, ShareState state, in ShareContext context)
+    internal SharePartition(string groupId, ShareState state, in ShareContext context, SuspectLocks suspects)
     {
-        (GroupId, Epoch, _cursor, _context) = (groupId, state.Epoch, state.Cursor, context);
+        (GroupId, Epoch, _cursor, _context, _suspects) = (groupId, state.Epoch, state.Cursor, context, suspects);
         foreach (var range in state.Unfinished.Ranges)
             Place(range);
     }
@@ -98,15 +98,16 @@ internal sealed class SharePartition
     /// <summary>Returns the next offsets that a fetch may acquire, which may lie beyond the log end, or null.</summary>
     internal ShareRange? FindNext(Acquisition fetch)
     {
-        if (InFlightRoom <= 0)
+        var held = _suspects.Of(GroupId, fetch.Member);
+        held = fetch.HeldElsewhere > held ? fetch.HeldElsewhere : held;
+        if (InFlightRoom <= 0 || held == Suspicion.Isolated)
             return null;
 
-        // A member works on one last delivery at a time, so that its crash fails only one record permanently.
-        var allowsLastDelivery = fetch.IsResponseEmpty && !_lastDeliveries.ContainsKey(fetch.Member);
+        var allowsIsolated = fetch.IsResponseEmpty && held == Suspicion.None;
         var from = fetch.Position;
         for (var skipped = 0; skipped < SkippedRangesMax && _available.AtOrAfter(from) is { } range; skipped++)
         {
-            if (allowsLastDelivery || !Settings.IsBeforeLastDelivery(range))
+            if (allowsIsolated || SuspicionOf(range) != Suspicion.Isolated)
                 return range.Clip(from, range.End);
             from = range.End;
         }
@@ -144,28 +145,28 @@ internal sealed class SharePartition
                 return rejection;
         }
 
-        foreach (var (first, end, type, delayMs) in acknowledgements)
+        foreach (var acknowledgement in acknowledgements)
         {
-            foreach (var range in Unlock(first, end))
-            {
-                if (type == AcknowledgeType.Renew)
-                    Lock(range);
-                else if (type == AcknowledgeType.Release)
-                    Retry(range, delayMs);
-                else if (type == AcknowledgeType.Reject)
-                    Fail(range, DeliveryStatus.Rejected);
-                else
-                    Finish(range);
-                _totals.Accepted += type == AcknowledgeType.Accept ? range.Count : 0;
-            }
+            foreach (var range in Unlock(acknowledgement.First, acknowledgement.End))
+                Apply(acknowledgement, range);
         }
 
         return default;
     }
 
     /// <summary>Releases a member's locks because its share session has ended.</summary>
-    internal void ReleaseAll(string member) =>
-        UnlockWhere(range => range.Member == member).ForEach(range => Retry(range));
+    internal void ReleaseAll(string member, SessionEnd end)
+    {
+        foreach (var range in UnlockWhere(range => range.Member == member))
+        {
+            if (end == SessionEnd.Interrupted)
+                Place(AttemptRules.Untried(range));
+            else if (end == SessionEnd.Closed && range.Closes < AttemptRules.FreeClosesMax)
+                Place(AttemptRules.Untried(range) with { Closes = (byte)(range.Closes + 1) });
+            else
+                Lose(range, FailureCause.Disconnected);
+        }
+    }
 
     /// <summary>Releases records that never reached the member, without counting the delivery.</summary>
     internal void Undo(Acquisition fetch)
@@ -175,9 +176,12 @@ internal sealed class SharePartition
             if (_locked.AtOrAfter(range.First)?.Clip(range.First, range.End) != range)
                 continue;
             Unlock(range.First, range.End);
-            Place(new(range.First, range.End) { DeliveryCount = (short)(range.DeliveryCount - 1) });
+            Place(AttemptRules.Untried(range));
         }
     }
+
+    /// <summary>Drops all locks, because this instance is no longer used.</summary>
+    internal void Close() => Unlock(Offset.Zero, RangeMap.Unbounded);
 
     /// <summary>Finishes failed records whose dead letters are committed, or are no longer wanted.</summary>
     internal void Archived(IEnumerable<ShareRange> ranges, bool isWritten)
@@ -198,7 +202,10 @@ internal sealed class SharePartition
         var start = StartOffset;
         List<ShareRange> changes =
         [
-            .. _changes.Where(change => change.End > start).Select(change => change.Clip(start, change.End)),
+            .. _changes
+                .Where(change => change.End > start)
+                .Select(change => change.Clip(start, change.End))
+                .Select(change => Settings.StoresFailures ? change : change with { Cause = FailureCause.None }),
         ];
         _changes.Clear();
         return new ShareUpdate(GroupId, Epoch, start, changes);
@@ -232,20 +239,26 @@ internal sealed class SharePartition
         }
         else
         {
-            range = range.Take(Math.Min(InFlightRoom, fetch.Admit(range, run.Batch, Settings)));
+            var suspicion = SuspicionOf(range);
+            var roomMax = suspicion == Suspicion.Isolated ? 1 : InFlightRoom;
+            range = range.Take(Math.Min(roomMax, fetch.Admit(range, run.Batch)));
             if (range.Count == 0)
                 return false;
             _totals.Redelivered += range.DeliveryCount > 0 ? range.Count : 0;
+            _totals.Isolated += suspicion == Suspicion.Isolated ? 1 : 0;
             range = Claim(fetch, range) with
             {
                 Member = fetch.Member,
                 DeliveryCount = (short)(range.DeliveryCount + 1),
+                Suspicion = suspicion,
             };
             fetch.Add(Lock(range), run.Batch);
         }
 
         return true;
     }
+
+    private Suspicion SuspicionOf(in ShareRange range) => AttemptRules.SuspicionOf(range, Settings.DeliveryCountLimit);
 
     /// <summary>Takes a range from the available records or from the cursor.</summary>
     private ShareRange Claim(Acquisition fetch, ShareRange range)
@@ -292,13 +305,36 @@ internal sealed class SharePartition
         return default;
     }
 
+    private void Apply(in Acknowledgement acknowledgement, ShareRange locked)
+    {
+        switch (acknowledgement.Type)
+        {
+            case AcknowledgeType.Renew:
+                Lock(locked);
+                break;
+            case AcknowledgeType.Release when acknowledgement.IsUntried:
+                Place(AttemptRules.Untried(locked));
+                break;
+            case AcknowledgeType.Release:
+                Retry(AttemptRules.Released(locked), acknowledgement.DelayMs, acknowledgement.Reason);
+                break;
+            case AcknowledgeType.Reject:
+                var rejected = AttemptRules.Unlocked(locked, locked.DeliveryCount);
+                Fail(rejected with { Cause = FailureCause.Rejected }, DeliveryStatus.Rejected, acknowledgement.Reason);
+                break;
+            default:
+                _totals.Accepted += acknowledgement.Type == AcknowledgeType.Accept ? locked.Count : 0;
+                Finish(locked);
+                break;
+        }
+    }
+
     private ShareRange Lock(ShareRange range)
     {
         range = range with { DeadlineMs = _context.UptimeMs + Settings.LockDurationMs };
         _locked.Add(range);
+        _suspects.Add(GroupId, range);
         _nextExpiryMs = Math.Min(_nextExpiryMs, range.DeadlineMs);
-        if (range.Member is { } member && range.DeliveryCount >= Settings.DeliveryCountLimit)
-            _lastDeliveries[member] = range.First;
         return range;
     }
 
@@ -306,16 +342,7 @@ internal sealed class SharePartition
     {
         var ranges = _locked.Remove(first, end);
         foreach (var range in ranges)
-        {
-            if (
-                range.Member is { } member
-                && _lastDeliveries.TryGetValue(member, out var last)
-                && last >= first
-                && last < end
-            )
-                _lastDeliveries.Remove(member);
-        }
-
+            _suspects.Remove(GroupId, range);
         return ranges;
     }
 
@@ -327,7 +354,7 @@ internal sealed class SharePartition
         foreach (var range in UnlockWhere(range => range.DeadlineMs <= _context.UptimeMs))
         {
             _totals.Expired += range.Count;
-            Retry(range);
+            Lose(range, FailureCause.LockExpired);
         }
 
         _nextExpiryMs = _locked.Count == 0 ? long.MaxValue : _locked.Ranges.Min(static range => range.DeadlineMs);
@@ -351,23 +378,26 @@ internal sealed class SharePartition
         lost.ForEach(Finish);
     }
 
-    private void Retry(ShareRange range, long delayMs = -1)
+    private void Lose(ShareRange locked, FailureCause cause) =>
+        Retry(AttemptRules.Lost(locked, cause, Settings.DeliveryCountLimit));
+
+    private void Retry(ShareRange range, long delayMs = -1, string? reason = null)
     {
         if (delayMs < 0)
             delayMs = Settings.BackoffMsAfter(range.DeliveryCount);
 
         // The clock is rounded down to a millisecond, so one more keeps the delay from ending early.
         if (range.DeliveryCount < Settings.DeliveryCountLimit)
-            Record(range with { Member = null, DeadlineMs = delayMs == 0 ? 0 : _context.UnixMs + delayMs + 1 });
+            Record(range with { DeadlineMs = delayMs == 0 ? 0 : _context.UnixMs + delayMs + 1 });
         else
-            Fail(range, DeliveryStatus.Exhausted);
+            Fail(range, DeliveryStatus.Exhausted, reason);
     }
 
-    private void Fail(ShareRange range, DeliveryStatus cause)
+    private void Fail(ShareRange range, DeliveryStatus status, string? reason)
     {
         if (Settings.HasDeadLetters)
         {
-            Record(range with { Status = cause, Member = null, DeadlineMs = 0 });
+            Record(range with { Status = status, Reason = reason });
             return;
         }
 

@@ -41,6 +41,7 @@ public sealed record ShareProgress(string GroupId, long Epoch, Offset StartOffse
 /// <summary>Counts of records by event.</summary>
 /// <param name="Accepted">Accepted by a member.</param>
 /// <param name="Redelivered">Delivered again.</param>
+/// <param name="Isolated">Delivered alone, because the record may crash its worker.</param>
 /// <param name="Expired">Released because the lock expired.</param>
 /// <param name="DeadLettered">Written to the dead-letter topic.</param>
 /// <param name="Discarded">Failed in a group without a dead-letter topic.</param>
@@ -48,6 +49,7 @@ public sealed record ShareProgress(string GroupId, long Epoch, Offset StartOffse
 public record struct ShareTotals(
     long Accepted,
     long Redelivered,
+    long Isolated,
     long Expired,
     long DeadLettered,
     long Discarded,

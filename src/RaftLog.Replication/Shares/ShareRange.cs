@@ -65,8 +65,20 @@ public readonly record struct ShareRange(Offset First, Offset End)
     /// <summary>The member's explanation of the failure, or null. Kept only for a dead letter.</summary>
     public string? Reason { get; init; }
 
+    /// <summary>
+    /// The deliveries in <see cref="DeliveryCount"/> that another record's crash may have ended. Each lets one release
+    /// go uncounted.
+    /// </summary>
+    public byte Credits { get; init; }
+
     /// <summary>The member that holds the lock, or null. Never stored.</summary>
     public string? Member { get; init; }
+
+    /// <summary>The suspicion under which the lock was granted. Never stored.</summary>
+    public Suspicion Suspicion { get; init; }
+
+    /// <summary>The number of members that closed their session without acknowledging. Never stored.</summary>
+    public byte Closes { get; init; }
 
     /// <summary>The number of offsets.</summary>
     public long Count => End - First;

@@ -11,7 +11,7 @@ public sealed record ShareSettings
     /// <summary>The time after which an unacknowledged record is released.</summary>
     public int LockDurationMs { get; init; } = 30_000;
 
-    /// <summary>The maximum number of deliveries of a record.</summary>
+    /// <summary>The maximum number of attempts of a record.</summary>
     public int DeliveryCountLimit { get; init; } = 5;
 
     /// <summary>The maximum number of records that are locked or await their dead letter.</summary>
@@ -38,6 +38,9 @@ public sealed record ShareSettings
     /// <summary>True if the topic has opted in to <see cref="Records.DeliverAtHeader"/>.</summary>
     public bool SchedulesByHeader { get; init; }
 
+    /// <summary>True if the cluster's format level allows version 2 of <see cref="ShareCommand"/>.</summary>
+    public bool StoresFailures { get; init; }
+
     /// <summary>The sum of the delays of a record that fails every delivery.</summary>
     public long TotalBackoffMs
     {
@@ -53,7 +56,4 @@ public sealed record ShareSettings
 
     internal long BackoffMsAfter(int deliveryCount) =>
         RetryBackoffMs.IsEmpty ? 0 : RetryBackoffMs[Math.Min(deliveryCount, RetryBackoffMs.Length) - 1];
-
-    /// <summary>True if the next delivery of an unlocked range is its last.</summary>
-    internal bool IsBeforeLastDelivery(in ShareRange range) => range.DeliveryCount + 1 >= DeliveryCountLimit;
 }

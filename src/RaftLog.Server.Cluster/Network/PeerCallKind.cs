@@ -136,6 +136,9 @@ internal enum PeerCallKind : byte
     /// <summary>Asks the controller to create a dead-letter topic. Format level 6.</summary>
     CreateDeadLetterTopic = 67,
 
+    /// <summary>Asks whether a share group member has locked suspect records. Format level 7.</summary>
+    FindSuspectLocks = 68,
+
     /// <summary>Uploads a broker's partitions now, or starts a restore. Earlier releases reject this call.</summary>
     Backup = 72,
 

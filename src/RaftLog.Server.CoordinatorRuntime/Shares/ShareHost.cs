@@ -40,6 +40,7 @@ internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer produ
             HasDeadLetters = HasDeadLetters(group, partition),
             DelayMsMax = Math.Min(topic?.RecordAgeMsMax ?? long.MaxValue, ShareSettings.DelayMsLimit),
             SchedulesByHeader = topic is { SchedulesByHeader: true },
+            StoresFailures = image.FormatLevel >= ClusterFeatures.DeliveryFailuresLevel,
         };
     }
 

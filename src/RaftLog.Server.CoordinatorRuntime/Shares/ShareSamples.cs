@@ -26,6 +26,7 @@ internal static class ShareSamples
             [
                 ("accepted", group.Totals.Accepted),
                 ("redelivered", group.Totals.Redelivered),
+                ("isolated", group.Totals.Isolated),
                 ("lock_expired", group.Totals.Expired),
                 ("dead_lettered", group.Totals.DeadLettered),
                 ("discarded", group.Totals.Discarded),

@@ -33,17 +33,21 @@ internal sealed class ShareStateService
     internal ShareStateService(
         CoordinatorServices services,
         GroupCoordinator groups,
+        SuspectLocks suspects,
         IPeerCalls peers,
         TimeProvider time
     )
     {
         (_services, _groups, _time) = (services, groups, time);
         _leadership = new Leadership(services.Cluster, services.Partitions);
+        Suspects = new SuspectLookup(suspects, services.Cluster, peers, time);
         _starts = new(PeerCallKind.FindShareStarts, services.Cluster.SelfId, peers, time, FindStartsAsync);
         _states = new(PeerCallKind.ShareStates, services.Cluster.SelfId, peers, time, call =>
             Task.WhenAll(call.Rows.Select(row => ServeAsync(call.GroupId, row)))
         );
     }
+
+    internal SuspectLookup Suspects { get; }
 
     /// <summary>True once <c>share.version</c> is finalized, which requires the format level of share groups.</summary>
     internal bool IsEnabled => _services.Cluster.Image.Features.ContainsKey(ClusterFeatures.ShareVersion);
@@ -52,6 +56,7 @@ internal sealed class ShareStateService
     {
         _starts.Register(dispatcher);
         _states.Register(dispatcher);
+        Suspects.Register(dispatcher);
     }
 
     /// <summary>

@@ -96,6 +96,7 @@ internal sealed class ClientConnection
             ConnectionLog.ConnectionFailed(_services.Logger, Client, e);
         }
 
+        Client.IsClosedByBroker = Reason is ConnectionCloseReason.Drained or ConnectionCloseReason.StaleMetadata;
         Client.Disconnected?.Invoke();
         await CloseAsync();
         return Reason ?? ConnectionCloseReason.ByClient;

@@ -21,7 +21,8 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
     private const int LowMemoryBytesMax = 64 << 10;
 
     /// <summary>
-    /// The longest wait for a condition that wakes no waiter: free memory, a session slot or a coordinator.
+    /// The longest wait for a condition that wakes no waiter: free memory, a session slot, a coordinator, or the end
+    /// of a suspect record's lock in another partition.
     /// </summary>
     private static readonly TimeSpan RetryWait = TimeSpan.FromMilliseconds(200);
 
@@ -31,6 +32,9 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
     private int _records;
     private int _bytes;
     private bool _hasError;
+    private Suspicion _heldElsewhere;
+
+    private Suspicion HeldHere => dependencies.States.Suspects.FindHere(request.GroupId, request.MemberId);
 
     public void Dispose()
     {
@@ -86,9 +90,17 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
                 .Select(row => AcknowledgeAsync(row.Key, row.Value))
         );
         if (request.Epoch == ShareSessionCache.CloseEpoch)
-            dependencies.Sessions.Close(session);
+        {
+            dependencies.Sessions.Close(session, SessionEnd.Closed);
+        }
         else if (request.Fetch is { MaxRecords: > 0 } fetch && !session.Partitions.IsEmpty)
+        {
+            // Acknowledging a suspect record lets the member acquire more, also in other partitions.
+            if (HeldHere != Suspicion.None)
+                await acknowledged;
             await FetchAsync(fetch, session);
+        }
+
         await acknowledged;
 
         if (
@@ -137,6 +149,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
         {
             _wait.Reset();
             var pressure = context.MemoryPressure;
+            var isRestricted = HeldHere != Suspicion.None || _heldElsewhere != Suspicion.None;
             var isWatchingAll =
                 pressure != MemoryPressure.Exhausted
                 && await AcquireAllAsync(
@@ -144,15 +157,35 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
                     partitions,
                     pressure == MemoryPressure.High ? Math.Min(bytesMax, LowMemoryBytesMax) : bytesMax
                 );
+            if (await ConflictsWithOtherBrokersAsync())
+            {
+                Undo();
+                continue;
+            }
+
             var left = TimeSpan.FromMilliseconds(fetch.MaxWaitMs) - context.Age;
             if (_records > 0 || _hasError || left <= TimeSpan.Zero)
                 return;
 
+            // The jitter keeps two brokers that have yielded to each other from doing so again.
+            var retryWait = isRestricted ? RetryWait * (0.5 + (Random.Shared.NextDouble() / 2)) : RetryWait;
+            await _wait.WaitAsync((isWatchingAll && !isRestricted) || left < retryWait ? left : retryWait);
+            _heldElsewhere = Suspicion.None;
+
             // The ACLs are checked again, so that a waiting fetch gets no records after its access is revoked.
-            await _wait.WaitAsync(isWatchingAll || left < RetryWait ? left : RetryWait);
             if (!_wait.IsWaiting || !CheckAccess().IsOk)
                 return;
         }
+    }
+
+    /// <summary>True if the acquired records would break an isolation, here or on another broker.</summary>
+    private async Task<bool> ConflictsWithOtherBrokersAsync()
+    {
+        var acquired = _acquired.Select(static each => each.Fetch.Records.Suspicion).DefaultIfEmpty().Max();
+        if (acquired == Suspicion.None)
+            return false;
+        _heldElsewhere = await dependencies.States.Suspects.FindElsewhereAsync(request.GroupId, request.MemberId);
+        return !SuspectLocks.AreCompatible(acquired, _heldElsewhere);
     }
 
     /// <returns>False if a partition still has no state for the group, and so will not wake this request.</returns>
@@ -195,7 +228,6 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
             if (
                 _records >= fetch.MaxRecords
                 || _bytes >= bytesMax
-                || _acquired is [{ Fetch.Records.IsLastDelivery: true }]
                 || _acquired.Sum(static acquired => acquired.Fetch.RetainedBytes) > _services.Options.RetainedBytesMax
             )
                 continue;
@@ -204,7 +236,10 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
                 fetch.MaxRecords - _records,
                 completesBatches: fetch.ShareAcquireMode == 0,
                 isFirstInResponse: _records == 0
-            );
+            )
+            {
+                HeldElsewhere = _heldElsewhere,
+            };
             var attempt = new ShareFetch(request.GroupId, records, bytesMax - _bytes, _wait);
             var result = await ShareTasks.RunAsync(done => partition.Shares.Acquire(attempt, done));
             if (result.IsOk && records.Count > 0)
@@ -246,6 +281,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
     private void Undo()
     {
         _acquired.ForEach(static acquired => acquired.Partition.Shares.Undo(acquired.Fetch));
+        (_records, _bytes) = (0, 0);
         Dispose();
     }
 }

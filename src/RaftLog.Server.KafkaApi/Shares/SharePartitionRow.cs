@@ -24,7 +24,12 @@ internal sealed class SharePartitionRow
     /// <summary>
     /// Adds an acknowledgement batch. One invalid batch fails all of the partition's acknowledgements.
     /// </summary>
-    internal void Add(long first, long last, List<sbyte> types, long delayMs, bool allowsRenewal)
+    /// <param name="first">The first offset.</param>
+    /// <param name="last">The last offset.</param>
+    /// <param name="types">One acknowledge type, or one per offset.</param>
+    /// <param name="extensions">The values of RaftLog's tagged fields.</param>
+    /// <param name="allowsRenewal">The request's IsRenewAck.</param>
+    internal void Add(long first, long last, List<sbyte> types, Acknowledgement extensions, bool allowsRenewal)
     {
         if (!AcknowledgeResult.IsOk)
             return;
@@ -42,12 +47,12 @@ internal sealed class SharePartitionRow
             if (end < types.Count && types[end] == types[start])
                 continue;
             Acknowledgements.Add(
-                new(
-                    new Offset(first + start),
-                    new Offset(end == types.Count ? last + 1 : first + end),
-                    (AcknowledgeType)types[start],
-                    delayMs
-                )
+                extensions with
+                {
+                    First = new Offset(first + start),
+                    End = new Offset(end == types.Count ? last + 1 : first + end),
+                    Type = (AcknowledgeType)types[start],
+                }
             );
             start = end;
         }

@@ -33,7 +33,12 @@ internal sealed class ShareRequest
                     batch.FirstOffset,
                     batch.LastOffset,
                     batch.AcknowledgeTypes,
-                    batch.ReleaseDelayMs,
+                    new()
+                    {
+                        DelayMs = batch.ReleaseDelayMs,
+                        IsUntried = batch.IsUntried,
+                        Reason = batch.FailureReason,
+                    },
                     request.IsRenewAck
                 );
         }
@@ -48,7 +53,18 @@ internal sealed class ShareRequest
         {
             var partition = RowOf(new(topicId, row.PartitionIndex));
             row.AcknowledgementBatches.ForEach(b =>
-                partition.Add(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes, b.ReleaseDelayMs, request.IsRenewAck)
+                partition.Add(
+                    b.FirstOffset,
+                    b.LastOffset,
+                    b.AcknowledgeTypes,
+                    new()
+                    {
+                        DelayMs = b.ReleaseDelayMs,
+                        IsUntried = b.IsUntried,
+                        Reason = b.FailureReason,
+                    },
+                    request.IsRenewAck
+                )
             );
         }
     }

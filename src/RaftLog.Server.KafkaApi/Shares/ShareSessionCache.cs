@@ -90,7 +90,7 @@ internal sealed class ShareSessionCache(int partitionsMax)
     }
 
     /// <summary>Ends a session and releases its member's locks.</summary>
-    internal void Close(ShareSession session)
+    internal void Close(ShareSession session, SessionEnd end)
     {
         lock (_gate)
         {
@@ -101,7 +101,7 @@ internal sealed class ShareSessionCache(int partitionsMax)
         }
 
         foreach (var partition in session.Locking)
-            partition.Shares.ReleaseAll(session.GroupId, session.MemberId);
+            partition.Shares.ReleaseAll(session.GroupId, session.MemberId, end);
     }
 
     private bool IsCurrent(ShareSession session) =>
@@ -116,6 +116,7 @@ internal sealed class ShareSessionCache(int partitionsMax)
             ended = [.. _sessions.Values.Where(session => session.Connection == connection)];
         }
 
-        ended.ForEach(Close);
+        var end = connection.IsClosedByBroker ? SessionEnd.Interrupted : SessionEnd.Disconnected;
+        ended.ForEach(session => Close(session, end));
     }
 }

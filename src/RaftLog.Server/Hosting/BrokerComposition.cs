@@ -85,7 +85,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             metrics.Transactions
         );
         _transactions.Register(node.Calls);
-        var shares = new ShareStateService(coordinators, _groups, node.PeerCalls, node.Time);
+        var shares = new ShareStateService(coordinators, _groups, node.Host.SuspectLocks, node.PeerCalls, node.Time);
         shares.Register(node.Calls);
         metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions));
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);

@@ -10,11 +10,18 @@ public sealed class SharePartitionTests
     private static readonly byte[] Batch = [0];
 
     private readonly ShareTable _follower = new();
-    private ShareContext _context = new(new ShareSettings { HasDeadLetters = true }, 1000, 0, Offset.Zero, 0);
+    private readonly SuspectLocks _suspects = new();
+    private ShareContext _context = new(
+        new() { HasDeadLetters = true, StoresFailures = true },
+        1000,
+        0,
+        Offset.Zero,
+        0
+    );
     private List<LogRun> _log = [new(new Offset(10), Batch)];
     private SharePartition _leader;
 
-    public SharePartitionTests() => _leader = new("g", new ShareState(1, Offset.Zero), _context);
+    public SharePartitionTests() => _leader = new("g", new ShareState(1, Offset.Zero), _context, _suspects);
 
     [Fact]
     public void A_lock_expires_unless_it_is_renewed()
@@ -68,13 +75,115 @@ public sealed class SharePartitionTests
     }
 
     [Fact]
-    public void A_member_holds_one_last_delivery_at_a_time_and_still_gets_other_records()
+    public void Last_attempts_after_releases_are_delivered_together()
     {
         Configure(s => s with { DeliveryCountLimit = 2 });
         Acquire(3);
-        _leader.ReleaseAll("a");
+        Acknowledge(0, 2, Release);
 
-        Assert.Equal(["0-0#2", "3-9#1", "1-1#2"], [Acquire(), Acquire(), Acquire(member: "b")]);
+        Assert.Equal("0-2#2 3-9#1", Acquire());
+    }
+
+    [Fact]
+    public void An_isolated_record_is_alone_in_all_partitions_also_after_a_failover()
+    {
+        var other = new SharePartition("g", new ShareState(1, Offset.Zero), _context, _suspects);
+        Crash(3);
+        Assert.Equal("0-2#2", Crash(3));
+        FailOver();
+
+        Assert.Equal(["0-0#3", "", "", "1-1#3"], [Acquire(), Acquire(), Acquire(from: other), Acquire(member: "b")]);
+        Acknowledge(0, 0, Accept);
+        Assert.Equal("0-9#1", Acquire(from: other));
+    }
+
+    [Theory]
+    [InlineData(Suspicion.None, "0-0#2")]
+    [InlineData(Suspicion.Suspect, "3-9#1")]
+    [InlineData(Suspicion.Isolated, "")]
+    public void Suspect_records_on_other_brokers_restrict_a_fetch(Suspicion held, string expected)
+    {
+        Configure(s => s with { DeliveryCountLimit = 2 });
+        Crash(3);
+
+        Assert.Equal(expected, Acquire(heldElsewhere: held));
+    }
+
+    [Fact]
+    public void A_record_that_crashes_its_workers_reaches_the_limit_and_its_neighbour_keeps_all_attempts()
+    {
+        _log = [new(new Offset(2), Batch)];
+        Assert.Equal(["0-1#1", "0-1#2", "0-0#3", "0-0#4", "0-0#5"], [Crash(), Crash(), Crash(), Crash(), Crash()]);
+        Assert.Equal(FailureCause.Disconnected, Assert.Single(_leader.Archiving).Cause);
+
+        foreach (var count in (int[])[3, 3, 3, 4, 5])
+        {
+            Assert.Equal($"1-1#{count}", Acquire());
+            Acknowledge(1, 1, Release);
+            FailOver();
+        }
+
+        Assert.Equal(2, _leader.Describe().Archiving);
+    }
+
+    [Fact]
+    public void A_last_attempt_is_lost_only_in_isolation()
+    {
+        Configure(s => s with { DeliveryCountLimit = 2 });
+        Acquire(2);
+        Acknowledge(0, 1, Release);
+        Assert.Equal("0-1#2", Acquire(2));
+        Pass(30_000);
+
+        Assert.Equal("0-0#2", Acquire());
+        Pass(30_000);
+
+        Assert.True(Assert.Single(_leader.Archiving) is { Count: 1, Cause: FailureCause.LockExpired });
+    }
+
+    [Theory]
+    [InlineData(SessionEnd.Closed)]
+    [InlineData(SessionEnd.Interrupted)]
+    [InlineData(null)]
+    public void Untried_records_return_at_once_with_their_attempt(SessionEnd? end)
+    {
+        Configure(s => s with { RetryBackoffMs = [60_000], DeliveryCountLimit = 2 });
+        for (var i = 0; i < AttemptRules.FreeClosesMax; i++)
+        {
+            Assert.Equal("0-9#1", Acquire());
+            if (end is { } sessionEnd)
+                _leader.ReleaseAll("a", sessionEnd);
+            else
+                _leader.Acknowledge("a", [new(Offset.Zero, new Offset(10), Release) { IsUntried = true }]);
+        }
+    }
+
+    [Fact]
+    public void A_record_that_makes_every_worker_close_reaches_the_limit_alone()
+    {
+        for (var i = 0; i < AttemptRules.FreeClosesMax + 5; i++)
+        {
+            Acquire();
+            _leader.ReleaseAll("a", SessionEnd.Closed);
+        }
+
+        Assert.Equal(1, _leader.Describe().Archiving);
+        Assert.Equal("1-1#1", Acquire());
+    }
+
+    [Theory]
+    [InlineData(Reject, FailureCause.Rejected)]
+    [InlineData(Release, FailureCause.Released)]
+    public void The_cause_and_the_truncated_reason_survive_a_failover(AcknowledgeType type, FailureCause cause)
+    {
+        Configure(s => s with { DeliveryCountLimit = 1 });
+        Acquire();
+        _leader.Acknowledge("a", [new(Offset.Zero, new Offset(1), type) { Reason = "x" + new string('é', 999) }]);
+
+        FailOver();
+
+        var failed = Assert.Single(_leader.Archiving);
+        Assert.Equal((cause, "x" + new string('é', 255)), (failed.Cause, failed.Reason));
     }
 
     [Fact]
@@ -143,9 +252,12 @@ public sealed class SharePartitionTests
         Assert.Equal("0-0#1 6-9#1", Acquire());
     }
 
-    [Fact]
-    public void The_stored_format_is_fixed_and_every_truncation_is_rejected()
+    [Theory]
+    [InlineData(false, "0301010101" + "0167010202" + "0001010000" + "000100018008")]
+    [InlineData(true, "0302010101" + "0167010202" + "0001010000000000" + "000100018008020000")]
+    public void The_stored_format_is_fixed_and_every_truncation_is_rejected(bool storesFailures, string expected)
     {
+        Configure(s => s with { StoresFailures = storesFailures });
         Acquire();
         Acknowledge(0, 1, Accept);
         Acknowledge(2, 2, Release, delayMs: 23);
@@ -153,7 +265,7 @@ public sealed class SharePartitionTests
 
         var bytes = _follower.ToCheckpoint();
 
-        Assert.Equal("0301010101" + "0167010202" + "0001010000" + "000100018008", Convert.ToHexString(bytes));
+        Assert.Equal(expected, Convert.ToHexString(bytes));
         Assert.All(Enumerable.Range(0, bytes.Length), length =>
             Assert.Throws<InvalidDataException>(() => ShareCommand.Read(bytes.AsSpan(0, length)))
         );
@@ -165,10 +277,25 @@ public sealed class SharePartitionTests
     private void Pass(long ms) =>
         _leader.Advance(_context = _context with { UnixMs = _context.UnixMs + ms, UptimeMs = _context.UptimeMs + ms });
 
-    private string Acquire(int count = 100, string member = "a")
+    private string Crash(int count = 100)
     {
-        var fetch = new Acquisition(member, count, completesBatches: false, isFirstInResponse: true);
-        _leader.Acquire(fetch, _log);
+        var acquired = Acquire(count);
+        _leader.ReleaseAll("a", SessionEnd.Disconnected);
+        return acquired;
+    }
+
+    private string Acquire(
+        int count = 100,
+        string member = "a",
+        SharePartition? from = null,
+        Suspicion heldElsewhere = Suspicion.None
+    )
+    {
+        var fetch = new Acquisition(member, count, completesBatches: false, isFirstInResponse: true)
+        {
+            HeldElsewhere = heldElsewhere,
+        };
+        (from ?? _leader).Acquire(fetch, _log);
         return string.Join(' ', fetch.Ranges.Select(static r => $"{r.First}-{r.End - 1}#{r.DeliveryCount}"));
     }
 
@@ -180,6 +307,7 @@ public sealed class SharePartitionTests
         _follower.Replay(new ShareCommand(IsCheckpoint: false, 1, [_leader.TakeUpdate()]).ToBytes());
         _follower.Replay(_follower.ToCheckpoint());
         _follower.LimitTo(new Offset(logEnd));
-        _leader = new("g", _follower.Groups.Single().Value, _context);
+        _leader.Close();
+        _leader = new("g", _follower.Groups.Single().Value, _context, _suspects);
     }
 }

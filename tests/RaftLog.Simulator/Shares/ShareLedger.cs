@@ -12,6 +12,7 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
     private readonly Dictionary<(Term, Offset), ShareRange> _locks = [];
     private readonly Dictionary<Offset, long> _confirmedAt = [];
     private readonly HashSet<Offset> _delivered = [];
+    private readonly HashSet<Offset> _isolated = [];
     private readonly HashSet<Offset> _ended = [];
 
     internal int Partition => partition;
@@ -22,6 +23,26 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
 
     internal static IEnumerable<Offset> OffsetsOf(ShareRange range) =>
         Enumerable.Range(0, (int)range.Count).Select(i => range.First + i);
+
+    /// <summary>Called for every fetch, even if its records do not reach the member.</summary>
+    internal void Locked(Acquisition records)
+    {
+        if (records.Suspicion != Suspicion.Isolated)
+            return;
+        Require(records.Count == 1, "IsolatedRecordsAreAlone", records.Ranges[0].First);
+        _isolated.Add(records.Ranges[0].First);
+        world.Statistics.Sometimes("share: isolated");
+    }
+
+    /// <summary>Called when the end of a member's session reaches the broker.</summary>
+    internal void SessionEnding(string member)
+    {
+        foreach (var (key, range) in _locks)
+        {
+            if (range.Member == member)
+                _locks.Remove(key);
+        }
+    }
 
     internal void Acquired(Term term, long requestedAt, Acquisition records)
     {
@@ -64,7 +85,15 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
 
     internal void DeadLettered(IEnumerable<ShareRange> ranges)
     {
-        _ended.UnionWith(ranges.SelectMany(OffsetsOf));
+        foreach (var (range, offset) in ranges.SelectMany(OffsetsOf, ValueTuple.Create))
+        {
+            var isLost = range.Cause is FailureCause.Disconnected or FailureCause.LockExpired;
+            Require(!isLost || _isolated.Contains(offset), "OnlyIsolatedRecordsFailByACrash", offset);
+            Require(!settings.StoresFailures || range.Cause != FailureCause.None, "LettersHaveACause", offset);
+            Require(range.Cause != FailureCause.Rejected || range.Reason is not null, "LettersHaveAReason", offset);
+            _ended.Add(offset);
+        }
+
         world.Statistics.Sometimes("share: dead letters written");
     }
 

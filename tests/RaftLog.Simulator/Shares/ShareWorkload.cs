@@ -23,6 +23,7 @@ internal sealed class ShareWorkload
     internal ShareWorkload(World world, int partitions, Network network, IReadOnlyList<Node> nodes, Clients clients)
     {
         (_world, _network, _nodes, _transport) = (world, network, nodes, new(world, network, nodes, clients));
+        var storesFailures = world.Random.Chance(0.8);
         for (var i = 0; i < 2 * partitions; i++)
         {
             var settings = new ShareSettings
@@ -34,6 +35,7 @@ internal sealed class ShareWorkload
                 RetryBackoffMs = world.Random.Chance(0.5) ? [] : [20, 300],
                 OnlyStable = i % 2 == 0,
                 HasDeadLetters = true,
+                StoresFailures = storesFailures,
             };
             _ledgers.Add(new ShareLedger(world, i / 2, $"g{i % 2}", settings));
         }
@@ -110,12 +112,24 @@ internal sealed class ShareWorkload
             using var buffers = fetch;
             if (result.Error == ErrorCode.GroupIdNotFound)
                 partition.Shares.Reset(ledger.GroupId, expectedEpoch: 0, Offset.Zero, static _ => { });
+            ledger.Locked(fetch.Records);
             if (!result.IsOk || node.IsDying)
                 return;
             ledger.Acquired(term, requestedAt, fetch.Records);
+            if (!_network.IsHealed && _world.Random.Chance(0.15))
+            {
+                var end = (SessionEnd)_world.Random.Next(3);
+                _transport.To(node, () => EndSession(node, ledger, member, end));
+                return;
+            }
+
             var acknowledgements = fetch
                 .Records.Ranges.SelectMany(ShareLedger.OffsetsOf)
-                .Select(offset => new Acknowledgement(offset, offset + 1, ChooseType()));
+                .Select(offset => new Acknowledgement(offset, offset + 1, ChooseType())
+                {
+                    IsUntried = _world.Random.Chance(0.2),
+                    Reason = member,
+                });
             foreach (var part in acknowledgements.Chunk(_network.IsHealed ? count : 4))
                 _transport.To(node, () => Acknowledge(node, ledger, term, member, part));
         });
@@ -129,6 +143,12 @@ internal sealed class ShareWorkload
             4 => AcknowledgeType.Renew,
             _ => AcknowledgeType.Accept,
         };
+
+    private static void EndSession(Node node, ShareLedger ledger, string member, SessionEnd end)
+    {
+        ledger.SessionEnding(member);
+        node.Partitions[ledger.Partition].Shares.ReleaseAll(ledger.GroupId, member, end);
+    }
 
     private static void Acknowledge(
         Node node,

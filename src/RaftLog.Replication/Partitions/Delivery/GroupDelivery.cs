@@ -17,7 +17,12 @@ internal sealed class GroupDelivery
     internal GroupDelivery(ShareLeader leader, string groupId, ShareState stored)
     {
         _leader = leader;
-        State = new SharePartition(groupId, stored, leader.ContextOf(groupId, ownWaiting: 0));
+        State = new SharePartition(
+            groupId,
+            stored,
+            leader.ContextOf(groupId, ownWaiting: 0),
+            leader.Partition.Shares.Suspects
+        );
         Fetches = new ShareFetchQueue(leader, this);
         DeadLetters = new DeadLetterQueue(leader, this);
         _progress = State.Describe();
@@ -91,5 +96,6 @@ internal sealed class GroupDelivery
     {
         _isClosed = true;
         Fetches.Close();
+        State.Close();
     }
 }

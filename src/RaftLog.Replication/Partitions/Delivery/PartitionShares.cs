@@ -34,6 +34,8 @@ public sealed class PartitionShares
     /// </summary>
     public IReadOnlyList<ShareProgress> Progress => _leader?.Describe() ?? [];
 
+    internal SuspectLocks Suspects => _shared.Suspects;
+
     /// <summary>
     /// Succeeds once <see cref="Progress"/> is that of a leader, and all outcomes so far are committed.
     /// </summary>
@@ -63,8 +65,8 @@ public sealed class PartitionShares
         );
 
     /// <summary>Releases all locks of a member whose share session has ended.</summary>
-    public void ReleaseAll(string groupId, string member) =>
-        Post(groupId, null, (_, group, _) => group.State.ReleaseAll(member));
+    public void ReleaseAll(string groupId, string member, SessionEnd end) =>
+        Post(groupId, null, (_, group, _) => group.State.ReleaseAll(member, end));
 
     /// <summary>Creates, replaces or deletes a group's delivery state.</summary>
     /// <param name="groupId">The share group.</param>

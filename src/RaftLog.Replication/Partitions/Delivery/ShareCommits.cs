@@ -45,12 +45,10 @@ internal sealed class ShareCommits(RaftReplica replica, ReplicationServices serv
     internal void Await(ShareReply reply) => _unproposed.Add(reply);
 
     /// <summary>Proposes all updates as one command.</summary>
-    internal void Propose(long lastEpoch)
+    internal void Propose(long lastEpoch, bool usesVersion2)
     {
-        var index =
-            _updates.Count == 0
-                ? LastIndex
-                : TryPropose(replica, services, new ShareCommand(IsCheckpoint: false, lastEpoch, _updates).ToBytes());
+        var command = new ShareCommand(IsCheckpoint: false, lastEpoch, _updates) { UsesVersion2 = usesVersion2 };
+        var index = _updates.Count == 0 ? LastIndex : TryPropose(replica, services, command.ToBytes());
         IsStalled = index is null;
         if (index is null)
             return;

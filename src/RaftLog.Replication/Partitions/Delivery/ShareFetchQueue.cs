@@ -158,9 +158,11 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
         if (error != ErrorCode.None || !fetch.Records.IsResponseEmpty || fetch.Waiter is not { } waiter)
             return;
         _waiters.RemoveAll(parked => parked.Waiter == waiter || !parked.Waiter.IsWaiting);
-        _waiters.Add(
-            (waiter, new Acquisition(fetch.Records.Member, 1, completesBatches: false, isFirstInResponse: true))
-        );
+        var probe = new Acquisition(fetch.Records.Member, 1, completesBatches: false, isFirstInResponse: true)
+        {
+            HeldElsewhere = fetch.Records.HeldElsewhere,
+        };
+        _waiters.Add((waiter, probe));
     }
 
     /// <summary>Keeps a deposed leader from delivering records that were accepted on its successor.</summary>

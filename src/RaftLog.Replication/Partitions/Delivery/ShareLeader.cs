@@ -176,7 +176,7 @@ internal sealed class ShareLeader : IDisposable
                 Commits.Add(group.State.TakeUpdate());
         }
 
-        Commits.Propose(_lastEpoch);
+        Commits.Propose(_lastEpoch, Array.Exists(_all, static group => group.State.Settings.StoresFailures));
         if (Commits.IsStalled)
             return;
         foreach (var group in _all)

@@ -179,9 +179,9 @@ public sealed class ShareScenarioTests
         Expect(await a.FetchAsync(10), "0-9#1");
         Expect(await a.AcknowledgeAsync(0, 8, Accept), "");
         Expect(await a.CloseAsync(), "");
-        Expect(await b.FetchAsync(10), "9-9#2");
+        Expect(await b.FetchAsync(10), "9-9#1", inKafka: "9-9#2");
         b.Dispose();
-        Expect(await a.FetchAsync(10), "9-9#3");
+        Expect(await a.FetchAsync(10), "9-9#2", inKafka: "9-9#3");
     }
 
     private async Task PoisonAsync(RawShareMember a, RawShareMember b)
@@ -192,11 +192,11 @@ public sealed class ShareScenarioTests
             Expect(await a.AcknowledgeAsync(0, 9, Release), "");
         }
 
-        Expect(await a.FetchAsync(10), "0-4#4");
+        Expect(await a.FetchAsync(10), "0-9#4", inKafka: "0-4#4");
         Expect(await a.AcknowledgeAsync(0, 4, Release), "");
-        Expect(await a.FetchAsync(10), "0-0#5");
+        Expect(await a.FetchAsync(10), "0-4#5", inKafka: "0-0#5");
         Expect(await a.AcknowledgeAsync(0, 0, Release), "");
-        Expect(await b.FetchAsync(10), "1-1#5");
+        Expect(await a.OffsetsAsync(), "start 1 lag 9");
     }
 
     private async Task OffsetsAsync(RawShareMember a, RawShareMember b)

@@ -86,7 +86,7 @@ internal sealed class AdminHarness
             Blocking = this,
             Quorum = this,
             Groups = _groups,
-            Shares = new(coordinators, _groups, new NoPeerCalls(), TimeProvider.System),
+            Shares = new(coordinators, _groups, new(), new NoPeerCalls(), TimeProvider.System),
             Transactions = _transactions,
             LogDirectories = this,
             Transfers = Transfers,
