@@ -14,8 +14,15 @@ public static class DeliverAtHeader
     public const string Key = "raftlog-deliver-at";
 
     private const int ValueBytesMax = 40;
+    private const int FractionDigitsMax = 7;
     private static readonly long TimeMsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
-    private static readonly string[] Formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
+    private static readonly string[] Formats =
+    [
+        "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'",
+        "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz",
+        "yyyy-MM-dd'T'HH:mm'Z'",
+        "yyyy-MM-dd'T'HH:mmzzz",
+    ];
 
     /// <summary>Reads the record's last such header. Returns false if its value is malformed.</summary>
     /// <param name="record">The record.</param>
@@ -43,7 +50,7 @@ public static class DeliverAtHeader
         Span<char> text = stackalloc char[value.Length];
         Encoding.Latin1.GetChars(value, text);
         return DateTimeOffset.TryParseExact(
-            text,
+            TruncateFraction(text),
             Formats,
             CultureInfo.InvariantCulture,
             DateTimeStyles.AssumeUniversal,
@@ -51,5 +58,17 @@ public static class DeliverAtHeader
         )
             ? Math.Max(0, time.ToUnixTimeMilliseconds())
             : null;
+    }
+
+    /// <summary>Java and Go write nine digits, which .NET's formats do not accept.</summary>
+    private static Span<char> TruncateFraction(Span<char> text)
+    {
+        var point = text.IndexOf('.');
+        var fraction = text[(point + 1)..];
+        var digits = point < 0 ? 0 : fraction.IndexOfAnyExceptInRange('0', '9');
+        if (digits <= FractionDigitsMax)
+            return text;
+        fraction[digits..].CopyTo(fraction[FractionDigitsMax..]);
+        return text[..^(digits - FractionDigitsMax)];
     }
 }
