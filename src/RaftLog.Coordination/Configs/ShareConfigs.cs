@@ -56,7 +56,7 @@ public static class ShareConfigs
             Int(
                 WaitingMax,
                 100_000,
-                "The number of delayed records in a partition at which share groups stop reading further. RaftLog only.",
+                "The number of delayed records in a partition at which a share group stops reading further. RaftLog only.",
                 1,
                 1_000_000
             ),

@@ -7,11 +7,11 @@ namespace RaftLog.Replication.Shares;
 /// <param name="UnixMs">The wall clock, for due times, which must keep their meaning on the next leader.</param>
 /// <param name="UptimeMs">The monotonic clock, for locks.</param>
 /// <param name="LogStartOffset">The first offset that retention has left.</param>
-/// <param name="WaitingElsewhere">The number of waiting records in the partition's other groups.</param>
+/// <param name="Groups">The number of share groups in the partition.</param>
 internal readonly record struct ShareContext(
     ShareSettings Settings,
     long UnixMs,
     long UptimeMs,
     Offset LogStartOffset,
-    long WaitingElsewhere
+    int Groups
 );

@@ -23,6 +23,9 @@ internal sealed class SharePartition
     /// <summary>Bounds the search for a range that is not isolated.</summary>
     private const int SkippedRangesMax = 64;
 
+    /// <summary>More groups divide this many waiting limits equally, which bounds the size of a checkpoint.</summary>
+    private const int FullWaitingGroupsMax = 10;
+
     private readonly RangeMap _available = new();
     private readonly RangeMap _locked = new();
     private readonly RangeMap _waiting = new();
@@ -50,8 +53,6 @@ internal sealed class SharePartition
 
     internal ShareTotals Totals => _totals;
 
-    internal long WaitingCount => _waiting.Count;
-
     /// <summary>The failed records that need a dead letter.</summary>
     internal IReadOnlyCollection<ShareRange> Archiving => _archiving.Ranges;
 
@@ -73,10 +74,11 @@ internal sealed class SharePartition
 
     private long InFlightRoom => Settings.InFlightMax - _locked.Count - _archiving.Count;
 
-    private long WaitingRoom => Settings.WaitingMax - _context.WaitingElsewhere - _waiting.Count;
+    private long WaitingRoom =>
+        Math.Max(1, (long)Settings.WaitingMax * FullWaitingGroupsMax / Math.Max(FullWaitingGroupsMax, _context.Groups))
+        - _waiting.Count;
 
-    /// <summary>The waiting records of other groups do not stop a group that has none.</summary>
-    private bool IsWaitingFull => _waiting.Count > 0 && WaitingRoom <= 0;
+    private bool IsWaitingFull => WaitingRoom <= 0;
 
     /// <summary>
     /// Expires locks, makes due records available, and finishes the records that retention has deleted.

@@ -24,7 +24,7 @@ public sealed record ShareProgress(string GroupId, long Epoch, Offset StartOffse
     /// <summary>True if the group has reached its limit of records in flight.</summary>
     public bool IsInFlightFull { get; init; }
 
-    /// <summary>True if the cursor has stopped because the partition has too many waiting records.</summary>
+    /// <summary>True if the cursor has stopped because the group has too many waiting records.</summary>
     public bool IsWaitingFull { get; init; }
 
     /// <summary>The reason why the last dead-letter write failed; null if it succeeded.</summary>

@@ -17,7 +17,7 @@ public sealed record ShareSettings
     /// <summary>The maximum number of records that are locked or await their dead letter.</summary>
     public int InFlightMax { get; init; } = 2000;
 
-    /// <summary>The number of waiting records, over all groups of the partition, at which cursors stop.</summary>
+    /// <summary>The number of waiting records at which the group's cursor stops.</summary>
     public int WaitingMax { get; init; } = 100_000;
 
     /// <summary>The delay after each failed delivery. The last delay repeats.</summary>

@@ -75,7 +75,7 @@ internal sealed class QueueAnalysis(
         yield return Find(
             Severity.Warning,
             "waitingLimit",
-            "The partition has too many delayed records, so the group does not read further.",
+            "The group has too many delayed records in a partition, so it does not read further.",
             static each => each.Queue is { IsWaitingFull: true } q ? q.Waiting : 0,
             "Delayed",
             "Delivery continues as records become due. Add partitions, move long delays to a separate topic, or raise raftlog.share.partition.max.waiting.records."

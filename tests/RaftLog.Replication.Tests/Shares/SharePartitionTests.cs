@@ -187,7 +187,7 @@ public sealed class SharePartitionTests
     }
 
     [Fact]
-    public void Scheduled_records_do_not_block_others_until_the_partition_has_too_many()
+    public void Scheduled_records_do_not_block_others_until_the_group_has_too_many()
     {
         Configure(s => s with { WaitingMax = 4, InFlightMax = 3 });
         _log =
@@ -202,6 +202,20 @@ public sealed class SharePartitionTests
         Assert.True(_leader.Describe() is { Waiting: 4, IsWaitingFull: true });
         Pass(1000);
         Assert.Equal("0-1#1", Acquire());
+    }
+
+    [Theory]
+    [InlineData(10, 4)]
+    [InlineData(20, 2)]
+    public void The_waiting_limit_is_per_group_and_many_groups_divide_it(int groups, int expected)
+    {
+        _context = _context with { Groups = groups };
+        Configure(s => s with { WaitingMax = 4 });
+        _log = [new(new Offset(10), Batch, 2000)];
+
+        Acquire();
+
+        Assert.Equal(expected, _leader.Describe().Waiting);
     }
 
     [Fact]

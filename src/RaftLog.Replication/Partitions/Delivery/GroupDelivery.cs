@@ -17,12 +17,7 @@ internal sealed class GroupDelivery
     internal GroupDelivery(ShareLeader leader, string groupId, ShareState stored)
     {
         _leader = leader;
-        State = new SharePartition(
-            groupId,
-            stored,
-            leader.ContextOf(groupId, ownWaiting: 0),
-            leader.Partition.Shares.Suspects
-        );
+        State = new SharePartition(groupId, stored, leader.ContextOf(groupId), leader.Partition.Shares.Suspects);
         Fetches = new ShareFetchQueue(leader, this);
         DeadLetters = new DeadLetterQueue(leader, this);
         _progress = State.Describe();
@@ -50,7 +45,7 @@ internal sealed class GroupDelivery
     internal void Advance()
     {
         var before = State.Totals.Trimmed;
-        State.Advance(_leader.ContextOf(State.GroupId, State.WaitingCount));
+        State.Advance(_leader.ContextOf(State.GroupId));
         if (State.Totals.Trimmed - before is > 0 and var trimmed)
             ShareLog.RecordsTrimmed(_leader.Logger, trimmed, _leader.Partition.Name, State.GroupId);
         _isTouched = true;

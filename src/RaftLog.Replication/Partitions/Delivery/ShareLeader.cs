@@ -73,19 +73,14 @@ internal sealed class ShareLeader : IDisposable
 
     internal GroupDelivery? Find(string groupId) => _groups.GetValueOrDefault(groupId);
 
-    internal ShareContext ContextOf(string groupId, long ownWaiting)
-    {
-        var waiting = 0L;
-        foreach (var group in _all)
-            waiting += group.State.WaitingCount;
-        return new(
+    internal ShareContext ContextOf(string groupId) =>
+        new(
             Host.SettingsOf(Partition, groupId),
             Partition.Replica.NowMs,
             UptimeMs,
             Partition.Status.LogStartOffset,
-            waiting - ownWaiting
+            _groups.Count
         );
-    }
 
     /// <summary>See <see cref="PartitionShares.Reset"/>.</summary>
     internal ShareResult Reset(string groupId, long expectedEpoch, Offset? start)
@@ -119,7 +114,7 @@ internal sealed class ShareLeader : IDisposable
 
         _all = [.. _groups.Values];
 
-        // The old state's waiting records may have stopped other groups.
+        // The waiting limit depends on the number of groups.
         Array.ForEach(_all, static group => group.Advance());
         return default;
     }
@@ -159,10 +154,6 @@ internal sealed class ShareLeader : IDisposable
     {
         _timerDueMs = long.MaxValue;
         Array.ForEach(_all, static group => group.Advance());
-
-        // Records that became due in a later group make room for an earlier group.
-        foreach (var group in _all.Where(static group => group.Progress.IsWaitingFull))
-            group.Advance();
         Propose();
     }
 
