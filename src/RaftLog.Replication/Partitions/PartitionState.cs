@@ -7,6 +7,7 @@ using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
+using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
 
@@ -20,7 +21,7 @@ namespace RaftLog.Replication.Partitions;
 /// bytes</c>. Tag 1 holds the aborted transactions (<see cref="AbortedHistory.WriteTo"/>), and tag 2 the last
 /// compaction order. Tag 3 holds one <see cref="UndecidedRange"/> and may repeat. Tag 4 holds a
 /// <see cref="ShareCommand"/> with the whole delivery state. Tag 5 holds the
-/// <see cref="RemoteCatalog"/>.
+/// <see cref="RemoteCatalog"/>, and tag 6 the <see cref="AcknowledgementSizes"/>.
 /// </remarks>
 internal sealed partial class PartitionState : IReplicatedState
 {
@@ -31,6 +32,7 @@ internal sealed partial class PartitionState : IReplicatedState
     private const byte UndecidedSection = 3;
     private const byte SharesSection = 4;
     private const byte CatalogSection = 5;
+    private const byte AcknowledgementsSection = 6;
     private const int SectionHeadBytes = 1 + 4;
 
     private readonly Queue<(LogIndex Index, Offset Start)> _uncommittedStarts = new();
@@ -52,6 +54,8 @@ internal sealed partial class PartitionState : IReplicatedState
     internal CompactionOrders Compaction { get; } = new();
 
     internal ShareTable Shares { get; } = new();
+
+    internal AcknowledgementSizes Acknowledgements { get; } = new();
 
     /// <inheritdoc/>
     public Offset CleanedByAll => Compaction.MarkedEnd;
@@ -83,6 +87,10 @@ internal sealed partial class PartitionState : IReplicatedState
                 break;
             case EntryKind.Command:
                 ReplayCommand(entry.LastIndex, payload);
+
+                // Version 2 proves that every replica can read a snapshot with the sizes.
+                if (payload is [ShareCommand.Type, ShareCommand.Version2, ..])
+                    Acknowledgements.Add(entry.Index, entry.BaseOffset, PartitionLog.EntryHeaderBytes + payload.Length);
                 break;
             case EntryKind.NoOp or EntryKind.Configuration or EntryKind.Gap:
                 break;
@@ -132,6 +140,7 @@ internal sealed partial class PartitionState : IReplicatedState
         + Transactions.Aborted.SnapshotBytes
         + Compaction.Last.Length
         + Shares.SnapshotBytes
+        + Acknowledgements.SnapshotBytes
         + Remote.CommandBytes;
 
     /// <inheritdoc/>
@@ -163,6 +172,11 @@ internal sealed partial class PartitionState : IReplicatedState
             var checkpoint = Shares.ToCheckpoint();
             BeginSection(output, SharesSection, checkpoint.Length);
             output.Write(checkpoint);
+            if (Acknowledgements.SnapshotBytes > 0)
+            {
+                BeginSection(output, AcknowledgementsSection, Acknowledgements.SnapshotBytes);
+                Acknowledgements.WriteTo(output);
+            }
         }
 
         if (Compaction.Last.IsEmpty)
@@ -180,6 +194,7 @@ internal sealed partial class PartitionState : IReplicatedState
         Transactions.Clear();
         Compaction.Clear();
         Shares.Clear();
+        Acknowledgements.Clear();
         _appendedStart = default;
         if (snapshot.IsEmpty)
             return;
@@ -231,6 +246,7 @@ internal sealed partial class PartitionState : IReplicatedState
         if (start <= _appendedStart)
             return;
         _appendedStart = start;
+        Acknowledgements.Trim(start);
         _uncommittedStarts.Enqueue((index, start));
     }
 
@@ -259,6 +275,8 @@ internal sealed partial class PartitionState : IReplicatedState
                 Compaction.Replay(lastIndex, section);
             else if (sections[0] == SharesSection)
                 Shares.Replay(section);
+            else if (sections[0] == AcknowledgementsSection)
+                Acknowledgements.Restore(section);
             else if (sections[0] == UndecidedSection)
                 Transactions.AddUndecided(UndecidedRange.Read(section));
             else

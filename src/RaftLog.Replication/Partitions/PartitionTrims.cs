@@ -113,6 +113,19 @@ internal sealed class PartitionTrims(
         Log.RecordsOfTheFuture(services.Logger, partition.Name, segment.BaseOffset, segment.NewestTimeMs);
     }
 
+    /// <summary>Returns the size of the share commands at and after an index, unless compaction dropped them.</summary>
+    private long AcknowledgementBytesFrom(LogIndex index)
+    {
+        if (partition.Settings.Compaction is not null && state.Shares.IsUsed)
+        {
+            var segments = _log.SegmentBoundaries;
+            var firstDirty = Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1;
+            index = LogIndex.Max(index, segments[Math.Min(firstDirty, segments.Length - 1)].FirstIndex);
+        }
+
+        return state.Acknowledgements.BytesFrom(index);
+    }
+
     private sealed class DropOperation(PartitionTrims trims) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => trims.DropSegments();
@@ -182,7 +195,12 @@ internal sealed class PartitionTrims(
                     log.EndOffset,
                     services.IsClockTrusted ? nowMs : null
                 );
-                newStart = evicted.LogStart(settings.RetentionMs, settings.RetentionBytes, newStart);
+                newStart = evicted.LogStart(
+                    settings.RetentionMs,
+                    settings.RetentionBytes,
+                    newStart,
+                    trims.AcknowledgementBytesFrom
+                );
             }
 
             // Segments expire only after all evicted records.
@@ -199,7 +217,7 @@ internal sealed class PartitionTrims(
             var log = partition.Replica.Store;
             var highWatermark = partition.Replica.HighWatermark;
             var checksAge = settings.RetentionMs >= 0 && services.IsClockTrusted;
-            var excess = settings.RetentionBytes >= 0 ? log.Bytes - settings.RetentionBytes : 0;
+            var laterBytes = log.Bytes;
             var start = log.FirstOffset;
             var segments = log.SegmentBoundaries;
             for (var i = 0; i < segments.Length; i++)
@@ -216,7 +234,12 @@ internal sealed class PartitionTrims(
                     break;
                 var isTooOld =
                     checksAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
-                var exceedsSize = !isActive && excess >= segment.Bytes && segment.Bytes > 0;
+                laterBytes -= segment.Bytes;
+                var exceedsSize =
+                    !isActive
+                    && settings.RetentionBytes >= 0
+                    && Math.Max(0, laterBytes - trims.AcknowledgementBytesFrom(segments[i + 1].FirstIndex))
+                        >= settings.RetentionBytes;
 
                 // A segment without records was started by a trim and does not block retention.
                 if (!isTooOld && !exceedsSize && end > segment.BaseOffset)
@@ -226,7 +249,6 @@ internal sealed class PartitionTrims(
                     break;
                 }
 
-                excess -= segment.Bytes;
                 start = end;
             }
 

@@ -28,8 +28,8 @@ internal sealed record ShareUpdate(string GroupId, long Epoch, Offset StartOffse
 internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnlyList<ShareUpdate> Updates)
 {
     internal const byte Type = 3;
+    internal const byte Version2 = 2;
     private const byte Version1 = 1;
-    private const byte Version2 = 2;
 
     /// <summary>The version to write. A command in which a range has a failure cause always has version 2.</summary>
     internal bool UsesVersion2 { get; init; }

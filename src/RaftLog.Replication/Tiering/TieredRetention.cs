@@ -25,9 +25,10 @@ internal readonly struct TieredRetention(RemoteCatalog catalog, SegmentBoundary[
     }
 
     /// <summary>
-    /// Returns the end of the evicted objects that exceed the retention limits, where -1 is no limit.
+    /// Returns the end of the evicted objects that exceed the retention limits, where -1 is no limit. The size
+    /// limit ignores the bytes that <paramref name="uncountedFrom"/> returns for the entries starting at an index.
     /// </summary>
-    internal Offset LogStart(long retentionMs, long retentionBytes, Offset logStart)
+    internal Offset LogStart(long retentionMs, long retentionBytes, Offset logStart, Func<LogIndex, long> uncountedFrom)
     {
         var (firstLocal, tieredEnd) = (segments[0].BaseOffset, catalog.End.Offset);
 
@@ -43,7 +44,7 @@ internal readonly struct TieredRetention(RemoteCatalog catalog, SegmentBoundary[
             var isExpired =
                 row.End.Offset <= logStart
                 || (retentionMs >= 0 && nowMs - row.NewestTimeMs > retentionMs)
-                || (retentionBytes >= 0 && bytes >= retentionBytes);
+                || (retentionBytes >= 0 && Math.Max(0, bytes - uncountedFrom(row.End.Index)) >= retentionBytes);
             if (!isExpired || row.Start.Offset >= firstLocal)
                 break;
             logStart = Offset.Max(logStart, row.End.Offset);

@@ -243,6 +243,18 @@ public sealed class SharePartitionTests
     }
 
     [Fact]
+    public void Acknowledgement_sizes_are_bounded_and_never_too_low()
+    {
+        var sizes = new AcknowledgementSizes();
+        for (var i = 0; i < 100_000; i++)
+            sizes.Add(new LogIndex(i), new Offset(i), 100);
+
+        Assert.InRange(sizes.SnapshotBytes, 1, 2000);
+        for (var i = 0; i < 100_000; i += 999)
+            Assert.InRange(sizes.BytesFrom(new LogIndex(i)) - ((100_000 - i) * 100), 0, 500_000);
+    }
+
+    [Fact]
     public void A_lost_command_causes_only_a_redelivery()
     {
         Acquire();

@@ -1,0 +1,100 @@
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Shares;
+using RaftLog.Replication.Tests.Tiering;
+
+namespace RaftLog.Replication.Tests.Shares;
+
+/// <summary>Retention in a partition with share groups, on disk and in the object store.</summary>
+public sealed class ShareRetentionTests : IShareHost
+{
+    private static readonly string Group = new('g', 200);
+
+    private readonly List<ShareRange> _letters = [];
+    private bool _hasDeadLetters = true;
+    private bool _failsLetters;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_records_count_towards_the_size_limit_also_after_a_restart(bool isTiered)
+    {
+        var settings = SettingsOf(isTiered) with { RetentionBytes = 25_000 };
+        TieredBroker first;
+        using (first = Open(new TieredBroker(), settings))
+        {
+            first.Produce(50);
+            Start(first, Offset.Zero);
+            for (var offset = 0; offset < 50; offset++)
+                Accept(first, 1);
+            first.Pass(30);
+        }
+
+        using var second = Open(new TieredBroker(first.Store, disk: first.Disk), settings);
+        second.Pass(30);
+        Assert.Equal(0, second.Partition.Status.LogStartOffset.Value);
+
+        second.Produce(50);
+        second.Pass(30);
+
+        // About 60 records fit. Evicted records expire in whole rows of the catalog, which may span many objects.
+        Assert.InRange(second.Partition.Status.LogStartOffset.Value, isTiered ? 1 : 30, 45);
+    }
+
+    ShareSettings IShareHost.SettingsOf(Partition partition, string groupId) =>
+        new()
+        {
+            HasDeadLetters = _hasDeadLetters,
+            StoresFailures = true,
+            InFlightMax = 20,
+            LockDurationMs = int.MaxValue,
+        };
+
+    void IShareHost.WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed)
+    {
+        var isWritten = _hasDeadLetters && !_failsLetters;
+        _letters.AddRange(isWritten ? records.Ranges : []);
+        completed(new(isWritten, _failsLetters ? "down" : null));
+    }
+
+    private static PartitionSettings SettingsOf(bool isTiered) =>
+        isTiered ? TieredBroker.Evicting : TieredBroker.Evicting with { Tiering = default };
+
+    private static void Run(TieredBroker broker, Action<Action<ShareResult>> operation)
+    {
+        var result = new TaskCompletionSource<ShareResult>();
+        operation(result.SetResult);
+        Assert.Equal(ErrorCode.None, broker.Finish(result.Task).Error);
+    }
+
+    private static void Start(TieredBroker broker, Offset start) =>
+        Run(broker, done => broker.Partition.Shares.Reset(Group, 0, start, done));
+
+    private static List<Acknowledgement> Acquire(TieredBroker broker, int count)
+    {
+        using var fetch = new ShareFetch(
+            Group,
+            new("a", count, completesBatches: false, isFirstInResponse: true),
+            1 << 20
+        );
+        Run(broker, done => broker.Partition.Shares.Acquire(fetch, done));
+        Assert.Equal(count, fetch.Records.Count);
+        return
+        [
+            .. fetch.Records.Ranges.Select(static r => new Acknowledgement(r.First, r.End, AcknowledgeType.Accept)),
+        ];
+    }
+
+    private static void Accept(TieredBroker broker, int count)
+    {
+        var acknowledgements = Acquire(broker, count);
+        Run(broker, done => broker.Partition.Shares.Acknowledge(Group, "a", acknowledgements, done));
+    }
+
+    private TieredBroker Open(TieredBroker broker, PartitionSettings settings)
+    {
+        broker.Broker.Host.ServeShareGroups(this);
+        return broker.Open(settings);
+    }
+}
