@@ -136,8 +136,16 @@ public sealed record TopicSettings
     /// <summary><c>raftlog.share.scheduling.enable</c></summary>
     public bool SchedulesByHeader { get; init; }
 
-    /// <summary>The age in ms at which retention may delete a record; <see cref="long.MaxValue"/> for never.</summary>
-    public long RecordAgeMsMax => DropsSegmentsByRetention && RetentionMs >= 0 ? RetentionMs : long.MaxValue;
+    /// <summary><c>share.retention.policy</c></summary>
+    public string ShareRetentionPolicy { get; init; } = TopicConfigs.ShareRetentionDelete;
+
+    /// <summary>
+    /// The age in ms at which retention may take a record from a share group; <see cref="long.MaxValue"/> for never.
+    /// </summary>
+    public long RecordAgeMsMax =>
+        DropsSegmentsByRetention && RetentionMs >= 0 && ShareRetentionPolicy != TopicConfigs.ShareRetentionWait
+            ? RetentionMs
+            : long.MaxValue;
 
     /// <summary><c>flush.messages</c>. Stored only; it does not affect durability.</summary>
     public required long FlushMessages { get; init; }
@@ -204,6 +212,7 @@ public sealed record TopicSettings
             ),
             AcceptsDeadLetters = bool.Parse(value(ShareConfigs.TopicAcceptsDeadLetters)),
             SchedulesByHeader = bool.Parse(value(ShareConfigs.TopicSchedulingEnable)),
+            ShareRetentionPolicy = value(TopicConfigs.ShareRetentionPolicy),
             FlushMessages = Long(TopicConfigs.FlushMessages),
             FlushMs = Long(TopicConfigs.FlushMs),
             RemoteStorageEnable = bool.Parse(value(TopicConfigs.RemoteStorageEnable)),

@@ -1,4 +1,5 @@
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 
@@ -20,6 +21,9 @@ public sealed record PartitionSettings
 
     /// <summary>The log size in bytes above which the oldest segments are deleted; -1 for no limit.</summary>
     public long RetentionBytes { get; init; } = -1;
+
+    /// <summary>The treatment of expired records that a share group has not finished.</summary>
+    public ShareRetention ShareRetention { get; init; }
 
     /// <summary>False for compacted topics, whose old records stay.</summary>
     public bool DeletesOldSegments { get; init; } = true;

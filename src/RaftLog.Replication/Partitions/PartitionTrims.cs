@@ -206,6 +206,7 @@ internal sealed class PartitionTrims(
             // Segments expire only after all evicted records.
             if (newStart >= log.FirstOffset)
                 newStart = Offset.Max(newStart, RetentionStart(settings, nowMs));
+            newStart = partition.Shares.LimitRetention(newStart, settings.ShareRetention);
             return newStart > partition.Status.LogStartOffset ? TrimCommand.Write(services.Payloads, newStart) : null;
         }
 

@@ -68,5 +68,6 @@ internal static class AttemptRules
             DeadlineMs = 0,
             Member = null,
             Suspicion = Suspicion.None,
+            TimestampMs = 0,
         };
 }

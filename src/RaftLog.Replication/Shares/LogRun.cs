@@ -15,6 +15,10 @@ internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = 
     /// <summary>Higher than the limit that batches had to meet when they were produced.</summary>
     private const int DecompressedBytesMax = 128 << 20;
 
+    /// <summary>The batch's largest timestamp, or -1.</summary>
+    internal long TimestampMs =>
+        Batch.Length < RecordBatchHeader.Bytes ? -1 : new RecordBatchHeader(Batch.Span).MaxTimestamp;
+
     /// <summary>
     /// True if compaction has removed some of the batch's records, so that a scan must decode the rest.
     /// </summary>
@@ -46,6 +50,25 @@ internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = 
         }
 
         return runs;
+    }
+
+    /// <summary>Returns the parts of some ranges, which are in offset order, that have no deliverable record.</summary>
+    internal static List<ShareRange> GapsIn(IEnumerable<ShareRange> ranges, List<LogRun> runs)
+    {
+        List<ShareRange> gaps = [];
+        var index = 0;
+        foreach (var range in ranges)
+        {
+            for (var first = range.First; first < range.End && first < runs[^1].End; first = runs[index].End)
+            {
+                while (runs[index].End <= first)
+                    index++;
+                if (runs[index].Batch.IsEmpty)
+                    gaps.Add(range.Clip(first, runs[index].End));
+            }
+        }
+
+        return gaps;
     }
 
     private static void ScanRecords(List<LogRun> runs, ReadOnlyMemory<byte> batch, bool readsDueTimes)

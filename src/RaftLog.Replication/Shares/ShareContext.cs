@@ -14,4 +14,8 @@ internal readonly record struct ShareContext(
     long UptimeMs,
     Offset LogStartOffset,
     int Groups
-);
+)
+{
+    /// <summary>The unfinished records below this offset have exceeded retention, and need a dead letter.</summary>
+    internal Offset ExpiredEnd { get; init; }
+}

@@ -16,6 +16,7 @@ namespace RaftLog.Replication.Shares;
 /// locked            → finished   accepted
 /// locked            → available  released, lost or untried; through waiting if there is a delay
 /// locked            → archiving  rejected or out of attempts; finished once the dead letter is committed
+/// cursor, available, waiting → archiving  expired by retention
 /// </code>
 /// </remarks>
 internal sealed class SharePartition
@@ -95,6 +96,8 @@ internal sealed class SharePartition
             _dueTimes.Dequeue();
             _waiting.Remove(due.First, due.End).ForEach(Place);
         }
+
+        ArchiveExpired();
     }
 
     /// <summary>Returns the next offsets that a fetch may acquire, which may lie beyond the log end, or null.</summary>
@@ -188,14 +191,30 @@ internal sealed class SharePartition
     /// <summary>Finishes failed records whose dead letters are committed, or are no longer wanted.</summary>
     internal void Archived(IEnumerable<ShareRange> ranges, bool isWritten)
     {
-        foreach (var range in ranges.SelectMany(range => _archiving.Remove(range.First, range.End)))
+        foreach (var range in Unarchive(ranges))
         {
+            if (!isWritten && range.Status == DeliveryStatus.Expired)
+            {
+                // Without a dead-letter topic, retention waits for the record.
+                Record(range with { Status = DeliveryStatus.Pending });
+                continue;
+            }
+
             Finish(range);
             if (isWritten)
                 _totals.DeadLettered += range.Count;
             else
                 _totals.Discarded += range.Count;
         }
+
+        ArchiveExpired();
+    }
+
+    /// <summary>Finishes expired offsets that have turned out to hold no deliverable record.</summary>
+    internal void SkipLetters(IEnumerable<ShareRange> ranges)
+    {
+        Unarchive(ranges).ForEach(Finish);
+        ArchiveExpired();
     }
 
     /// <summary>Returns the outcomes since the last call.</summary>
@@ -253,6 +272,7 @@ internal sealed class SharePartition
                 Member = fetch.Member,
                 DeliveryCount = (short)(range.DeliveryCount + 1),
                 Suspicion = suspicion,
+                TimestampMs = run.TimestampMs,
             };
             fetch.Add(Lock(range), run.Batch);
         }
@@ -276,7 +296,8 @@ internal sealed class SharePartition
     private ShareResult Check(string member, in Acknowledgement acknowledgement)
     {
         var (first, end, type, delayMs) = acknowledgement;
-        if (type == AcknowledgeType.Release && delayMs > Settings.DelayMsMax)
+        var isDelayed = type == AcknowledgeType.Release && delayMs > 0 && !acknowledgement.IsUntried;
+        if (isDelayed && delayMs > Settings.DelayMsMax)
             return new(
                 ErrorCode.PolicyViolation,
                 $"The release delay of {delayMs} ms exceeds the topic's retention of {Settings.DelayMsMax} ms. Use a shorter delay, or raise retention.ms."
@@ -300,6 +321,12 @@ internal sealed class SharePartition
                 return new(
                     ErrorCode.InvalidRecordState,
                     $"The member holds no lock on offset {next}. The lock may have expired, or the partition's leader may have changed."
+                );
+            var ageMs = _context.UnixMs - held.TimestampMs;
+            if (isDelayed && held.TimestampMs > 0 && ageMs + delayMs > Settings.RecordAgeMsMax)
+                return new(
+                    ErrorCode.PolicyViolation,
+                    $"The release delay of {delayMs} ms ends after the retention of offset {next}, which is {ageMs} ms old and is kept for {Settings.RecordAgeMsMax} ms. Use a shorter delay, raise retention.ms, or set share.retention.policy=wait."
                 );
             next = held.End;
         }
@@ -379,6 +406,29 @@ internal sealed class SharePartition
         _totals.Trimmed += lost.Sum(static range => range.Count);
         lost.ForEach(Finish);
     }
+
+    /// <summary>
+    /// Locked records stay until their lock ends. Half of the in-flight limit is left for deliveries, which must
+    /// continue while the dead-letter topic is down.
+    /// </summary>
+    private void ArchiveExpired()
+    {
+        while (Settings.HasDeadLetters && FirstUndelivered is var first && first < _context.ExpiredEnd)
+        {
+            var room = ((Settings.InFlightMax + 1) / 2) - _archiving.Count;
+            if (room <= 0)
+                return;
+            var map = _available.First == first ? _available : _waiting;
+            var range = (map.AtOrAfter(first) ?? new(first, RangeMap.Unbounded)).Clip(first, _context.ExpiredEnd);
+            range = range.Take(room);
+            map.Remove(range.First, range.End);
+            _cursor = Offset.Max(_cursor, range.End);
+            Fail(range with { Cause = FailureCause.RetentionExpired, DeadlineMs = 0 }, DeliveryStatus.Expired, null);
+        }
+    }
+
+    private List<ShareRange> Unarchive(IEnumerable<ShareRange> ranges) =>
+        [.. ranges.SelectMany(range => _archiving.Remove(range.First, range.End))];
 
     private void Lose(ShareRange locked, FailureCause cause) =>
         Retry(AttemptRules.Lost(locked, cause, Settings.DeliveryCountLimit));

@@ -77,6 +77,9 @@ public readonly record struct ShareRange(Offset First, Offset End)
     /// <summary>The suspicion under which the lock was granted. Never stored.</summary>
     public Suspicion Suspicion { get; init; }
 
+    /// <summary>The timestamp of a locked range's batch; not positive if unknown. Never stored.</summary>
+    public long TimestampMs { get; init; }
+
     /// <summary>The number of members that closed their session without acknowledging. Never stored.</summary>
     public byte Closes { get; init; }
 

@@ -23,8 +23,11 @@ public sealed record ShareSettings
     /// <summary>The delay after each failed delivery. The last delay repeats.</summary>
     public ImmutableArray<long> RetryBackoffMs { get; init; } = [];
 
-    /// <summary>The longest delay that a member may request.</summary>
-    public long DelayMsMax { get; init; } = DelayMsLimit;
+    /// <summary>The age at which retention may take a record from the group.</summary>
+    public long RecordAgeMsMax { get; init; } = long.MaxValue;
+
+    /// <summary>The longest delay that a member may request for a new record.</summary>
+    public long DelayMsMax => Math.Min(RecordAgeMsMax, DelayMsLimit);
 
     /// <summary>True for read_committed.</summary>
     public bool OnlyStable { get; init; }

@@ -14,6 +14,9 @@ internal sealed class ShareState(long epoch, Offset start)
     /// <summary>The unfinished records below the cursor. All other records below the cursor are finished.</summary>
     internal RangeMap Unfinished { get; } = new();
 
+    /// <summary>All records below this offset are finished.</summary>
+    internal Offset StartOffset => Offset.Min(Cursor, Unfinished.First);
+
     internal void Apply(ShareUpdate update)
     {
         Unfinished.Remove(Offset.Zero, update.StartOffset);

@@ -2,6 +2,7 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Shares;
 using RaftLog.Server.Cluster.Backup;
 
 namespace RaftLog.Server.Cluster.Partitions;
@@ -69,6 +70,12 @@ internal sealed class ConfigApplier(ReplicationHost host, ConfigLookup configs)
             MinInSyncReplicas = topic.MinInsyncReplicas,
             RetentionMs = topic.RetentionMs,
             RetentionBytes = topic.RetentionBytes,
+            ShareRetention = topic.ShareRetentionPolicy switch
+            {
+                TopicConfigs.ShareRetentionWait => ShareRetention.Wait,
+                TopicConfigs.ShareRetentionDeadLetter => ShareRetention.DeadLetter,
+                _ => ShareRetention.Delete,
+            },
             DeletesOldSegments = topic.DropsSegmentsByRetention,
             Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
             SegmentBytes = topic.SegmentBytes,

@@ -38,7 +38,7 @@ internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer produ
             OnlyStable = group.IsReadCommitted,
             AllowsRenewal = group.AllowsRenewal,
             HasDeadLetters = HasDeadLetters(group, partition),
-            DelayMsMax = Math.Min(topic?.RecordAgeMsMax ?? long.MaxValue, ShareSettings.DelayMsLimit),
+            RecordAgeMsMax = topic?.RecordAgeMsMax ?? long.MaxValue,
             SchedulesByHeader = topic is { SchedulesByHeader: true },
             StoresFailures = image.FormatLevel >= ClusterFeatures.DeliveryFailuresLevel,
         };

@@ -1,4 +1,5 @@
 using RaftLog.Protocol;
+using RaftLog.Records;
 using RaftLog.Replication.Shares;
 using static RaftLog.Replication.Shares.AcknowledgeType;
 
@@ -240,6 +241,33 @@ public sealed class SharePartitionTests
         Assert.Equal(4, _leader.Totals.Trimmed);
         Assert.Equal(ErrorCode.None, Acknowledge(2, 3, Accept));
         Assert.Equal("6-9#1", Acquire());
+    }
+
+    [Fact]
+    public void A_release_delay_must_end_within_the_retention_of_its_record()
+    {
+        Configure(s => s with { RecordAgeMsMax = 1000 });
+        var batch = new RecordBatchBuilder().Append(400, NullableBytes.Null, NullableBytes.Null).ToArray();
+        _log = [new(new Offset(1), batch)];
+        Acquire();
+
+        Assert.Equal(ErrorCode.PolicyViolation, Acknowledge(0, 0, Release, delayMs: 401));
+        Assert.Equal(ErrorCode.None, Acknowledge(0, 0, Release, delayMs: 400));
+    }
+
+    [Fact]
+    public void Retention_expires_waiting_and_unread_offsets_and_only_records_need_a_letter()
+    {
+        Acquire(3);
+        Acknowledge(0, 1, Release, delayMs: 500);
+        _context = _context with { ExpiredEnd = new Offset(8) };
+        Pass(1);
+
+        _leader.SkipLetters(LogRun.GapsIn(_leader.Archiving, [new(new(4), Batch), new(new(6)), new(new(7), Batch)]));
+        FailOver();
+
+        Assert.Equal("0-1 3-3 6-7", string.Join(' ', _leader.Archiving.Select(static r => $"{r.First}-{r.End - 1}")));
+        Assert.All(_leader.Archiving, static range => Assert.Equal(FailureCause.RetentionExpired, range.Cause));
     }
 
     [Fact]

@@ -42,6 +42,52 @@ public sealed class ShareRetentionTests : IShareHost
         Assert.InRange(second.Partition.Status.LogStartOffset.Value, isTiered ? 1 : 30, 45);
     }
 
+    [Theory]
+    [InlineData(false, ShareRetention.Wait)]
+    [InlineData(true, ShareRetention.Wait)]
+    [InlineData(false, ShareRetention.DeadLetter)]
+    public void Retention_waits_for_the_first_group_and_for_its_progress(bool isTiered, ShareRetention policy)
+    {
+        _hasDeadLetters = policy == ShareRetention.Wait;
+        var settings = SettingsOf(isTiered) with { RetentionMs = 20_000, RetentionBytes = 1, ShareRetention = policy };
+        using var broker = Open(new TieredBroker(), settings);
+        broker.Produce(50);
+        broker.Pass(30);
+        Start(broker, Offset.Zero);
+        broker.Pass(5);
+        Assert.Equal(0, broker.Partition.Status.LogStartOffset.Value);
+
+        Accept(broker, 15);
+        broker.Pass(5);
+
+        Assert.Equal(15, broker.Partition.Status.LogStartOffset.Value);
+        Accept(broker, 5);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Expired_records_are_deleted_only_after_their_letters_or_their_acceptance(bool isTiered)
+    {
+        var settings = SettingsOf(isTiered) with { RetentionMs = 20_000, ShareRetention = ShareRetention.DeadLetter };
+        using var broker = Open(new TieredBroker(), settings);
+        broker.Produce(50);
+        Start(broker, Offset.Zero);
+        var locked = Acquire(broker, 2);
+        _failsLetters = true;
+        broker.Pass(30);
+        Run(broker, done => broker.Partition.Shares.Acknowledge(Group, "a", locked, done));
+        broker.Pass(5);
+        Assert.Equal(2, broker.Partition.Status.LogStartOffset.Value);
+
+        _failsLetters = false;
+        broker.Pass(30);
+
+        Assert.Equal(50, broker.Partition.Status.LogStartOffset.Value);
+        Assert.Equal((48, 2), (_letters.Sum(static range => range.Count), _letters.Min(static r => r.First.Value)));
+        Assert.Equal(0, broker.Partition.Shares.Progress[0].Totals.Trimmed);
+    }
+
     ShareSettings IShareHost.SettingsOf(Partition partition, string groupId) =>
         new()
         {

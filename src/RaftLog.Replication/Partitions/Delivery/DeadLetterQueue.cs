@@ -47,13 +47,28 @@ internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
     private void Read(List<ShareRange> ranges, ShareResult committed)
     {
         if (committed.IsOk)
-            leader.Reader.Read(new ShareReadQuery(ranges[0].First, ReadBytes), read => Write(ranges, read));
+            leader.Reader.Read(new ShareReadQuery(ranges[0].First, ReadBytes, group.State.Settings.OnlyStable), read =>
+                Write(ranges, read)
+            );
         else
             Fail($"the source partition could not commit ({committed.Error})", ranges[0].First);
     }
 
     private void Write(List<ShareRange> ranges, ShareRead read)
     {
+        // Retention expires offsets unread, so they may be transaction markers, aborted or compacted.
+        var expired = ranges.Where(static range => range.Status == DeliveryStatus.Expired);
+        if (read.Runs is { } runs && LogRun.GapsIn(expired, runs) is { Count: > 0 } gaps)
+        {
+            read.Batches?.Dispose();
+            group.Post(() =>
+            {
+                group.State.SkipLetters(gaps);
+                _isWriting = false;
+            });
+            return;
+        }
+
         // A record that retention has deleted still gets a letter with its offset.
         var end = read.Batches?.EndOffset ?? leader.Partition.Status.LogStartOffset;
         if (end <= ranges[0].First)

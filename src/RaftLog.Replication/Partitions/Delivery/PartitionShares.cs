@@ -111,6 +111,28 @@ public sealed class PartitionShares
     internal bool TryCheckpoint() =>
         !_table.IsUsed || ShareCommits.TryPropose(_partition.Replica, _services, _table.ToCheckpoint()) is not null;
 
+    /// <summary>
+    /// Returns the offset up to which retention may delete now, and starts the dead letters that let it go further.
+    /// Pump only.
+    /// </summary>
+    /// <param name="expiredEnd">The end of the records that exceed the retention limits.</param>
+    /// <param name="policy">The topic's policy.</param>
+    internal Offset LimitRetention(Offset expiredEnd, ShareRetention policy)
+    {
+        if (CurrentLeader() is { } current)
+            current.ExpiredEnd = policy == ShareRetention.DeadLetter ? expiredEnd : Offset.Zero;
+        if (policy == ShareRetention.Delete)
+            return expiredEnd;
+
+        // A group has no state here before its first fetch, for example in an added partition.
+        if (!_table.IsUsed)
+            return Offset.Zero;
+        var end = _table.Groups.Select(static group => group.Value.StartOffset).Append(expiredEnd).Min();
+        if (end < expiredEnd && policy == ShareRetention.DeadLetter)
+            Post(null, static (leader, _) => leader.AdvanceAll());
+        return end;
+    }
+
     /// <summary>Called after the partition has published its status.</summary>
     internal void RoundEnded()
     {

@@ -56,6 +56,9 @@ internal sealed class ShareLeader : IDisposable
 
     internal ShareLogReader Reader { get; }
 
+    /// <summary>Retention waits for the dead letters of the unfinished records below this offset.</summary>
+    internal Offset ExpiredEnd { get; set; }
+
     internal ILogger Logger => _services.Logger;
 
     internal long UptimeMs => (long)_services.Calendar.GetElapsedTime(0).TotalMilliseconds;
@@ -80,7 +83,12 @@ internal sealed class ShareLeader : IDisposable
             UptimeMs,
             Partition.Status.LogStartOffset,
             _groups.Count
-        );
+        )
+        {
+            ExpiredEnd = Offset.Min(ExpiredEnd, Partition.Status.LastStableOffset),
+        };
+
+    internal void AdvanceAll() => Array.ForEach(_all, static group => group.Advance());
 
     /// <summary>See <see cref="PartitionShares.Reset"/>.</summary>
     internal ShareResult Reset(string groupId, long expectedEpoch, Offset? start)
@@ -115,7 +123,7 @@ internal sealed class ShareLeader : IDisposable
         _all = [.. _groups.Values];
 
         // The waiting limit depends on the number of groups.
-        Array.ForEach(_all, static group => group.Advance());
+        AdvanceAll();
         return default;
     }
 
@@ -153,7 +161,7 @@ internal sealed class ShareLeader : IDisposable
     private void TimerFired()
     {
         _timerDueMs = long.MaxValue;
-        Array.ForEach(_all, static group => group.Advance());
+        AdvanceAll();
         Propose();
     }
 

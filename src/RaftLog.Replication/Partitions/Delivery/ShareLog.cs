@@ -9,7 +9,7 @@ internal static partial class ShareLog
     [LoggerMessage(
         6400,
         LogLevel.Warning,
-        "Unfinished records deleted: retention or DeleteRecords removed {Count} offsets of {Partition} before share group {Group} finished them. Raise the topic's retention, or add workers"
+        "Unfinished records deleted: retention or DeleteRecords removed {Count} offsets of {Partition} before share group {Group} finished them. Set the topic's share.retention.policy, raise its retention, or add workers"
     )]
     internal static partial void RecordsTrimmed(ILogger logger, long count, TopicPartition partition, string group);
 
@@ -34,7 +34,7 @@ internal static partial class ShareLog
     [LoggerMessage(
         6404,
         LogLevel.Warning,
-        "Retry backoff exceeds retention: share group {Group} delays a failing record by {BackoffMs} ms in total, but {Partition} keeps records for {RetentionMs} ms. Such records may be deleted without a dead letter. Lower raftlog.share.retry.backoff.ms, or raise retention.ms"
+        "Retry backoff exceeds retention: share group {Group} delays a failing record by {BackoffMs} ms in total, but {Partition} keeps records for {RetentionMs} ms. Such records may expire before their last attempt. Lower raftlog.share.retry.backoff.ms, or raise retention.ms"
     )]
     internal static partial void BackoffExceedsRetention(
         ILogger logger,
