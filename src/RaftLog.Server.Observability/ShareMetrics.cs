@@ -15,6 +15,8 @@ internal sealed record ShareSample(string GroupId, TopicPartition Partition)
 
     internal long PendingDeadLetters { get; init; }
 
+    internal long OldestAgeMs { get; init; }
+
     internal bool IsWaitingFull { get; init; }
 
     /// <summary>Identifies the leader term and state epoch. The totals restart when it changes.</summary>
@@ -30,7 +32,7 @@ internal sealed class ShareMetrics
 {
     private const int SeriesMax = 2000;
 
-    private readonly (ExpiringGaugeSeries Series, Func<ShareSample, long> Value)[] _gauges;
+    private readonly (ExpiringGaugeSeries Series, Func<IEnumerable<ShareSample>, double> Value)[] _gauges;
     private readonly Counter _records;
     private readonly bool _perPartition;
     private readonly Lock _gate = new();
@@ -47,24 +49,33 @@ internal sealed class ShareMetrics
                     "raftlog_share_backlog",
                     "Records that a share group has yet to receive, without those known to be delayed."
                 ),
-                static s => s.Backlog
+                Sum(static s => s.Backlog)
             ),
-            (Gauge("raftlog_share_in_flight", "Records that members have acquired and not acknowledged."), static s =>
-                s.InFlight
+            (
+                Gauge("raftlog_share_in_flight", "Records that members have acquired and not acknowledged."),
+                Sum(static s => s.InFlight)
             ),
-            (Gauge("raftlog_share_waiting", "Records that wait for a retry delay or their scheduled time."), static s =>
-                s.Waiting
+            (
+                Gauge("raftlog_share_waiting", "Records that wait for a retry delay or their scheduled time."),
+                Sum(static s => s.Waiting)
             ),
             (
                 Gauge(
                     "raftlog_share_waiting_full",
                     "Partitions in which the limit on waiting records has stopped the group."
                 ),
-                static s => s.IsWaitingFull ? 1 : 0
+                Sum(static s => s.IsWaitingFull ? 1 : 0)
             ),
             (
                 Gauge("raftlog_share_dead_letters_pending", "Failed records whose dead letters are not committed yet."),
-                static s => s.PendingDeadLetters
+                Sum(static s => s.PendingDeadLetters)
+            ),
+            (
+                Gauge(
+                    "raftlog_share_oldest_age_seconds",
+                    "Age of a share group's oldest unfinished record, by its timestamp."
+                ),
+                static series => series.Max(static s => s.OldestAgeMs) / 1000.0
             ),
         ];
         _records = factory.CreateCounter(
@@ -78,6 +89,8 @@ internal sealed class ShareMetrics
 
         ExpiringGaugeSeries Gauge(string name, string help) =>
             new(factory.CreateGauge(name, help, "group", "topic", "partition"));
+
+        static Func<IEnumerable<ShareSample>, double> Sum(Func<ShareSample, long> value) => series => series.Sum(value);
     }
 
     internal void ReadFrom(Func<IEnumerable<ShareSample>> source) => _source = source;
@@ -105,7 +118,7 @@ internal sealed class ShareMetrics
             {
                 gauge.Begin();
                 published.ForEach(series =>
-                    gauge.Set(series.Sum(value), series.Key.Group, series.Key.Topic, series.Key.Partition)
+                    gauge.Set(value(series), series.Key.Group, series.Key.Topic, series.Key.Partition)
                 );
                 gauge.End();
             }

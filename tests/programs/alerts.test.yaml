@@ -191,6 +191,16 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'raftlog_share_oldest_age_seconds{job="raftlog",group="mailers"}', values: 85860+60x70 }
+      - { series: 'raftlog_share_oldest_age_seconds{job="raftlog",group="busy"}', values: 3600x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 24m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 25m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogQueueHasOldRecords",alertstate="firing",severity="warning",job="raftlog",group="mailers"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'raftlog_share_dead_letters_pending{job="raftlog",group="mailers"}', values: 0x9 3x60 }
       - { series: 'raftlog_share_dead_letters_pending{job="raftlog",group="busy"}', values: 3x70 }
       - { series: 'raftlog_share_records_total{job="raftlog",group="busy",event="dead_lettered"}', values: 0+5x70 }

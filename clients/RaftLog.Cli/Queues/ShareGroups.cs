@@ -42,6 +42,7 @@ internal static class ShareGroups
         Add("inFlight", static p => p.InFlight);
         Add("waiting", static p => p.Waiting);
         Add("pendingDeadLetters", static p => p.PendingDeadLetters);
+        row.Add("oldestAge", partitions.Max(static p => p.OldestAge));
         return row;
 
         void Add(string name, Func<ShareOffset, long?> count) =>

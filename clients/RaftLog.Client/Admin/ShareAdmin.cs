@@ -124,6 +124,7 @@ internal sealed class ShareAdmin(RaftLogClient client, AdminCalls calls)
             InFlight = details?.InFlight,
             Waiting = details?.Waiting,
             PendingDeadLetters = details?.PendingDeadLetters,
+            OldestAge = details is { OldestAgeMs: >= 0 } ? TimeSpan.FromMilliseconds(details.OldestAgeMs) : null,
         };
     }
 

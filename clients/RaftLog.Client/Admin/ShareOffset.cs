@@ -17,4 +17,7 @@ public sealed class ShareOffset
 
     /// <summary>The number of failed records whose dead letters are not written yet; null with Apache Kafka.</summary>
     public long? PendingDeadLetters { get; init; }
+
+    /// <summary>The age of the oldest unfinished record; zero if there is none, and null if it is unknown.</summary>
+    public TimeSpan? OldestAge { get; init; }
 }

@@ -164,6 +164,15 @@ groups:
           summary: Share group {{ $labels.group }} has a backlog of more than 10,000 records, and it grows.
           description: Run raftlog explain group for the cause. If the workers are busy, add workers.
 
+      # A scheduled or delayed record is unfinished too. Raise the threshold for a queue with longer delays.
+      - alert: RaftLogQueueHasOldRecords
+        expr: max by (job, group) (raftlog_share_oldest_age_seconds) > 24 * 3600
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Share group {{ $labels.group }} has an unfinished record that is more than a day old.
+          description: Run raftlog explain group for the cause. Retention will delete the record, or wait for it while the disk fills.
+
       - alert: RaftLogDeadLettersBlocked
         expr: >-
           sum by (job, group) (raftlog_share_dead_letters_pending) > 0
@@ -179,7 +188,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Share group {{ $labels.group }} has lost records that were neither accepted nor dead-lettered.
-          description: Give the group a dead-letter topic, and set the topic's retention above its longest backlog.
+          description: Give the group a dead-letter topic, and set the topic's share.retention.policy to wait or dead-letter.
 
       - alert: RaftLogTransactionHangs
         expr: raftlog_transaction_oldest_age_seconds > 20 * 60

@@ -139,5 +139,16 @@ public sealed partial class DescribeShareGroupOffsetsResponse
 
         [Field("0+", Nullable = "0+")]
         public partial string? DeadLetterFailure { get; set; }
+
+        /// <summary>The age of the oldest unfinished record; 0 if there is none, and -1 if it is unknown.</summary>
+        [Field("0+", Default = -1, Tag = FieldAttribute.FirstExtensionTag)]
+        public partial long OldestAgeMs { get; set; }
+
+        /// <summary>This and the next count start at 0 with each new partition leader.</summary>
+        [Field("0+", Tag = FieldAttribute.FirstExtensionTag + 1)]
+        public partial long Isolated { get; set; }
+
+        [Field("0+", Tag = FieldAttribute.FirstExtensionTag + 2)]
+        public partial long Trimmed { get; set; }
     }
 }

@@ -30,12 +30,21 @@ public sealed record ShareProgress(string GroupId, long Epoch, Offset StartOffse
     /// <summary>The reason why the last dead-letter write failed; null if it succeeded.</summary>
     public string? DeadLetterFailure { get; init; }
 
+    /// <summary>The timestamp of the first unfinished record's batch, as of a second ago; negative if unknown.</summary>
+    public long OldestTimestampMs { get; init; } = -1;
+
     /// <summary>The totals since this replica became the leader.</summary>
     public ShareTotals Totals { get; init; }
 
     /// <summary>Returns the number of unfinished offsets (KIP-1226).</summary>
     public long LagAt(Offset highWatermark) =>
         Math.Max(0, highWatermark - Cursor) + Available + Locked + Waiting + Archiving;
+
+    /// <summary>Returns the age of the first unfinished record: 0 if there is none, and null if it is unknown.</summary>
+    public long? OldestAgeMsAt(Offset highWatermark, long unixMs) =>
+        LagAt(highWatermark) == 0 ? 0
+        : OldestTimestampMs < 0 ? null
+        : Math.Max(0, unixMs - OldestTimestampMs);
 }
 
 /// <summary>Counts of records by event.</summary>

@@ -36,6 +36,11 @@ internal sealed class QueueAnalysis(
     private string Summarize() =>
         $"Share group '{after.Id}' has {Count(after.Members.Count, "member")} and a backlog of {RecordCount(Total(static q => q.Backlog))}, "
         + $"with {Number(Total(static q => q.InFlight))} in flight and {Number(Total(static q => q.Waiting))} delayed. "
+        + (
+            after.Positions.Max(static each => each.Queue?.OldestAgeMs) is > 0 and var ageMs
+                ? $"Its oldest unfinished record is {Duration(TimeSpan.FromMilliseconds(ageMs))} old. "
+                : ""
+        )
         + $"In {Duration(snapshot.Duration)} it accepted {Number(Rate(after.Positions.Sum(each => Growth(each, static q => q.Accepted))))} records/s, "
         + $"while producers wrote {Number(Rate(after.Positions.Sum(Written)))} records/s.";
 
@@ -111,6 +116,22 @@ internal sealed class QueueAnalysis(
             each => Growth(each, static q => q.Discarded),
             "Discarded while sampling",
             "Set errors.deadletterqueue.topic.name, and check the workers' logs."
+        );
+        yield return Find(
+            Severity.Warning,
+            "recordsTrimmed",
+            "Retention or DeleteRecords has deleted unfinished records.",
+            static each => each.Queue?.Trimmed ?? 0,
+            "Deleted since the partition's leader changed",
+            "Set the topic's share.retention.policy to wait or dead-letter."
+        );
+        yield return Find(
+            Severity.Warning,
+            "recordsIsolated",
+            "Records are delivered one at a time, because their workers disconnected or let the locks expire.",
+            each => Growth(each, static q => q.Isolated),
+            "Isolated while sampling",
+            "Check why the workers crash or hang. The normal rate returns once these records are acknowledged or dead-lettered."
         );
         yield return Find(
             Severity.Info,

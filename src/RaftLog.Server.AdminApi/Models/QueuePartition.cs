@@ -12,8 +12,11 @@ namespace RaftLog.Server.AdminApi.Models;
 /// <param name="DeadLettered">The total of dead letters.</param>
 /// <param name="Discarded">The total of records that failed without a dead-letter topic.</param>
 /// <param name="IsInFlightFull">True at the group's limit of records in flight.</param>
-/// <param name="IsWaitingFull">True if the partition's limit of waiting records has stopped the group.</param>
+/// <param name="IsWaitingFull">True if the limit of waiting records has stopped the group.</param>
 /// <param name="DeadLetterFailure">The reason why the last dead-letter write failed.</param>
+/// <param name="OldestAgeMs">The age of the oldest unfinished record; 0 if there is none.</param>
+/// <param name="Isolated">The total of deliveries that went alone, because the record may crash its worker.</param>
+/// <param name="Trimmed">The total of unfinished records that retention or DeleteRecords deleted.</param>
 internal sealed record QueuePartition(
     long Backlog,
     long InFlight,
@@ -27,5 +30,8 @@ internal sealed record QueuePartition(
     long Discarded,
     bool IsInFlightFull,
     bool IsWaitingFull,
-    string? DeadLetterFailure
+    string? DeadLetterFailure,
+    long? OldestAgeMs,
+    long Isolated,
+    long Trimmed
 );

@@ -176,6 +176,9 @@ internal static class ShareGroupQueries
             d.Discarded,
             d.IsInFlightFull,
             d.IsWaitingFull,
-            d.DeadLetterFailure
+            d.DeadLetterFailure,
+            d.OldestAgeMs < 0 ? null : d.OldestAgeMs,
+            d.Isolated,
+            d.Trimmed
         );
 }

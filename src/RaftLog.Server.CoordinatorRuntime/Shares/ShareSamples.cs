@@ -10,16 +10,20 @@ namespace RaftLog.Server.CoordinatorRuntime.Shares;
 /// </summary>
 internal static class ShareSamples
 {
-    internal static IEnumerable<ShareSample> Of(IPartitionLookup partitions) =>
-        partitions.All.SelectMany(static partition => partition.Shares.Progress, Sample);
+    internal static IEnumerable<ShareSample> Of(IPartitionLookup partitions, DateTimeOffset now) =>
+        partitions.All.SelectMany(
+            static partition => partition.Shares.Progress,
+            (partition, group) => Sample(partition, group, now.ToUnixTimeMilliseconds())
+        );
 
-    private static ShareSample Sample(Partition partition, ShareProgress group) =>
+    private static ShareSample Sample(Partition partition, ShareProgress group, long unixMs) =>
         new(group.GroupId, partition.Name)
         {
             Backlog = group.Available + Math.Max(0, partition.Status.HighWatermark - group.Cursor),
             InFlight = group.Locked,
             Waiting = group.Waiting,
             PendingDeadLetters = group.Archiving,
+            OldestAgeMs = group.OldestAgeMsAt(partition.Status.HighWatermark, unixMs) ?? 0,
             IsWaitingFull = group.IsWaitingFull,
             Generation = (partition.Status.LeaderEpoch, group.Epoch),
             Totals =

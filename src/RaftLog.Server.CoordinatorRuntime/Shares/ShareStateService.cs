@@ -271,6 +271,9 @@ internal sealed class ShareStateService
                 IsInFlightFull = progress.IsInFlightFull,
                 IsWaitingFull = progress.IsWaitingFull,
                 DeadLetterFailure = progress.DeadLetterFailure,
+                OldestAgeMs = progress.OldestAgeMsAt(status.HighWatermark, _services.Now.UnixMs) ?? -1,
+                Isolated = progress.Totals.Isolated,
+                Trimmed = progress.Totals.Trimmed,
             },
         };
     }

@@ -87,7 +87,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _transactions.Register(node.Calls);
         var shares = new ShareStateService(coordinators, _groups, node.Host.SuspectLocks, node.PeerCalls, node.Time);
         shares.Register(node.Calls);
-        metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions));
+        metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions, node.Calendar.GetUtcNow()));
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));

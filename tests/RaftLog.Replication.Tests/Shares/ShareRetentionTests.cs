@@ -88,6 +88,24 @@ public sealed class ShareRetentionTests : IShareHost
         Assert.Equal(0, broker.Partition.Shares.Progress[0].Totals.Trimmed);
     }
 
+    [Fact]
+    public void The_age_follows_the_oldest_unfinished_record()
+    {
+        using var broker = Open(new TieredBroker(), SettingsOf(isTiered: false));
+        Start(broker, Offset.Zero);
+        broker.Produce(2, static i => 1000 + (i * 500));
+        foreach (var expectedMs in (long[])[9000, 8500])
+        {
+            broker.Pass(2);
+            Assert.Equal(expectedMs, AgeMs());
+            Accept(broker, 1);
+        }
+
+        Assert.Equal(0, AgeMs());
+
+        long? AgeMs() => broker.Partition.Shares.Progress[0].OldestAgeMsAt(new Offset(2), unixMs: 10_000);
+    }
+
     ShareSettings IShareHost.SettingsOf(Partition partition, string groupId) =>
         new()
         {

@@ -20,6 +20,7 @@ internal sealed class GroupDelivery
         State = new SharePartition(groupId, stored, leader.ContextOf(groupId), leader.Partition.Shares.Suspects);
         Fetches = new ShareFetchQueue(leader, this);
         DeadLetters = new DeadLetterQueue(leader, this);
+        Oldest = new OldestRecord(leader, this);
         _progress = State.Describe();
     }
 
@@ -28,6 +29,12 @@ internal sealed class GroupDelivery
     internal ShareFetchQueue Fetches { get; }
 
     internal DeadLetterQueue DeadLetters { get; }
+
+    internal OldestRecord Oldest { get; }
+
+    /// <summary>The uptime of the next timed work; <see cref="long.MaxValue"/> for never.</summary>
+    internal long NextDeadlineMs =>
+        Math.Min(State.NextDeadlineMs, Math.Min(DeadLetters.NextDeadlineMs, Oldest.NextDeadlineMs));
 
     /// <summary>The progress as of the last pump round. Thread-safe.</summary>
     internal ShareProgress Progress => _progress;
@@ -82,7 +89,7 @@ internal sealed class GroupDelivery
     internal void RoundEnded()
     {
         if (_isTouched)
-            _progress = State.Describe(DeadLetters.Failure);
+            _progress = State.Describe(DeadLetters.Failure) with { OldestTimestampMs = Oldest.TimestampMs };
         _isTouched = false;
         Fetches.WakeWaiters();
     }

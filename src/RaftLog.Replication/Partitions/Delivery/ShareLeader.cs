@@ -137,10 +137,7 @@ internal sealed class ShareLeader : IDisposable
         {
             group.RoundEnded();
             hasChanges |= group.State.HasChanges;
-            dueMs =
-                group.State.FirstUndelivered < logStart
-                    ? 0
-                    : Math.Min(dueMs, Math.Min(group.State.NextDeadlineMs, group.DeadLetters.NextDeadlineMs));
+            dueMs = group.State.FirstUndelivered < logStart ? 0 : Math.Min(dueMs, group.NextDeadlineMs);
         }
 
         if (dueMs < _timerDueMs)
@@ -162,6 +159,7 @@ internal sealed class ShareLeader : IDisposable
     {
         _timerDueMs = long.MaxValue;
         AdvanceAll();
+        Array.ForEach(_all, static group => group.Oldest.ReadIfDue());
         Propose();
     }
 
