@@ -19,6 +19,8 @@ internal sealed class PartitionServices
 
     internal SuspectLocks Suspects { get; } = new();
 
+    internal BatchCutter Cutter { get; } = new();
+
     /// <summary>Null until the broker serves share groups.</summary>
     internal IShareHost? ShareHost { get; private set; }
 

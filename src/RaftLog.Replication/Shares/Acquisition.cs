@@ -15,7 +15,7 @@ public sealed class Acquisition(string member, int recordsMax, bool completesBat
     /// <summary>The locked ranges, in offset order.</summary>
     public IReadOnlyList<ShareRange> Ranges => _ranges;
 
-    /// <summary>The whole batches that contain the locked ranges.</summary>
+    /// <summary>The batches that contain the locked ranges.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Batches => _batches;
 
     /// <summary>The number of locked records.</summary>
@@ -53,6 +53,13 @@ public sealed class Acquisition(string member, int recordsMax, bool completesBat
             return;
         _batches.Add(batch);
         Bytes += batch.Length;
+    }
+
+    internal void ReplaceBatches(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> replace)
+    {
+        for (var i = 0; i < _batches.Count; i++)
+            _batches[i] = replace(_batches[i]);
+        Bytes = _batches.Sum(static batch => batch.Length);
     }
 
     private bool EndsWith(ReadOnlyMemory<byte> batch) => _batches is [.., var last] && last.Equals(batch);

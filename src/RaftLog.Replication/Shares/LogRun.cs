@@ -13,7 +13,7 @@ namespace RaftLog.Replication.Shares;
 internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = default, long DueMs = 0)
 {
     /// <summary>Higher than the limit that batches had to meet when they were produced.</summary>
-    private const int DecompressedBytesMax = 128 << 20;
+    internal const int DecompressedBytesMax = 128 << 20;
 
     /// <summary>The batch's largest timestamp, or -1.</summary>
     internal long TimestampMs =>
@@ -32,7 +32,8 @@ internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = 
     internal static List<LogRun> Scan(
         IReadOnlyList<ReadOnlyMemory<byte>> batches,
         AbortedTransactions aborted,
-        bool readsDueTimes
+        bool readsDueTimes,
+        Func<ReadOnlyMemory<byte>, DecodedBatch?> findDecoded
     )
     {
         List<LogRun> runs = [];
@@ -44,7 +45,7 @@ internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = 
             if (header.IsControl || header.RecordsCount == 0 || isAborted)
                 Append(runs, new(header.LastOffset + 1));
             else if (readsDueTimes || HasGaps(batch))
-                ScanRecords(runs, batch, readsDueTimes);
+                ScanRecords(runs, batch, findDecoded(batch), readsDueTimes);
             else
                 Append(runs, new(header.LastOffset + 1, batch));
         }
@@ -71,9 +72,17 @@ internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = 
         return gaps;
     }
 
-    private static void ScanRecords(List<LogRun> runs, ReadOnlyMemory<byte> batch, bool readsDueTimes)
+    private static void ScanRecords(
+        List<LogRun> runs,
+        ReadOnlyMemory<byte> batch,
+        DecodedBatch? decoded,
+        bool readsDueTimes
+    )
     {
-        using var reader = new RecordBatchReader(batch.Span, DecompressedBytesMax);
+        using var reader = new RecordBatchReader(
+            decoded is null ? batch.Span : decoded.Uncompressed,
+            DecompressedBytesMax
+        );
         var records = reader.Records;
         while (records.MoveNext())
         {

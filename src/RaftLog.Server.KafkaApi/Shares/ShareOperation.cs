@@ -245,6 +245,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
             if (result.IsOk && records.Count > 0)
             {
                 _acquired.Add((partition, attempt));
+                partition.Shares.CutBatches(attempt);
                 (_records, _bytes) = (_records + records.Count, _bytes + records.Bytes);
                 continue;
             }

@@ -115,6 +115,7 @@ internal sealed class ShareWorkload
             ledger.Locked(fetch.Records);
             if (!result.IsOk || node.IsDying)
                 return;
+            partition.Shares.CutBatches(fetch);
             ledger.Acquired(term, requestedAt, fetch.Records);
             if (!_network.IsHealed && _world.Random.Chance(0.15))
             {

@@ -36,6 +36,8 @@ public sealed class PartitionShares
 
     internal SuspectLocks Suspects => _shared.Suspects;
 
+    internal BatchCutter Cutter => _shared.Cutter;
+
     /// <summary>
     /// Succeeds once <see cref="Progress"/> is that of a leader, and all outcomes so far are committed.
     /// </summary>
@@ -47,6 +49,13 @@ public sealed class PartitionShares
     /// </summary>
     public void Acquire(ShareFetch fetch, Action<ShareResult> completed) =>
         Post(fetch.GroupId, completed, (_, group, reply) => group.Fetches.Add(fetch, reply));
+
+    /// <summary>
+    /// Removes the records that a completed fetch has not acquired from its batches. Runs on the calling thread, and
+    /// may decompress.
+    /// </summary>
+    public void CutBatches(ShareFetch fetch) =>
+        fetch.Records.ReplaceBatches(batch => Cutter.Cut(_partition.Id, batch, fetch.Records.Ranges));
 
     /// <summary>Releases the records of a fetch whose response will not be sent.</summary>
     public void Undo(ShareFetch fetch) => Post(fetch.GroupId, null, (_, group, _) => group.State.Undo(fetch.Records));

@@ -73,14 +73,17 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
         }
     }
 
-    private static ShareRead Scan(in ShareReadQuery query, in PartitionRead read)
+    private ShareRead Scan(in ShareReadQuery query, in PartitionRead read)
     {
         if (read.Batches is not { } lease)
             return new ShareRead(ErrorOf(read.Status));
         var aborted = query.OnlyStable
             ? read.Partition.AbortedBetween(lease.FirstOffset, lease.EndOffset)
             : AbortedTransactions.None;
-        return new ShareRead(ErrorCode.None, lease, LogRun.Scan(lease.Batches, aborted, query.ReadsDueTimes));
+        var runs = LogRun.Scan(lease.Batches, aborted, query.ReadsDueTimes, batch =>
+            partition.Shares.Cutter.Find(partition.Id, batch.Span)
+        );
+        return new ShareRead(ErrorCode.None, lease, runs);
     }
 
     private static ErrorCode ErrorOf(ReadStatus status) =>

@@ -41,6 +41,32 @@ public sealed class ShareFetchTests
     }
 
     [Fact]
+    public async Task A_response_has_only_the_acquired_part_of_a_batch()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var member = await RawShareMember.StartAsync(await broker.ConnectAsync(), "jobs", records: 2000);
+
+        var response = await member.Client.RoundTripAsync<ShareFetchRequest, ShareFetchResponse>(member.Fetch(3), 2);
+
+        Assert.Equal("0-2#1", RawShareMember.Summarize(response));
+        Assert.InRange(WireFormat.Encode(response, 2).Length, 100, 300);
+    }
+
+    [Fact]
+    public async Task An_untried_release_returns_the_attempt()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var member = await RawShareMember.StartAsync(await broker.ConnectAsync(), "jobs", records: 1);
+        Assert.Equal("0-0#1", await member.FetchAsync(1));
+        var release = member.Acknowledge(0, 0, 2);
+        release.Topics[0].Partitions[0].AcknowledgementBatches[0].IsUntried = true;
+
+        Assert.Equal("", await member.SendAsync(release, 2));
+
+        Assert.Equal("0-0#1", await member.FetchAsync(1));
+    }
+
+    [Fact]
     public async Task Fetched_bytes_count_against_the_consumer_quota()
     {
         await using var broker = await TestBroker.StartAsync();
