@@ -145,21 +145,26 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
         var all = session.Partitions.Partitions;
         var first = (int)((uint)session.Fetches % Math.Max(1, all.Length));
         TopicIdPartition[] partitions = [.. all[first..], .. all[..first]];
+        var isWatchingAll = false;
         while (true)
         {
+            // A new record wakes all idle members, so they retry only the partitions that have changed.
             _wait.Reset();
+            var changed = isWatchingAll ? Array.FindAll(partitions, id => !_wait.IsUnchanged(id)) : [];
             var pressure = context.MemoryPressure;
             var isRestricted = HeldHere != Suspicion.None || _heldElsewhere != Suspicion.None;
-            var isWatchingAll =
+            isWatchingAll =
                 pressure != MemoryPressure.Exhausted
                 && await AcquireAllAsync(
                     fetch,
-                    partitions,
+                    changed.Length > 0 ? changed : partitions,
                     pressure == MemoryPressure.High ? Math.Min(bytesMax, LowMemoryBytesMax) : bytesMax
-                );
+                )
+                && !isRestricted;
             if (await ConflictsWithOtherBrokersAsync())
             {
                 Undo();
+                isWatchingAll = false;
                 continue;
             }
 
@@ -169,7 +174,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
 
             // The jitter keeps two brokers that have yielded to each other from doing so again.
             var retryWait = isRestricted ? RetryWait * (0.5 + (Random.Shared.NextDouble() / 2)) : RetryWait;
-            await _wait.WaitAsync((isWatchingAll && !isRestricted) || left < retryWait ? left : retryWait);
+            await _wait.WaitAsync(isWatchingAll || left < retryWait ? left : retryWait);
             _heldElsewhere = Suspicion.None;
 
             // The ACLs are checked again, so that a waiting fetch gets no records after its access is revoked.
@@ -240,7 +245,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
             {
                 HeldElsewhere = _heldElsewhere,
             };
-            var attempt = new ShareFetch(request.GroupId, records, bytesMax - _bytes, _wait);
+            var attempt = new ShareFetch(request.GroupId, records, bytesMax - _bytes, _wait.Watch(id));
             var result = await ShareTasks.RunAsync(done => partition.Shares.Acquire(attempt, done));
             if (result.IsOk && records.Count > 0)
             {

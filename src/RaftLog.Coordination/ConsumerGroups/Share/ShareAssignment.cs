@@ -4,13 +4,16 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Share;
 
 /// <summary>
-/// Deals each topic's partitions to its subscribers in turn. Every partition of a topic gets the same number of
-/// members, and every subscriber gets at least one partition. The result is not sticky, because a member can still
-/// acknowledge records of a partition that it has lost.
+/// Gives every subscriber all partitions of a topic, so that an idle member can take any backlog. If that would make
+/// too many pairs, each partition gets an equal number of the subscribers in turn, and each subscriber at least one
+/// partition. The result is not sticky, because a member can still acknowledge records of a partition that it has lost.
 /// </summary>
 internal sealed class ShareAssignment
 {
     internal const string AssignorName = "simple";
+
+    /// <summary>The pairs of member and partition per topic. Each pair costs an attempt in every idle fetch.</summary>
+    private const int PairsMax = 4096;
 
     private readonly ILookup<string, TopicIdPartition> _byMember;
 
@@ -31,7 +34,8 @@ internal sealed class ShareAssignment
                 continue;
             List<string> subscribers = [.. subscription];
             var partitions = topic.Partitions.Length;
-            var sharing = (subscribers.Count + partitions - 1) / partitions;
+            var sharingMin = (subscribers.Count + partitions - 1) / partitions;
+            var sharing = Math.Clamp(PairsMax / partitions, sharingMin, subscribers.Count);
             for (var slot = 0; slot < partitions * sharing; slot++)
                 dealt.Add(
                     (subscribers[dealt.Count % subscribers.Count], new TopicIdPartition(topic.Id, slot / sharing))
