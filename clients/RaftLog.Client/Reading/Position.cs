@@ -1,6 +1,11 @@
+using System.ComponentModel;
+using RaftLog.Client.Reading;
+
 namespace RaftLog.Client;
 
 /// <summary>A start or end position in each partition of a topic.</summary>
+/// <remarks>In configuration, write <c>Earliest</c>, <c>End</c>, or a time such as 2030-01-31T08:00:00Z.</remarks>
+[TypeConverter(typeof(PositionConverter))]
 public sealed class Position
 {
     /// <summary>The ListOffsets sentinel for the latest offset.</summary>
