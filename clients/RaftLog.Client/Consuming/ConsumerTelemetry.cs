@@ -87,13 +87,16 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
         if (record.IsTombstone)
             tags.Add("messaging.kafka.message.tombstone", true);
         var origin = TraceContext.Of(record.Headers);
-        return Instruments.Spans.StartActivity(
+        var span = Instruments.Spans.StartActivity(
             $"process {record.Topic}",
             ActivityKind.Consumer,
             origin,
             tags,
             origin == default ? null : [new ActivityLink(origin)]
         );
+        if (span is not null)
+            TraceContext.CopyBaggage(record.Headers, span);
+        return span;
     }
 
     private Activity? Begin<TKey, TValue>(

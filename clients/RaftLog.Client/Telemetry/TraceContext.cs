@@ -33,21 +33,25 @@ internal static class TraceContext
     {
         if (headers.Count == 0)
             return default;
-        DistributedContextPropagator.Current.ExtractTraceIdAndState(
-            headers,
-            static (object? carrier, string name, out string? value, out IEnumerable<string>? values) =>
-            {
-                (value, values) = (null, null);
-                // The carrier is not null: it is the header list that was passed to the propagator.
-                foreach (var header in (IReadOnlyList<RecordHeader>)carrier!)
-                {
-                    if (header.Key == name && header.Value is not null)
-                        value = Encoding.UTF8.GetString(header.Value);
-                }
-            },
-            out var parent,
-            out var state
-        );
+        DistributedContextPropagator.Current.ExtractTraceIdAndState(headers, ReadHeader, out var parent, out var state);
         return ActivityContext.TryParse(parent, state, isRemote: true, out var context) ? context : default;
+    }
+
+    /// <summary>Copies a record's baggage to the span that processes the record.</summary>
+    internal static void CopyBaggage(IReadOnlyList<RecordHeader> headers, Activity span)
+    {
+        foreach (var (key, value) in DistributedContextPropagator.Current.ExtractBaggage(headers, ReadHeader) ?? [])
+            span.SetBaggage(key, value);
+    }
+
+    private static void ReadHeader(object? carrier, string name, out string? value, out IEnumerable<string>? values)
+    {
+        (value, values) = (null, null);
+        // The carrier is not null: it is the header list that was passed to the propagator.
+        foreach (var header in (IReadOnlyList<RecordHeader>)carrier!)
+        {
+            if (header.Key == name && header.Value is not null)
+                value = Encoding.UTF8.GetString(header.Value);
+        }
     }
 }
