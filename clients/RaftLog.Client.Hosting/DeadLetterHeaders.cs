@@ -3,11 +3,15 @@ namespace RaftLog.Client.Hosting;
 /// <summary>
 /// Headers that describe a dead-lettered record's origin and failure. Their values are text. They follow the record's
 /// original headers; if the record was dead-lettered more than once, the last header of each name applies.
+/// Records in retry topics have the same headers.
 /// </summary>
 public static class DeadLetterHeaders
 {
     /// <summary>The source topic.</summary>
     public const string Topic = "raftlog-dlq-topic";
+
+    /// <summary>The source topic's id in Kafka's base64 form. Absent if the cluster has no topic ids.</summary>
+    public const string TopicId = "raftlog-dlq-topic-id";
 
     /// <summary>The source partition.</summary>
     public const string Partition = "raftlog-dlq-partition";

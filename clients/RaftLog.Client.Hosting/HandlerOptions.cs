@@ -1,3 +1,5 @@
+using RaftLog.Client.Consuming;
+
 namespace RaftLog.Client.Hosting;
 
 /// <summary>Options for a handler's subscription and error handling.</summary>
@@ -10,6 +12,24 @@ public sealed record HandlerOptions<TKey, TValue>
 
     /// <summary>The topics to consume. A topic that does not exist yet is consumed once it is created.</summary>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
+
+    /// <inheritdoc cref="ConsumerOptions{TKey,TValue}.TopicPattern"/>
+    public string? TopicPattern { get; set; }
+
+    /// <inheritdoc cref="ConsumerOptions{TKey,TValue}.TopicPatternRefreshInterval"/>
+    public TimeSpan TopicPatternRefreshInterval { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <inheritdoc cref="ConsumerOptions{TKey,TValue}.InstanceId"/>
+    public string? InstanceId { get; set; }
+
+    /// <inheritdoc cref="ConsumerOptions{TKey,TValue}.OnPartitionsAssigned"/>
+    public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsAssigned { get; set; }
+
+    /// <summary>Called before partitions are revoked, when none of their records is being processed.</summary>
+    public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsRevoked { get; set; }
+
+    /// <inheritdoc cref="ConsumerOptions{TKey,TValue}.OnPartitionsLost"/>
+    public Func<PartitionsChange, CancellationToken, ValueTask>? OnPartitionsLost { get; set; }
 
     /// <summary>
     /// The start position for partitions without a committed offset. Defaults to <see cref="Position.Earliest"/>.
@@ -50,7 +70,14 @@ public sealed record HandlerOptions<TKey, TValue>
     public IReadOnlyList<RetryRule> RetryRules { get; set; } = [];
 
     /// <summary>
-    /// The topic for records that fail in the handler or cannot be deserialized. Their key, value and headers are
+    /// The topics that a record passes through, in order, before it goes to <see cref="DeadLetterTopic"/>. The record
+    /// gets <see cref="AttemptsMax"/> attempts in each. Later records do not wait for it, so the records of a key may
+    /// be processed out of order. Empty by default.
+    /// </summary>
+    public IReadOnlyList<RetryTopic> RetryTopics { get; set; } = [];
+
+    /// <summary>
+    /// The topic for records that fail in the handler or are malformed. Their key, value and headers are
     /// preserved, and <see cref="DeadLetterHeaders"/> are added. If null, a failing record blocks the records ordered
     /// after it.
     /// </summary>
@@ -86,7 +113,7 @@ public sealed record HandlerOptions<TKey, TValue>
     {
         if (string.IsNullOrEmpty(GroupId))
             throw new ArgumentException("GroupId is empty: set it to the consumer group's id.", nameof(GroupId));
-        if (Topics.Count == 0)
+        if (Topics.Count == 0 && string.IsNullOrEmpty(TopicPattern))
             throw new ArgumentException("Topics is empty: list the topics to consume.", nameof(Topics));
         ArgumentNullException.ThrowIfNull(Processing);
         Processing.Check();
@@ -100,13 +127,41 @@ public sealed record HandlerOptions<TKey, TValue>
                 "DeadLetterTopic is empty: name a topic, or leave it null.",
                 nameof(DeadLetterTopic)
             );
-        if (DeadLetterTopic is not null && Topics.Contains(DeadLetterTopic))
-            throw new ArgumentException(
-                $"DeadLetterTopic is {DeadLetterTopic}, which is one of Topics: a failing record would be redelivered forever.",
-                nameof(DeadLetterTopic)
-            );
+        CheckFailureTopics();
         if (RetryRules is null)
             throw new ArgumentException("RetryRules is null. Use an empty list for no rules.", nameof(RetryRules));
         RetryRule.Check(RetryRules, hasDeadLetterTopic: DeadLetterTopic is not null);
+    }
+
+    private void CheckFailureTopics()
+    {
+        ArgumentNullException.ThrowIfNull(RetryTopics);
+        var pattern = string.IsNullOrEmpty(TopicPattern)
+            ? null
+            : new TopicPattern(TopicPattern, TopicPatternRefreshInterval);
+        HashSet<string> earlier = [];
+        for (var i = 0; i < RetryTopics.Count; i++)
+        {
+            if (RetryTopics[i] is not { Topic.Length: > 0 } retry)
+                throw new ArgumentException($"RetryTopics[{i}] has no topic. Name one.");
+            RaftLogClientOptions.CheckPositive(retry.Delay, $"RetryTopics[{i}].Delay");
+            CheckNotConsumed($"RetryTopics[{i}]", retry.Topic);
+        }
+
+        if (DeadLetterTopic is not null)
+            CheckNotConsumed(nameof(DeadLetterTopic), DeadLetterTopic);
+
+        void CheckNotConsumed(string option, string topic)
+        {
+            var conflict =
+                Topics.Contains(topic) ? "is one of Topics"
+                : pattern?.IsMatch(topic) == true ? "matches TopicPattern"
+                : !earlier.Add(topic) ? "is already a retry topic"
+                : null;
+            if (conflict is not null)
+                throw new ArgumentException(
+                    $"{option} is {topic}, which {conflict}: a failing record would be redelivered forever."
+                );
+        }
     }
 }

@@ -1,7 +1,7 @@
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Processes records in batches. Added by <see cref="RaftLogBuilder.AddBatchHandler"/>; resolved from a new scope for
+/// Processes records in batches. Added by <c>RaftLogBuilder.AddBatchHandler</c>; resolved from a new scope for
 /// each attempt.
 /// </summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>

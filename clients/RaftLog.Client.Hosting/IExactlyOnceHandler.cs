@@ -2,7 +2,7 @@ namespace RaftLog.Client.Hosting;
 
 /// <summary>
 /// Transforms input records into output records with exactly-once semantics. Added by
-/// <see cref="RaftLogBuilder.AddExactlyOnceHandler"/>; resolved from a new scope for each attempt.
+/// <c>RaftLogBuilder.AddExactlyOnceHandler</c>; resolved from a new scope for each attempt.
 /// </summary>
 /// <typeparam name="TKey">The type of the input keys.</typeparam>
 /// <typeparam name="TValue">The type of the input values.</typeparam>

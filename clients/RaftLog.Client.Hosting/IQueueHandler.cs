@@ -2,7 +2,7 @@ namespace RaftLog.Client.Hosting;
 
 /// <summary>
 /// Processes the records of a share group. Each delivery gets its own dependency injection scope, and its lock is
-/// renewed while the handler runs. Register it with <see cref="RaftLogBuilder.AddQueueHandler"/>.
+/// renewed while the handler runs. Register it with <c>RaftLogBuilder.AddQueueHandler</c>.
 /// </summary>
 public interface IQueueHandler<TKey, TValue>
 {

@@ -1,7 +1,7 @@
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Processes consumed records. Added by <see cref="RaftLogBuilder.AddHandler"/>; resolved from a new scope for each
+/// Processes consumed records. Added by <c>RaftLogBuilder.AddHandler</c>; resolved from a new scope for each
 /// attempt.
 /// </summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>

@@ -2,7 +2,7 @@ namespace RaftLog.Client.Hosting;
 
 /// <summary>
 /// Collects a handler's output for one record. The output is written later, in one transaction with the record's
-/// offset. Uses the serializers that <see cref="RaftLogBuilder.AddProducer"/> configured for the key and value types,
+/// offset. Uses the serializers that <c>RaftLogBuilder.AddProducer</c> configured for the key and value types,
 /// or the default serializers. Thread-safe.
 /// </summary>
 public interface IRecordOutput

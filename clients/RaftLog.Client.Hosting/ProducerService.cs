@@ -8,9 +8,12 @@ namespace RaftLog.Client.Hosting;
 /// </summary>
 internal sealed class ProducerService<TKey, TValue>(Func<Producer<TKey, TValue>> get) : IHostedLifecycleService
 {
+    /// <summary>Kept from the start, because the host may be stopped again after its services are disposed.</summary>
+    private Producer<TKey, TValue>? _producer;
+
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        get();
+        _producer = get();
         return Task.CompletedTask;
     }
 
@@ -22,5 +25,6 @@ internal sealed class ProducerService<TKey, TValue>(Func<Producer<TKey, TValue>>
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => get().DrainAsync(cancellationToken);
+    public Task StoppedAsync(CancellationToken cancellationToken) =>
+        _producer?.DrainAsync(cancellationToken) ?? Task.CompletedTask;
 }

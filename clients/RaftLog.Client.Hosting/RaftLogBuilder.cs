@@ -12,6 +12,8 @@ using RaftLog.Client.Hosting.Health;
 namespace RaftLog.Client.Hosting;
 
 /// <summary>Registers producers, handlers and health checks for one cluster. Returned by <c>AddRaftLog</c>.</summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in the parameters of their delegate.")]
+[SuppressMessage("ApiDesign", "RS0027", Justification = "The overloads differ in the parameters of their delegate.")]
 public sealed class RaftLogBuilder
 {
     internal RaftLogBuilder(IServiceCollection services, string name) => (Services, Name) = (services, name);
@@ -28,26 +30,32 @@ public sealed class RaftLogBuilder
     /// <summary>
     /// Registers a <see cref="Producer{TKey,TValue}"/> for injection, also as
     /// <see cref="IRaftLogProducer{TKey,TValue}"/>. The producer is flushed at shutdown. There is one producer per pair
-    /// of types; repeated calls configure it cumulatively.
+    /// of types; repeated calls configure it cumulatively. Each service scope, such as a handler's attempt or a web
+    /// request, gets its own <see cref="Producer{TKey,TValue}.CreateFlushScope">flush scope</see>.
     /// </summary>
     /// <param name="configure">
     /// Configures the producer; null for the defaults. Startup fails if an option is invalid.
     /// </param>
     /// <typeparam name="TKey">The type of the keys.</typeparam>
     /// <typeparam name="TValue">The type of the values.</typeparam>
-    public RaftLogBuilder AddProducer<TKey, TValue>(Action<ProducerOptions<TKey, TValue>>? configure = null)
+    public RaftLogBuilder AddProducer<TKey, TValue>(Action<ProducerOptions<TKey, TValue>>? configure = null) =>
+        AddProducer<TKey, TValue>((_, options) => configure?.Invoke(options));
+
+    /// <summary>Registers a producer whose options need services, such as a schema registry client.</summary>
+    /// <param name="configure">Configures the producer. Startup fails if an option is invalid.</param>
+    public RaftLogBuilder AddProducer<TKey, TValue>(Action<IServiceProvider, ProducerOptions<TKey, TValue>> configure)
     {
-        Services.AddOptions<ProducerOptions<TKey, TValue>>(Name).Configure(options => configure?.Invoke(options));
-        if (Name.Length == 0)
-            Services.TryAddSingleton(CreateProducer<TKey, TValue>);
-        else
-            Services.TryAddKeyedSingleton(Name, (provider, _) => CreateProducer<TKey, TValue>(provider));
-        if (Name.Length == 0)
-            Services.TryAddSingleton<IRaftLogProducer<TKey, TValue>>(Get<Producer<TKey, TValue>>);
-        else
-            Services.TryAddKeyedSingleton<IRaftLogProducer<TKey, TValue>>(Name, (provider, _) =>
-                Get<Producer<TKey, TValue>>(provider)
-            );
+        ArgumentNullException.ThrowIfNull(configure);
+        Services
+            .AddOptions<ProducerOptions<TKey, TValue>>(Name)
+            .Configure<IServiceProvider>((options, provider) => configure(provider, options));
+        Services.TryAddKeyedSingleton(Name, (root, _) =>
+            new InjectedProducers<TKey, TValue>(CreateProducer<TKey, TValue>(root), root)
+        );
+
+        // A singleton cannot depend on a scoped service, so these are transient.
+        TryAddTransient(scope => scope.GetRequiredKeyedService<InjectedProducers<TKey, TValue>>(Name).For(scope));
+        TryAddTransient<IRaftLogProducer<TKey, TValue>>(Get<Producer<TKey, TValue>>);
         Services.AddSingleton<IHostedService>(provider => new ProducerService<TKey, TValue>(() =>
             Get<Producer<TKey, TValue>>(provider)
         ));
@@ -71,6 +79,15 @@ public sealed class RaftLogBuilder
         TKey,
         TValue
     >(Action<HandlerOptions<TKey, TValue>> configure)
+        where THandler : class, IRecordHandler<TKey, TValue> =>
+        AddHandler<THandler, TKey, TValue>(WithoutServices(configure));
+
+    /// <summary>Adds a handler whose options need services, such as a schema registry client.</summary>
+    public RaftLogBuilder AddHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<IServiceProvider, HandlerOptions<TKey, TValue>> configure)
         where THandler : class, IRecordHandler<TKey, TValue>
     {
         return Add<THandler, TKey, TValue>(configure, transactions: null, static _ =>
@@ -83,7 +100,7 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
-    /// Like <see cref="AddHandler"/>, for a consume-transform-produce handler. Each record yields either one attempt's
+    /// Like <c>AddHandler</c>, for a consume-transform-produce handler. Each record yields either one attempt's
     /// output or one dead letter, even across crashes, because the result is committed in one transaction with the
     /// record's offset.
     /// </summary>
@@ -91,12 +108,21 @@ public sealed class RaftLogBuilder
     /// Configures the handler. Startup fails if an option is invalid or a required service is missing.
     /// </param>
     /// <param name="transactions">The transaction options; null for the defaults.</param>
-    /// <inheritdoc cref="AddHandler"/>
+    /// <inheritdoc cref="AddHandler{THandler,TKey,TValue}(Action{HandlerOptions{TKey,TValue}})"/>
     public RaftLogBuilder AddExactlyOnceHandler<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
         TKey,
         TValue
     >(Action<HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions = null)
+        where THandler : class, IExactlyOnceHandler<TKey, TValue> =>
+        AddExactlyOnceHandler<THandler, TKey, TValue>(WithoutServices(configure), transactions);
+
+    /// <summary>Adds an exactly-once handler whose options need services, such as a schema registry client.</summary>
+    public RaftLogBuilder AddExactlyOnceHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<IServiceProvider, HandlerOptions<TKey, TValue>> configure, ExactlyOnceOptions? transactions = null)
         where THandler : class, IExactlyOnceHandler<TKey, TValue>
     {
         return Add<THandler, TKey, TValue>(configure, transactions ?? new ExactlyOnceOptions(), provider =>
@@ -110,19 +136,28 @@ public sealed class RaftLogBuilder
     }
 
     /// <summary>
-    /// Like <see cref="AddHandler"/>, for a handler that processes one batch at a time. A failed batch is split until
+    /// Like <c>AddHandler</c>, for a handler that processes one batch at a time. A failed batch is split until
     /// the failing record is isolated; retries, retry rules and the dead-letter topic then apply to that record only.
     /// </summary>
     /// <param name="configure">
     /// Configures the handler. Startup fails if an option is invalid or a required service is missing.
     /// </param>
     /// <param name="batches">The limits of a batch; null for 500 records and one second.</param>
-    /// <inheritdoc cref="AddHandler"/>
+    /// <inheritdoc cref="AddHandler{THandler,TKey,TValue}(Action{HandlerOptions{TKey,TValue}})"/>
     public RaftLogBuilder AddBatchHandler<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
         TKey,
         TValue
     >(Action<HandlerOptions<TKey, TValue>> configure, BatchOptions? batches = null)
+        where THandler : class, IBatchHandler<TKey, TValue> =>
+        AddBatchHandler<THandler, TKey, TValue>(WithoutServices(configure), batches);
+
+    /// <summary>Adds a batch handler whose options need services, such as a schema registry client.</summary>
+    public RaftLogBuilder AddBatchHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<IServiceProvider, HandlerOptions<TKey, TValue>> configure, BatchOptions? batches = null)
         where THandler : class, IBatchHandler<TKey, TValue>
     {
         var batching = new Batching<TKey, TValue>(batches ?? new BatchOptions(), static async (scope, records, ct) =>
@@ -148,23 +183,53 @@ public sealed class RaftLogBuilder
         TKey,
         TValue
     >(Action<ShareConsumerOptions<TKey, TValue>> configure)
+        where THandler : class, IQueueHandler<TKey, TValue> =>
+        AddQueueHandler<THandler, TKey, TValue>(WithoutServices(configure));
+
+    /// <summary>Adds a queue handler whose options need services, such as a schema registry client.</summary>
+    public RaftLogBuilder AddQueueHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(Action<IServiceProvider, ShareConsumerOptions<TKey, TValue>> configure)
         where THandler : class, IQueueHandler<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(configure);
-        return AddService<THandler>(
-            (provider, status) =>
-            {
-                var options = new ShareConsumerOptions<TKey, TValue>();
-                configure(options);
-                return new QueueHandlerService<THandler, TKey, TValue>(
-                    Get<RaftLogClient>(provider),
-                    options,
-                    CreatePipeline(provider, typeof(THandler), options.GroupId),
-                    status,
-                    provider
+        return AddService<THandler, TKey, TValue>(nameof(AddQueueHandler), (provider, status) =>
+        {
+            var options = new ShareConsumerOptions<TKey, TValue> { Monitor = status };
+            configure(provider, options);
+            var (client, pipeline) = (
+                Get<RaftLogClient>(provider),
+                CreatePipeline(provider, typeof(THandler), options.GroupId)
+            );
+            return (pipeline, CreateSetup);
+
+            HandlerSetup CreateSetup(CancellationToken shutdownTimeout) =>
+                new(
+                    [
+                        new QueueLoop<TKey, TValue>(
+                            client.CreateShareConsumer(options),
+                            pipeline,
+                            CallAsync,
+                            shutdownTimeout
+                        ),
+                    ],
+                    options.Topics,
+                    DeadLetterTopic: null,
+                    StuckAfter: options.ProcessingTimeMax
                 );
-            }
-        );
+        });
+
+        static async ValueTask<IReadOnlyList<OutputRecord>> CallAsync(
+            IServiceProvider scope,
+            ShareDelivery<TKey, TValue> delivery,
+            CancellationToken ct
+        )
+        {
+            await scope.GetRequiredService<THandler>().HandleAsync(delivery, ct).ConfigureAwait(false);
+            return [];
+        }
     }
 
     /// <summary>
@@ -218,12 +283,30 @@ public sealed class RaftLogBuilder
 
     private string HandlersKey => $"RaftLog handlers of {Name}";
 
+    private static Action<IServiceProvider, TOptions> WithoutServices<TOptions>(Action<TOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return (_, options) => configure(options);
+    }
+
+    private static ILogger LoggerOf(IServiceProvider provider) =>
+        provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting");
+
+    private void TryAddTransient<T>(Func<IServiceProvider, T> create)
+        where T : class
+    {
+        if (Name.Length == 0)
+            Services.TryAddTransient(create);
+        else
+            Services.TryAddKeyedTransient(Name, (provider, _) => create(provider));
+    }
+
     private RaftLogBuilder Add<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
         TKey,
         TValue
     >(
-        Action<HandlerOptions<TKey, TValue>> configure,
+        Action<IServiceProvider, HandlerOptions<TKey, TValue>> configure,
         ExactlyOnceOptions? transactions,
         Func<IServiceProvider, HandlerCall<ConsumedRecord<TKey, TValue>>> callOf,
         Batching<TKey, TValue>? batching = null
@@ -231,31 +314,39 @@ public sealed class RaftLogBuilder
         where THandler : class
     {
         ArgumentNullException.ThrowIfNull(configure);
-        return AddService<THandler>(
+        return AddService<THandler, TKey, TValue>(
+            transactions is not null ? nameof(AddExactlyOnceHandler)
+                : batching is not null ? nameof(AddBatchHandler)
+                : nameof(AddHandler),
             (provider, status) =>
             {
                 var options = new HandlerOptions<TKey, TValue>();
-                configure(options);
-                return new HandlerService<THandler, TKey, TValue>(
-                    Get<RaftLogClient>(provider),
-                    options,
-                    status,
-                    provider.GetRequiredService<IServiceScopeFactory>(),
-                    provider.GetRequiredService<ILoggerFactory>().CreateLogger("RaftLog.Client.Hosting")
-                )
+                configure(provider, options);
+                var handler = new GroupHandler<TKey, TValue>
                 {
+                    Options = options,
                     Call = callOf(provider),
                     Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId),
                     Transactions = transactions,
                     Batching = batching,
+                    Status = status,
+                    Log = LoggerOf(provider),
                 };
+                return (handler.Pipeline, ct =>
+                    GroupLoop<TKey, TValue>.SetupOf(Get<RaftLogClient>(provider), handler, ct)
+                );
             }
         );
     }
 
     private RaftLogBuilder AddService<
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
-    >(Func<IServiceProvider, HandlerStatus, IHostedService> create)
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
+        TKey,
+        TValue
+    >(
+        string method,
+        Func<IServiceProvider, HandlerStatus, (HandlerPipeline, Func<CancellationToken, HandlerSetup>)> create
+    )
         where THandler : class
     {
         Services.TryAddScoped<THandler>();
@@ -265,7 +356,17 @@ public sealed class RaftLogBuilder
             new HandlerStatus(typeof(THandler).Name, Get<RaftLogClient>(provider))
         );
         Services.AddKeyedSingleton(HandlersKey, (provider, _) => provider.GetRequiredKeyedService<HandlerStatus>(id));
-        Services.AddSingleton(provider => create(provider, provider.GetRequiredKeyedService<HandlerStatus>(id)));
+        Services.AddSingleton<IHostedService>(provider =>
+        {
+            var status = provider.GetRequiredKeyedService<HandlerStatus>(id);
+            var (pipeline, createSetup) = create(provider, status);
+            return new HandlerService(Get<RaftLogClient>(provider), status, LoggerOf(provider))
+            {
+                Registration = $"{method}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>",
+                CreateSetup = createSetup,
+                CheckServices = pipeline.CheckAsync<THandler>,
+            };
+        });
         return this;
     }
 
@@ -294,6 +395,7 @@ public sealed class RaftLogBuilder
         }
 
         return new HandlerPipeline(
+            provider.GetRequiredService<IServiceScopeFactory>(),
             handler,
             group,
             [.. middleware.Where(m => m.Handler is null || m.Handler == handler).Select(static m => m.Middleware)]

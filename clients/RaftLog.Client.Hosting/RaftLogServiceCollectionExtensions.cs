@@ -49,6 +49,14 @@ public static class RaftLogServiceCollectionExtensions
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, Action<RaftLogClientOptions> configure) =>
         services.AddRaftLog(Options.Options.DefaultName, configure);
 
+    /// <inheritdoc cref="AddRaftLog(IServiceCollection, IConfigurationSection)"/>
+    /// <param name="services">The application's services.</param>
+    /// <param name="configure">Configures the client with the help of other services.</param>
+    public static RaftLogBuilder AddRaftLog(
+        this IServiceCollection services,
+        Action<IServiceProvider, RaftLogClientOptions> configure
+    ) => services.AddRaftLog(Options.Options.DefaultName, configure);
+
     /// <summary>
     /// Registers a <see cref="RaftLogClient"/> for one of several clusters. The client and its producers are keyed
     /// services; inject them with <c>[FromKeyedServices("name")]</c>.
@@ -82,10 +90,25 @@ public static class RaftLogServiceCollectionExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(configure);
+        return services.AddRaftLog(name, (_, options) => configure(options));
+    }
+
+    /// <inheritdoc cref="AddRaftLog(IServiceCollection, string, IConfigurationSection)"/>
+    /// <param name="services">The application's services.</param>
+    /// <param name="name">The application's own name for the cluster.</param>
+    /// <param name="configure">Configures the client with the help of other services.</param>
+    public static RaftLogBuilder AddRaftLog(
+        this IServiceCollection services,
+        string name,
+        Action<IServiceProvider, RaftLogClientOptions> configure
+    )
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(configure);
         return Add(
             services,
             name,
-            (options, _) => configure(options),
+            (options, provider) => configure(provider, options),
             name.Length == 0 ? "AddRaftLog" : $"AddRaftLog(\"{name}\")"
         );
     }

@@ -7,8 +7,16 @@ namespace RaftLog.Client.Hosting;
 /// <see cref="HandlerOptions{TKey,TValue}.RetryRules"/>. Change a rule's attempts or backoff with a <c>with</c>
 /// expression.
 /// </summary>
+/// <remarks>
+/// Only <see cref="RetryForever"/> applies to a schema registry outage, and to a deserializer's I/O error. A rule for
+/// <see cref="Exception"/> itself applies to a deserializer only if the exception proves that the record is malformed.
+/// </remarks>
 public sealed record RetryRule
 {
+    private static readonly RetryRule Default = Of<Exception>(null, FinalAction.DeadLetter, attemptsMax: null);
+    private static readonly RetryRule Malformed = Default with { AttemptsMax = 1 };
+    private static readonly RetryRule Transient = Of<Exception>(null, FinalAction.KeepRetrying, attemptsMax: 1);
+
     private readonly Type _exceptionType;
     private readonly Func<Exception, bool>? _predicate;
 
@@ -34,20 +42,15 @@ public sealed record RetryRule
     /// </summary>
     public TimeSpan? RetryBackoffMax { get; init; }
 
-    /// <summary>The rule for failures that no other rule matches.</summary>
-    internal static RetryRule Default { get; } =
-        Of<Exception>(predicate: null, FinalAction.DeadLetter, attemptsMax: null);
-
-    /// <summary>The default rule for deserialization failures, which a retry cannot fix.</summary>
-    internal static RetryRule Unreadable { get; } = Default with { AttemptsMax = 1 };
-
     internal FinalAction FinalAction { get; private init; }
+
+    internal bool UsesRetryTopics => FinalAction == FinalAction.DeadLetter && !NeedsDeadLetterTopic;
 
     private bool NeedsDeadLetterTopic { get; init; }
 
     /// <summary>
-    /// Retries the record, and then sends it to the dead-letter topic. Without that topic the record is retried until
-    /// it succeeds.
+    /// Retries the record, and then sends it to the next retry topic or the dead-letter topic. Without either, the
+    /// record is retried until it succeeds.
     /// </summary>
     /// <param name="attemptsMax">The number of attempts, including the first.</param>
     /// <param name="predicate">Narrows the rule; null to match every exception of the type.</param>
@@ -115,9 +118,24 @@ public sealed record RetryRule
         }
     }
 
+    /// <summary>The rule for a failure that none of the application's rules matches.</summary>
+    internal static RetryRule DefaultFor(Failure failure) =>
+        failure.IsTransient ? Transient
+        : failure.Kind == FailureKind.Malformed ? Malformed
+        : Default;
+
     /// <summary>Runs the application's predicate, which may throw.</summary>
-    internal bool Matches(Exception failure) =>
-        _exceptionType.IsInstanceOfType(failure) && _predicate?.Invoke(failure) != false;
+    internal bool Matches(Failure failure)
+    {
+        // A rule that names the type of an unknown exception declares that the exception is the record's fault.
+        var mayApply =
+            !failure.IsTransient
+            || FinalAction == FinalAction.KeepRetrying
+            || (failure.Kind == FailureKind.Unknown && _exceptionType != typeof(Exception));
+        return mayApply
+            && _exceptionType.IsInstanceOfType(failure.Reason)
+            && _predicate?.Invoke(failure.Reason) != false;
+    }
 
     internal (TimeSpan First, TimeSpan Max) BackoffWith(TimeSpan handlerFirst, TimeSpan handlerMax) =>
         (

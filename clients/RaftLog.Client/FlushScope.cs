@@ -1,25 +1,30 @@
 namespace RaftLog.Client;
 
 /// <summary>
-/// Identifies a caller of a shared producer by its async flow, so that the caller's flush reports the caller's failed
-/// records.
+/// The failures of the records that were enqueued through one producer object. Guarded by the lock of the
+/// <c>FlushReport</c>.
 /// </summary>
-internal sealed class FlushScope
+/// <param name="earlierSharedFailures">The value of <see cref="EarlierSharedFailures"/>.</param>
+internal sealed class FlushScope(long earlierSharedFailures)
 {
-    private static readonly AsyncLocal<FlushScope?> Ambient = new();
+    /// <summary>The number of failed records in the shared scope when this scope was created.</summary>
+    internal long EarlierSharedFailures => earlierSharedFailures;
 
-    /// <summary>The scope of records whose caller is unknown.</summary>
-    internal static FlushScope Unknown { get; } = new();
+    /// <summary>The number of failed records. It never decreases.</summary>
+    internal long Failed { get; private set; }
 
-    internal static FlushScope? Current
+    /// <summary>The value of <see cref="Failed"/> at the last flush that reported a new failure.</summary>
+    internal long Reported { get; private set; }
+
+    /// <summary>The first failure after the last report, or else the first failure in that report.</summary>
+    internal RaftLogException? Example { get; private set; }
+
+    internal void Add(int records, RaftLogException failure)
     {
-        get => Ambient.Value;
-        set => Ambient.Value = value;
+        if (Failed == Reported)
+            Example = failure;
+        Failed += records;
     }
 
-    /// <summary>
-    /// The producer whose flush ends the scope. Null if no flush ends the scope, because the scope spans several
-    /// producers, or belongs to a handler.
-    /// </summary>
-    internal object? EndedBy { get; set; }
+    internal void MarkReported() => Reported = Failed;
 }

@@ -81,6 +81,7 @@ public sealed class HandlerTests
         Assert.Equal(
             [
                 "raftlog-dlq-topic=orders",
+                $"raftlog-dlq-topic-id={Primitives.KafkaUuid.ToKafkaString((await client.Admin.DescribeTopicAsync("orders", Cancel)).Id)}",
                 "raftlog-dlq-partition=0",
                 "raftlog-dlq-offset=0",
                 $"raftlog-dlq-timestamp={time:O}",

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RaftLog.Protocol;
 using RaftLog.Testing;
 using Job = RaftLog.Client.ShareDelivery<string, string>;
@@ -30,7 +31,7 @@ public sealed class QueueTests
             [.. DeadLetters, ("share.delivery.count.limit", "2"), ("raftlog.share.retry.backoff.ms", "3600000")]
         );
         await using var worker = await StartAsync(broker.BootstrapServers, static _ =>
-            throw new InvalidOperationException()
+            throw new InvalidOperationException("no address")
         );
         await SendAsync(client, "poison", RecordHeaders.Text("trace", "t1"));
         await UntilAsync(client, static p => p.Waiting == 1);
@@ -41,8 +42,9 @@ public sealed class QueueTests
         Assert.Equal(("k", "poison"), (letter.Key, letter.Value));
         Assert.Equal(
             ["t1", "jobs", "0", "0", "workers", "2", "Offset delivery count exceeded the threshold."],
-            letter.Headers.Select(static h => h.GetText())
+            letter.Headers.Take(7).Select(static h => h.GetText())
         );
+        Assert.Equal("System.InvalidOperationException: no address", letter.Headers.GetText("__dlq.errors.reason"));
     }
 
     [Fact]
@@ -63,6 +65,32 @@ public sealed class QueueTests
         await stopping;
 
         await UntilAsync(client, static p => p.Lag == 0);
+    }
+
+    [Fact]
+    public async Task A_worker_without_a_coordinator_is_unhealthy_until_it_has_joined()
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
+        await using var client = await PrepareAsync(broker.BootstrapServers);
+        broker.Faults.FailNext("ShareGroupHeartbeat", "COORDINATOR_NOT_AVAILABLE", times: 100_000);
+        await using var worker = await Application.StartAsync(
+            broker.BootstrapServers,
+            shutdownTime: null,
+            static raftLog =>
+                raftLog
+                    .AddQueueHandler<Worker, string, string>(static o => (o.GroupId, o.Topics) = ("workers", ["jobs"]))
+                    .Services.AddSingleton<Func<Job, Task>>(static _ => Task.CompletedTask)
+                    .Configure<RaftLogClientOptions>(static o => o.CallTimeout = TimeSpan.FromSeconds(1))
+        );
+
+        await Waiting.UntilAsync(async () =>
+            (await worker.CheckHealthAsync()).Description?.Contains(
+                "COORDINATOR_NOT_AVAILABLE",
+                StringComparison.Ordinal
+            ) == true
+        );
+        await broker.Faults.HealAsync();
+        await Waiting.UntilAsync(async () => (await worker.CheckHealthAsync()).Status == HealthStatus.Healthy);
     }
 
     [Fact]

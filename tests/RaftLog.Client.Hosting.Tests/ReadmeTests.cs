@@ -45,6 +45,25 @@ public sealed class ReadmeTests
         });
 
     [Fact]
+    public Task Code_for_retry_topics_works() =>
+        AssertBillsAsync(builder =>
+        {
+            builder
+                .Services.AddRaftLog()
+                .AddProducer<string, string>()
+                .AddHandler<BillOrders, string, string>(o =>
+                {
+                    (o.GroupId, o.Topics, o.DeadLetterTopic) = ("billing", ["orders"], "orders.dlq");
+                    o.AttemptsMax = 1;
+                    o.RetryTopics =
+                    [
+                        new("billing.retry-1m", TimeSpan.FromMinutes(1)),
+                        new("billing.retry-1h", TimeSpan.FromHours(1)),
+                    ];
+                });
+        });
+
+    [Fact]
     public Task Code_for_exactly_once_works() =>
         AssertBillsAsync(builder =>
         {

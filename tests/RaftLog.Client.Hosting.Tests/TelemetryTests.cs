@@ -14,6 +14,33 @@ public sealed class TelemetryTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
+    [Theory]
+    [MemberData(nameof(HandlerKindTests.Kinds), MemberType = typeof(HandlerKindTests))]
+    public async Task Baggage_goes_from_the_producer_to_the_handler(HandlerKind kind)
+    {
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static s => s.Name == RaftLogTelemetry.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var broker = await Records.StartBrokerAsync();
+        using (var request = new Activity("request"))
+        {
+            request.AddBaggage("tenant", "t1").Start();
+            await broker.SendAsync("orders", "one coffee");
+        }
+
+        var tenant = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var application = await AnyHandler.StartAsync(broker, kind, (_, _, _) =>
+        {
+            tenant.SetResult(Activity.Current?.GetBaggageItem("tenant"));
+            return default;
+        });
+
+        Assert.Equal("t1", await tenant.Task.WaitAsync(Cancel));
+    }
+
     [Fact]
     public async Task A_trace_goes_from_the_producer_through_the_record_to_the_handler_and_on()
     {

@@ -100,8 +100,9 @@ public sealed class FaultTests
         await producer.EnqueueAsync("orders", "key", "b", ct: Cancel);
 
         await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Cancel));
-        await producer.EnqueueAsync("orders", "key", "c", ct: Cancel);
-        await producer.FlushAsync(Cancel);
+        var scope = producer.CreateFlushScope();
+        await scope.EnqueueAsync("orders", "key", "c", ct: Cancel);
+        await scope.FlushAsync(Cancel);
 
         Assert.Equal(["a", "b", "c"], await broker.ReadAsync("orders"));
     }

@@ -7,7 +7,7 @@ namespace RaftLog.Client.Hosting.ExactlyOnce;
 /// <param name="Partition">The record's partition. Valid for one uninterrupted assignment to this instance.</param>
 /// <param name="Source">The input record. It is dead-lettered if its output is rejected.</param>
 /// <param name="Output">The handler's output, or the record's dead letter.</param>
-/// <param name="IsDeadLetter">True if the output is a dead letter.</param>
+/// <param name="IsDeadLetter">True if the output is a dead letter, or a copy for a retry topic.</param>
 internal sealed record HandledRecord(
     OwnedPartition Partition,
     ConsumedRecord<byte[], byte[]> Source,

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
-using Microsoft.Extensions.DependencyInjection;
 using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
 namespace RaftLog.Client.Hosting.Handlers;
@@ -11,12 +10,12 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// the other partitions continue. A record is acknowledged only after its processing has finished.
 /// </summary>
 /// <param name="worker">Processes single records. Its consumer has <see cref="AckMode.Explicit"/>.</param>
-/// <param name="call">Calls the handler.</param>
-/// <param name="handlerLock">Held during each call of the handler, also by <paramref name="worker"/>.</param>
+/// <param name="handler">The handler.</param>
+/// <param name="batching">The handler's batch limits and call.</param>
 internal sealed class BatchWorker<TKey, TValue>(
     RecordWorker<TKey, TValue> worker,
-    HandlerCall<IReadOnlyList<ConsumedRecord<TKey, TValue>>> call,
-    SemaphoreSlim handlerLock
+    GroupHandler<TKey, TValue> handler,
+    Batching<TKey, TValue> batching
 )
 {
     /// <summary>
@@ -30,13 +29,13 @@ internal sealed class BatchWorker<TKey, TValue>(
     /// <summary>
     /// Runs until cancelled or until an exception occurs. The next call resumes at the unacknowledged records.
     /// </summary>
-    internal async Task RunAsync(BatchOptions options, CancellationToken stopping)
+    internal async Task RunAsync(CancellationToken stopping)
     {
         using var run = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         try
         {
             await Consumer
-                .RunBatchesAsync((batch, ct) => HandleAsync(batch, run, ct), options, run.Token)
+                .RunBatchesAsync((batch, ct) => HandleAsync(batch, run, ct), batching.Options, run.Token)
                 .ConfigureAwait(false);
         }
         finally
@@ -69,7 +68,8 @@ internal sealed class BatchWorker<TKey, TValue>(
     {
         var endings = batch.DistinctBy(PartitionOf).Select(first => Consumer.EndTokenOf(first));
         using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource([stopping, .. endings]);
-        worker.Status.ClearConsumeFailure();
+        handler.Status.ClearConsumeFailure();
+        await worker.WaitUntilDueAsync(batch.Max(static r => r.Timestamp), stopOrRevoke.Token).ConfigureAwait(false);
         if (batch is [var only])
         {
             if (await worker.TryAsync(only, attempt: 1, stopOrRevoke.Token).ConfigureAwait(false) is { } failure)
@@ -77,12 +77,12 @@ internal sealed class BatchWorker<TKey, TValue>(
             else
                 Consumer.Acknowledge(only);
         }
-        else if (await TryAsync(batch, stopOrRevoke.Token).ConfigureAwait(false) is { } reason)
+        else if (await TryAsync(batch, stopOrRevoke.Token).ConfigureAwait(false) is { Reason: var reason })
         {
             HandlerLog.SplitsBatch(
-                worker.Log,
+                handler.Log,
                 reason,
-                worker.Status.Handler,
+                handler.Status.Handler,
                 batch.Count,
                 PartitionOf(batch[0]),
                 batch[0].Offset
@@ -108,7 +108,6 @@ internal sealed class BatchWorker<TKey, TValue>(
         async Task RecoverAsync()
         {
             await previous.ConfigureAwait(false);
-            FlushScope.Current = new FlushScope();
             using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource(run.Token, ending);
             try
             {
@@ -150,40 +149,27 @@ internal sealed class BatchWorker<TKey, TValue>(
         await ProcessAsync(records[(records.Length / 2)..], stopOrRevoke).ConfigureAwait(false);
     }
 
-    private async Task RetryAsync(RawRecord record, HandlerFailure failure, CancellationToken stopOrRevoke)
+    private async Task RetryAsync(RawRecord record, Failure failure, CancellationToken stopOrRevoke)
     {
         await worker.RetryAsync(record, failure, stopOrRevoke).ConfigureAwait(false);
         Consumer.Acknowledge(record);
     }
 
     /// <summary>Makes one attempt at several records, and acknowledges them if it succeeds.</summary>
-    /// <returns>The exception of the handler or a deserializer; null on success.</returns>
-    private async Task<Exception?> TryAsync(IReadOnlyList<RawRecord> batch, CancellationToken stopOrRevoke)
+    /// <returns>Null on success.</returns>
+    private async Task<Failure?> TryAsync(IReadOnlyList<RawRecord> batch, CancellationToken stopOrRevoke)
     {
-        await handlerLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
-        worker.Status.BeginProcessing(batch[0]);
+        await handler.BatchLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
         try
         {
-            var typed = new ConsumedRecord<TKey, TValue>[batch.Count];
-            for (var i = 0; i < typed.Length; i++)
-                typed[i] = await worker.DeserializeAsync(batch[i]).ConfigureAwait(false);
-            await worker
-                .Telemetry.ProcessBatchAsync(HandleInScopeAsync, typed, worker.ShutdownTimeout)
-                .ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (worker.ShutdownTimeout.IsCancellationRequested)
-        {
-            throw;
-        }
-        catch (Exception e)
-        {
-            // Error boundary: any application exception counts as a failure of these records.
-            return e;
+            RawRecord[] originals = [.. batch.Select(record => worker.Stage.OriginalOf(record))];
+            var attempt = worker.Processor.TryBatchAsync(originals, CallAsync, worker.ShutdownTimeout);
+            if (await attempt.ConfigureAwait(false) is { } failure)
+                return failure;
         }
         finally
         {
-            worker.Status.EndProcessing(batch[0]);
-            handlerLock.Release();
+            handler.BatchLock.Release();
         }
 
         foreach (var record in batch)
@@ -191,17 +177,8 @@ internal sealed class BatchWorker<TKey, TValue>(
         return null;
     }
 
-    private async ValueTask HandleInScopeAsync(
-        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
-        CancellationToken ct
-    )
-    {
-        var scope = worker.Scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
-            await worker
-                .Pipeline.RunAsync(scope.ServiceProvider, call, records, records, attempt: 1, ct)
-                .ConfigureAwait(false);
-    }
+    private async ValueTask CallAsync(IReadOnlyList<ConsumedRecord<TKey, TValue>> records, CancellationToken ct) =>
+        await handler.Pipeline.RunAsync(batching.Call, records, records, attempt: 1, ct).ConfigureAwait(false);
 
     private static TopicPartition PartitionOf(RawRecord record) => new(record.Topic, record.Partition);
 }

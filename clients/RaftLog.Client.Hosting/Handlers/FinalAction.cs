@@ -4,7 +4,8 @@ namespace RaftLog.Client.Hosting.Handlers;
 internal enum FinalAction
 {
     /// <summary>
-    /// Writes the record to the dead-letter topic. Without that topic, behaves like <see cref="KeepRetrying"/>.
+    /// Writes the record to the next retry topic or the dead-letter topic. Without either, behaves like
+    /// <see cref="KeepRetrying"/>.
     /// </summary>
     DeadLetter,
 

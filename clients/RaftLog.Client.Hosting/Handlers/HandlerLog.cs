@@ -37,7 +37,7 @@ internal static partial class HandlerLog
     [LoggerMessage(
         202,
         LogLevel.Error,
-        "{Handler}: {Partition} at offset {Offset} cannot be written to dead-letter topic {DeadLetterTopic}; retrying until it succeeds. Later records are blocked"
+        "{Handler}: {Partition} at offset {Offset} cannot be written to retry or dead-letter topic {DeadLetterTopic}; retrying until it succeeds. Later records are blocked"
     )]
     internal static partial void CannotBury(
         ILogger logger,
@@ -126,5 +126,20 @@ internal static partial class HandlerLog
         int count,
         TopicPartition partition,
         long offset
+    );
+
+    [LoggerMessage(
+        212,
+        LogLevel.Warning,
+        "{Handler}: {Partition} at offset {Offset} failed on attempt {Attempt}; moving it to retry topic {RetryTopic}"
+    )]
+    internal static partial void MovesToRetryTopic(
+        ILogger logger,
+        Exception reason,
+        string handler,
+        TopicPartition partition,
+        long offset,
+        int attempt,
+        string retryTopic
     );
 }

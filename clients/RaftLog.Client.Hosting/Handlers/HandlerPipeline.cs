@@ -4,20 +4,22 @@ using RaftLog.Client.Hosting.ExactlyOnce;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
-/// <summary>Runs one attempt of a handler inside its middleware.</summary>
+/// <summary>Runs one attempt of a handler in its own service scope, inside its middleware.</summary>
+/// <param name="scopes">Creates the service scopes.</param>
 /// <param name="handler">The handler's type.</param>
 /// <param name="group">The handler's consumer group.</param>
 /// <param name="middleware">Services that implement <see cref="IHandlerMiddleware"/>, the outermost first.</param>
-internal sealed class HandlerPipeline(Type handler, string group, Type[] middleware)
+internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler, string group, Type[] middleware)
 {
-    internal bool IsEmpty => middleware.Length == 0;
+    /// <summary>Throws if the application was disposed without being stopped. Every attempt fails then.</summary>
+    internal void ThrowIfDisposed() => scopes.CreateScope().Dispose();
 
     /// <summary>
     /// Constructs the handler and its middleware once, so that a missing dependency fails the host's start.
     /// </summary>
     internal async Task CheckAsync<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
-    >(IServiceScopeFactory scopes)
+    >()
         where THandler : class
     {
         var scope = scopes.CreateAsyncScope();
@@ -42,6 +44,25 @@ internal sealed class HandlerPipeline(Type handler, string group, Type[] middlew
     /// The output of the last handler call; empty if that call failed or the middleware never called the handler.
     /// </returns>
     internal async ValueTask<IReadOnlyList<OutputRecord>> RunAsync<TInput, TKey, TValue>(
+        HandlerCall<TInput> call,
+        TInput input,
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        int attempt,
+        CancellationToken ct
+    )
+    {
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            var running =
+                middleware.Length == 0
+                    ? call(scope.ServiceProvider, input, ct)
+                    : RunMiddlewareAsync(scope.ServiceProvider, call, input, records, attempt, ct);
+            return await running.ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<IReadOnlyList<OutputRecord>> RunMiddlewareAsync<TInput, TKey, TValue>(
         IServiceProvider scope,
         HandlerCall<TInput> call,
         TInput input,

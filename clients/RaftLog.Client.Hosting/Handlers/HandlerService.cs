@@ -1,139 +1,56 @@
 using System.Diagnostics.CodeAnalysis;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RaftLog.Client.Consuming;
 using RaftLog.Client.Hosting.Health;
-using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
-/// Consumes for a handler while the application runs. At shutdown, stops dispatching records and waits for those in
-/// progress.
+/// Runs a handler of any kind while the application runs. At shutdown, stops dispatching records and waits for those in
+/// progress. It may be stopped repeatedly, and after its disposal.
 /// </summary>
-internal sealed class HandlerService<
-    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler,
-    TKey,
-    TValue
->(
-    RaftLogClient client,
-    HandlerOptions<TKey, TValue> options,
-    HandlerStatus status,
-    IServiceScopeFactory scopes,
-    ILogger log
-) : IHostedLifecycleService, IDisposable
-    where THandler : class
+[SuppressMessage("Usage", "CA2213", Justification = "The token sources have no timers, and a late stop uses them.")]
+internal sealed class HandlerService(RaftLogClient client, HandlerStatus status, ILogger log)
+    : IHostedLifecycleService,
+        IDisposable
 {
     /// <summary>
     /// The grace period after the shutdown timeout, for handlers to observe cancellation and offsets to be committed.
     /// </summary>
-    private static readonly TimeSpan FinalCleanupTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan DeliveryTimeMax = TimeSpan.FromSeconds(30);
+    internal static readonly TimeSpan FinalCleanupTimeout = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _shutdownTimeout = new();
-    private readonly SemaphoreSlim _batchLock = new(1);
-    private Consumer<byte[], byte[]>? _consumer;
-    private BatchWorker<TKey, TValue>? _batchWorker;
-    private RecordWorker<TKey, TValue>? _worker;
-    private OutputCommitter? _committer;
-    private Task? _running;
+    private HandlerSetup _setup = new([], [], DeadLetterTopic: null, StuckAfter: TimeSpan.MaxValue);
+    private Task _running = Task.CompletedTask;
 
-    internal required HandlerCall<ConsumedRecord<TKey, TValue>> Call { get; init; }
+    /// <summary>The call that registered the handler, for error messages.</summary>
+    internal required string Registration { get; init; }
 
-    internal required HandlerPipeline Pipeline { get; init; }
+    /// <summary>Validates the options. Its token is cancelled when the shutdown timeout expires.</summary>
+    internal required Func<CancellationToken, HandlerSetup> CreateSetup { get; init; }
 
-    /// <summary>The transaction options of an exactly-once handler; null for an at-least-once handler.</summary>
-    internal required ExactlyOnceOptions? Transactions { get; init; }
-
-    /// <summary>The registration of a batch handler; null for other handlers.</summary>
-    internal required Batching<TKey, TValue>? Batching { get; init; }
+    /// <summary>Resolves the handler once. Otherwise a missing service would fail every record.</summary>
+    internal required Func<Task> CheckServices { get; init; }
 
     private TimeProvider Time => client.Options.TimeProvider;
 
     /// <summary>
     /// Creates all components up front, so that an invalid option or a missing service fails startup.
     /// </summary>
-    public async Task StartingAsync(CancellationToken cancellationToken)
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
         try
         {
-            options.Check();
-            Batching?.Options.Check();
-            if (Batching is not null && options.Processing != new ProcessingOptions())
-                throw new ArgumentException(
-                    "Processing does not apply to a batch handler, which gets one batch at a time. Remove the setting."
-                );
-            status.StuckAfter = options.StuckAfter;
-            var shutdownTimeout = _shutdownTimeout.Token;
-            _consumer = client.CreateConsumer(
-                new ConsumerOptions<byte[], byte[]>
-                {
-                    GroupId = options.GroupId,
-                    Topics = options.Topics,
-                    StartAt = options.StartAt,
-                    Isolation = options.Isolation,
-                    AckMode =
-                        Transactions is not null ? AckMode.Manual
-                        : Batching is not null ? AckMode.Explicit
-                        : AckMode.OnNext,
-                    OnPartitionsRevoked = (change, _) =>
-                        _committer?.DrainAsync(change, shutdownTimeout)
-                        ?? _batchWorker?.WaitForRecoveriesAsync(change)
-                        ?? ValueTask.CompletedTask,
-                    OnPartitionsLost = (change, _) =>
-                        _batchWorker?.WaitForRecoveriesAsync(change) ?? ValueTask.CompletedTask,
-                    ProcessingTimeMax = options.HandoverTimeMax,
-                    SessionTimeout = options.SessionTimeout,
-                    AlterGroup = static group => group with { IsHosted = true },
-                }
-            );
-            var deadLetters = options.DeadLetterTopic is { } topic
-                ? new DeadLetters(
-                    CreateProducer(CompressionCodec.None),
-                    CreateProducer(CompressionCodec.Zstd),
-                    topic,
-                    options.GroupId
-                )
-                : null;
-            if (Transactions is not null)
-                _committer = CreateCommitter(Transactions, _consumer, deadLetters);
-            _worker = new RecordWorker<TKey, TValue>
-            {
-                Consumer = _consumer,
-                Call = Call,
-                Pipeline = Pipeline,
-                Committer = _committer,
-                Keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer)),
-                Values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer)),
-                Options = options,
-                DeadLetters = deadLetters,
-                Scopes = scopes,
-                Status = status,
-                Telemetry = new ConsumerTelemetry(client.Options, options.GroupId),
-                Time = Time,
-                Log = log,
-                HandlerLock = Batching is null ? null : _batchLock,
-                ShutdownTimeout = shutdownTimeout,
-            };
-            if (Batching is not null)
-                _batchWorker = new BatchWorker<TKey, TValue>(_worker, Batching.Call, _batchLock);
+            _setup = CreateSetup(_shutdownTimeout.Token);
         }
         catch (ArgumentException e)
         {
-            var call =
-                Transactions is not null ? nameof(RaftLogBuilder.AddExactlyOnceHandler)
-                : Batching is not null ? nameof(RaftLogBuilder.AddBatchHandler)
-                : nameof(RaftLogBuilder.AddHandler);
-            throw new InvalidOperationException(
-                $"{call}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>: {ExceptionMessages.Of(e)}",
-                e
-            );
+            throw new InvalidOperationException($"{Registration}: {ExceptionMessages.Of(e)}", e);
         }
 
-        // Resolve the handler now. Otherwise a missing service would fail and dead-letter every record.
-        await Pipeline.CheckAsync<THandler>(scopes).ConfigureAwait(false);
+        status.StuckAfter = _setup.StuckAfter;
+        return CheckServices();
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -152,62 +69,51 @@ internal sealed class HandlerService<
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (_running is not { } running)
-            return;
-        await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (running.IsCompleted)
+        await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_running.IsCompleted)
             return;
         await _shutdownTimeout.CancelAsync().ConfigureAwait(false);
-        await running
-            .WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (running.IsCompleted)
+        await WaitBrieflyAsync(_running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_running.IsCompleted)
             return;
 
-        // The handler ignores its cancellation token. Leave the group anyway to release the partitions.
+        // The handler ignores its cancellation token. Leave the group anyway, so that other members get the records.
         HandlerLog.OutOfTime(log, status.Handler);
-        // _consumer is not null: StartingAsync has created it.
-        await _consumer!
-            .LeaveAsync()
-            .WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None)
+        await WaitBrieflyAsync(Task.WhenAll(_setup.Loops.Select(static loop => loop.LeaveAsync())))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <summary>An application that fails to start is disposed without being stopped.</summary>
     public void Dispose()
     {
-        // An application that fails to start is disposed without being stopped.
         _stopping.Cancel();
         _shutdownTimeout.Cancel();
-
-        // Tokens that were already handed out remain usable.
-        _stopping.Dispose();
-        _shutdownTimeout.Dispose();
     }
+
+    private Task WaitBrieflyAsync(Task task) => task.WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None);
 
     private async Task RunAsync()
     {
-        // StartingAsync has set both fields.
-        var (consumer, worker, stopping) = (_consumer!, _worker!, _stopping.Token);
         var topicMonitor = new MissingTopicMonitor(client, status, log).RunAsync(
-            options.Topics,
-            options.DeadLetterTopic,
-            stopping
+            _setup.Topics,
+            _setup.DeadLetterTopic,
+            _stopping.Token
         );
-        using var left = CancellationTokenSource.CreateLinkedTokenSource(worker.ShutdownTimeout);
-        var committing = _committer?.RunAsync(left.Token) ?? Task.CompletedTask;
-        await using (consumer.ConfigureAwait(false))
+        await Task.WhenAll(_setup.Loops.Select(loop => RunAsync(loop, _stopping.Token))).ConfigureAwait(false);
+        await topicMonitor.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task RunAsync(IHandlerLoop loop, CancellationToken stopping)
+    {
+        await using (loop.ConfigureAwait(false))
         {
             while (!stopping.IsCancellationRequested)
             {
                 try
                 {
-                    if (Batching is null)
-                        await consumer.RunAsync(worker.HandleAsync, options.Processing, stopping).ConfigureAwait(false);
-                    else
-                        // _batchWorker is not null for a batch handler: it was created together with _worker.
-                        await _batchWorker!.RunAsync(Batching.Options, stopping).ConfigureAwait(false);
+                    await loop.ConsumeAsync(stopping).ConfigureAwait(false);
                 }
                 catch (Exception e) when (!stopping.IsCancellationRequested)
                 {
@@ -223,48 +129,5 @@ internal sealed class HandlerService<
                 }
             }
         }
-
-        await left.CancelAsync().ConfigureAwait(false);
-        await committing.ConfigureAwait(false);
-        await topicMonitor.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
-
-    private OutputCommitter CreateCommitter(
-        ExactlyOnceOptions transactions,
-        Consumer<byte[], byte[]> consumer,
-        DeadLetters? deadLetters
-    )
-    {
-        var producer = new ProducerOptions<byte[], byte[]>
-        {
-            TransactionalId = $"{transactions.TransactionalIdPrefix ?? $"{options.GroupId}-"}{Guid.NewGuid():N}",
-            TransactionTimeout = transactions.TransactionTimeout,
-            Compression = transactions.Compression,
-            DeliveryTimeout = DeliveryTimeMax,
-            DisposeTimeout = FinalCleanupTimeout,
-        };
-        var committer = new OutputCommitter(client, consumer.Flow, producer, status, log)
-        {
-            DeadLetters = deadLetters,
-            BackoffMax = options.RetryBackoffMax,
-        };
-        consumer.OnFinished = committer.Wake;
-        consumer.IsBackpressured = () => committer.IsFull;
-        return committer;
-    }
-
-    /// <summary>
-    /// Creates a dead-letter producer. Its timeouts are short so that failures are reported early. This is safe because
-    /// the write is retried until it succeeds, even after a restart.
-    /// </summary>
-    private Producer<byte[], byte[]> CreateProducer(CompressionCodec compression) =>
-        client.CreateProducer(
-            new ProducerOptions<byte[], byte[]>
-            {
-                Linger = TimeSpan.Zero,
-                Compression = compression,
-                DeliveryTimeout = DeliveryTimeMax,
-                DisposeTimeout = FinalCleanupTimeout,
-            }
-        );
 }

@@ -38,7 +38,9 @@ internal sealed class OutputCommitter(
     private (CommitBatch Round, Transaction<byte[], byte[]> Transaction)? _unresolved;
     private volatile int _failures;
 
-    internal required DeadLetters? DeadLetters { get; init; }
+    internal required FailedRecords FailedRecords { get; init; }
+
+    internal required string? DeadLetterTopic { get; init; }
 
     internal required TimeSpan BackoffMax { get; init; }
 
@@ -228,7 +230,7 @@ internal sealed class OutputCommitter(
     private void DeadLetter(HandledRecord record, Exception reason)
     {
         var (partition, offset) = (record.Partition.Id.Name, record.Source.Offset);
-        if (record.IsDeadLetter || DeadLetters is null)
+        if (record.IsDeadLetter || DeadLetterTopic is null)
             throw new InvalidOperationException(
                 $"{partition} is stalled at offset {offset}, whose {(record.IsDeadLetter ? "dead letter" : "output")} was rejected: {reason.Message}",
                 reason
@@ -237,11 +239,11 @@ internal sealed class OutputCommitter(
             new HandledRecord(
                 record.Partition,
                 record.Source,
-                [DeadLetters.Of(record.Source, reason, attempts: 1)],
+                [FailedRecords.CopyOf(record.Source, DeadLetterTopic, reason, attempts: 1)],
                 IsDeadLetter: true
             )
         );
-        HandlerLog.BecomesDeadLetter(log, reason, status.Handler, partition, offset, DeadLetters.Topic);
+        HandlerLog.BecomesDeadLetter(log, reason, status.Handler, partition, offset, DeadLetterTopic);
     }
 
     /// <summary>Resolves the outcome of the last transaction. Nothing is written until the outcome is known.</summary>

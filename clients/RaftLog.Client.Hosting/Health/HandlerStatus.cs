@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using RaftLog.Client.Processing;
 
 namespace RaftLog.Client.Hosting.Health;
 
 /// <summary>Tracks one handler's problems for the health check. Thread-safe.</summary>
 /// <param name="handler">The handler's type name.</param>
 /// <param name="client">The client for the handler's cluster.</param>
-internal sealed class HandlerStatus(string handler, RaftLogClient client)
+internal sealed class HandlerStatus(string handler, RaftLogClient client) : IProcessingMonitor
 {
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), string> _stalled = new();
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), long> _begun = new();
@@ -18,23 +19,17 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     /// <summary>The duration after which an attempt is reported as possibly stuck.</summary>
     internal TimeSpan StuckAfter { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>Records the start of an attempt.</summary>
-    internal void BeginProcessing<TKey, TValue>(in ConsumedRecord<TKey, TValue> record) =>
-        _begun[KeyOf(record)] = client.Options.TimeProvider.GetTimestamp();
+    public void BeginProcessing(TopicPartition partition, long offset) =>
+        _begun[(partition, offset)] = client.Options.TimeProvider.GetTimestamp();
 
-    /// <summary>Records the end of an attempt.</summary>
-    internal void EndProcessing<TKey, TValue>(in ConsumedRecord<TKey, TValue> record) =>
-        _begun.TryRemove(KeyOf(record), out _);
+    public void EndProcessing(TopicPartition partition, long offset) => _begun.TryRemove((partition, offset), out _);
 
-    /// <summary>Marks a record as blocking later records until an operator intervenes.</summary>
-    internal void SetStalled(TopicPartition partition, long offset, string reason) =>
+    public void SetStalled(TopicPartition partition, long offset, string reason) =>
         _stalled[(partition, offset)] = reason;
 
-    /// <summary>Clears a record's blocking mark, because it was processed or its partition was released.</summary>
-    internal void ClearStalled(TopicPartition partition, long offset) => _stalled.TryRemove((partition, offset), out _);
+    public void ClearStalled(TopicPartition partition, long offset) => _stalled.TryRemove((partition, offset), out _);
 
-    /// <summary>Records that consumption failed after the client's retries. The caller restarts it.</summary>
-    internal void SetConsumeFailure(string reason) =>
+    public void SetConsumeFailure(string reason) =>
         _consumeFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
 
     /// <summary>Records why transactions keep failing; null clears the failure.</summary>
@@ -46,8 +41,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     /// <summary>Marks a topic as no longer missing.</summary>
     internal void ClearTopicMissing(string topic) => _missing.TryRemove(topic, out _);
 
-    /// <summary>Clears the consumption failure, because a record has arrived.</summary>
-    internal void ClearConsumeFailure()
+    public void ClearConsumeFailure()
     {
         if (_consumeFailure is not null)
             _consumeFailure = null;
@@ -101,10 +95,6 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
         var others = slow.Count > NamedMax ? $", and {slow.Count - NamedMax} others" : "";
         return $"{handler} may be stuck. It has been working on {string.Join(", ", names)}{others}";
     }
-
-    private static (TopicPartition Partition, long Offset) KeyOf<TKey, TValue>(
-        in ConsumedRecord<TKey, TValue> record
-    ) => (new TopicPartition(record.Topic, record.Partition), record.Offset);
 
     private sealed record ConsumeFailure(string Reason, long Since);
 }

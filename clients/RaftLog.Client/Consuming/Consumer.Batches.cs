@@ -65,6 +65,11 @@ public sealed partial class Consumer<TKey, TValue>
                 await processing.ConfigureAwait(false);
             }
         }
+        catch (RaftLogException e) when (_flow.Settings.Group.OnFailure is { } report)
+        {
+            report(e);
+            throw;
+        }
         finally
         {
             await stop.CancelAsync().ConfigureAwait(false);
@@ -79,7 +84,6 @@ public sealed partial class Consumer<TKey, TValue>
             // then checks the fetch states, so at least one of the two threads sees the other's write.
             var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _ = Interlocked.Exchange(ref handled, done.Task);
-            FlushScope.Current = new FlushScope();
             try
             {
                 if (collector.HasEndedFetchState)

@@ -357,6 +357,11 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         {
             // A handler failed, or the caller cancelled.
         }
+        catch (RaftLogException e) when (_flow.Settings.Group.OnFailure is { } report)
+        {
+            report(e);
+            throw;
+        }
         finally
         {
             failure = await workers.EndAsync().ConfigureAwait(false);

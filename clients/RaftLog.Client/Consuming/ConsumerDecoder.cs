@@ -12,6 +12,9 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
 {
     private readonly Dictionary<string, BatchDecoder<TKey, TValue>> _decoders = [];
 
+    /// <summary>The record that last failed with a transient error.</summary>
+    private (TopicPartition Partition, long Offset, long Since, Backoff Backoff)? _waiting;
+
     /// <summary>
     /// Returns a topic's decoder. The decoder holds the key hashes and the size of the last batch that it decoded.
     /// </summary>
@@ -60,11 +63,13 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
 
     /// <summary>
     /// Skips an undeserializable record if OnDeserializationError allows it; otherwise throws. Later commits cover the
-    /// skipped offset.
+    /// skipped offset. After a transient failure it only waits, and the next batch starts with the same record.
     /// </summary>
     internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
     {
         if (!batch.IsCurrent)
+            return;
+        if (failure.IsRetriable && await TryWaitAsync(failure, ct).ConfigureAwait(false))
             return;
         if (flow.Settings.AckMode == AckMode.Explicit)
             batch.FetchState.UnreadableOffset = failure.Offset;
@@ -80,6 +85,23 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
             failure.Partition,
             failure.InnerException?.Message
         );
+    }
+
+    /// <returns>False if the record has failed for the call timeout, like any other outage that ends a read.</returns>
+    private async ValueTask<bool> TryWaitAsync(RecordFormatException failure, CancellationToken ct)
+    {
+        var (options, time) = (flow.ClientOptions, flow.ClientOptions.TimeProvider);
+        if (_waiting is not { } waiting || (waiting.Partition, waiting.Offset) != (failure.Partition, failure.Offset))
+        {
+            var backoff = new Backoff(options.RetryBackoff, options.RetryBackoffMax);
+            _waiting = waiting = (failure.Partition, failure.Offset, time.GetTimestamp(), backoff);
+        }
+
+        if (!flow.Settings.RetryIndefinitely && time.GetElapsedTime(waiting.Since) >= options.CallTimeout)
+            return false;
+        ConsumerLog.DeserializationRetried(flow.Log, failure, flow.Offsets.GroupId, failure.Offset, failure.Partition);
+        await Task.Delay(waiting.Backoff.Next(), time, ct).ConfigureAwait(false);
+        return true;
     }
 
     private BatchDecoder<TKey, TValue> For(in ReadyBatch batch)

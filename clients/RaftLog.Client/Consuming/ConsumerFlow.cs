@@ -98,6 +98,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     internal ConsumerSettings Settings => _settings;
 
+    internal RaftLogClientOptions ClientOptions => _client.Options;
+
     internal ILogger Log => _log;
 
     /// <summary>

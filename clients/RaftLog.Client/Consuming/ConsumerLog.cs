@@ -163,4 +163,17 @@ internal static partial class ConsumerLog
         "Group {Group}: topic pattern {Pattern} matches no topic yet. A pattern must match the whole name"
     )]
     internal static partial void PatternMatchesNothing(ILogger logger, string group, string pattern);
+
+    [LoggerMessage(
+        135,
+        LogLevel.Warning,
+        "Group {Group}: deserialization of offset {Offset} of {Partition} failed with a transient error; retrying"
+    )]
+    internal static partial void DeserializationRetried(
+        ILogger logger,
+        Exception exception,
+        string group,
+        long offset,
+        TopicPartition partition
+    );
 }

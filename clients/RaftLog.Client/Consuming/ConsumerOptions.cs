@@ -139,8 +139,9 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <see cref="RecordFormatException"/>.
     /// </summary>
     /// <remarks>
-    /// A failure with <see cref="RecordFormatException.IsRetriable"/> set is always thrown, so that a schema registry
-    /// outage skips no valid records. A skipped record is redelivered if its offset was not committed.
+    /// A failure with <see cref="RecordFormatException.IsRetriable"/> set never reaches the callback, so that a schema
+    /// registry outage skips no valid records. The consumer retries it as <see cref="RetryIndefinitely"/> describes. A
+    /// skipped record is redelivered if its offset was not committed.
     /// </remarks>
     public Func<RecordFormatException, CancellationToken, ValueTask>? OnDeserializationError { get; set; }
 

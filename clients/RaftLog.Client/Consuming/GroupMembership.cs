@@ -507,6 +507,7 @@ internal sealed class GroupMembership : IMembership
 
             lock (_gate)
                 _failure = e;
+            _settings.OnFailure?.Invoke(e);
             _changed.Set();
             await woken.WaitAsync(_shutdown.Token).ConfigureAwait(false);
             return false;

@@ -29,4 +29,10 @@ internal sealed record GroupSettings(
 
     /// <summary>True to use the classic protocol even if the cluster supports KIP-848.</summary>
     internal bool IsClassic { get; init; }
+
+    /// <summary>
+    /// Notifies a host at once that the membership or the reading has failed. The reader gets the exception only after
+    /// the running handlers have returned.
+    /// </summary>
+    internal Action<RaftLogException>? OnFailure { get; init; }
 }

@@ -189,9 +189,6 @@ internal sealed class HandlerWorkers<TKey, TValue>
 
     private async Task WorkAsync(Worker worker)
     {
-        // Give the worker one flush scope. A flush in a handler then reports the failures of all records that the
-        // handler enqueued, including those enqueued by methods that it called.
-        FlushScope.Current = new FlushScope();
         while (await worker.Queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
             while (TryTake(worker, out var work))

@@ -1,55 +1,41 @@
-using System.Runtime.CompilerServices;
-
 namespace RaftLog.Client.Producing;
 
-/// <summary>Collects the failures of enqueued records, and decides which flushes report them. Thread-safe.</summary>
+/// <summary>Counts the failures of enqueued records, and decides which flushes report them. Thread-safe.</summary>
 /// <remarks>
-/// <list type="number">
+/// A producer cannot tell its callers apart, so a flush never takes a failure away from the other flushes.
+/// <list type="bullet">
 /// <item>
-/// The next flush in the record's <see cref="FlushScope"/> reports a failure, even if another flush has reported it
-/// before.
+/// A flush of the <see cref="Shared"/> scope reports its failures, and those that other scopes have not reported. It
+/// repeats them until the retention has passed since a new failure was last reported.
 /// </item>
 /// <item>
-/// Unless a flush in the record's scope is already running, the next flush of any caller reports the failure too: a
-/// program may enqueue in one task and flush in another.
-/// </item>
-/// <item>
-/// A running flush also reports the failure if either the record or the flush has no scope, because the record may
-/// belong to the caller of that flush.
+/// A flush of another scope reports all failures of that scope. It also reports the failures in the shared scope since
+/// the scope was created, because the caller may have enqueued through a helper that has the shared producer.
 /// </item>
 /// </list>
 /// </remarks>
-internal sealed class FlushReport
+internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
 {
-    /// <summary>
-    /// The maximum number of new scopes between flushes. A scope ends with the async method that created it, so without
-    /// a limit a helper method that enqueues one record would allocate for each record.
-    /// </summary>
-    private const int NewScopesMax = 4096;
+    /// <summary>Bounds the memory for scopes that are never flushed.</summary>
+    private const int UnflushedScopesMax = 1024;
 
     private readonly Lock _gate = new();
-    private readonly List<Flush> _running = [];
-    private readonly Dictionary<FlushScope, Failures> _unreported = [];
-    private readonly ConditionalWeakTable<FlushScope, Failures> _reportedElsewhere = [];
-    private int _newScopes;
 
-    /// <summary>
-    /// Returns the caller's scope, creating it if necessary. An async method between the caller and this call would
-    /// discard a new scope.
-    /// </summary>
-    internal FlushScope EnterScope()
+    /// <summary>The failures that the shared scope reports.</summary>
+    private readonly FlushScope _all = new(earlierSharedFailures: 0);
+
+    /// <summary>The failures of other scopes that no flush has reported.</summary>
+    private readonly Dictionary<FlushScope, (int Records, RaftLogException First)> _unflushed = [];
+    private long _reportedAt;
+    private long _forgotten;
+
+    /// <summary>The scope of the producer that the client has created.</summary>
+    internal FlushScope Shared { get; } = new(earlierSharedFailures: 0);
+
+    internal FlushScope CreateScope()
     {
-        if (FlushScope.Current is { } scope)
-        {
-            if (scope.EndedBy is { } other && other != this)
-                scope.EndedBy = null;
-            return scope;
-        }
-
-        if (Volatile.Read(ref _newScopes) >= NewScopesMax)
-            return FlushScope.Unknown;
-        Interlocked.Increment(ref _newScopes);
-        return FlushScope.Current = new FlushScope { EndedBy = this };
+        lock (_gate)
+            return new FlushScope(Shared.Failed);
     }
 
     /// <summary>Notes the failure of a batch's enqueued records.</summary>
@@ -59,97 +45,87 @@ internal sealed class FlushReport
         {
             foreach (var (scope, records) in batch.CountByScope())
             {
-                _unreported[scope] = new Failures(records, failure).After(_unreported.GetValueOrDefault(scope));
-                foreach (var flush in _running)
-                {
-                    if (flush.Scope == scope || flush.Scope is null || scope == FlushScope.Unknown)
-                        flush.ObservedFailure ??= failure;
-                }
+                scope.Add(records, failure);
+                if (scope == Shared)
+                    _all.Add(records, failure);
+                else if (!_unflushed.TryAdd(scope, (records, failure)))
+                    _unflushed[scope] = (_unflushed[scope].Records + records, _unflushed[scope].First);
             }
+
+            if (_unflushed.Count > UnflushedScopesMax)
+                AdoptUnflushed();
         }
     }
 
-    /// <summary>
-    /// Runs a flush in the caller's scope. Not async, for the same reason as <see cref="EnterScope"/>.
-    /// </summary>
     /// <exception cref="RaftLogException">A record could not be delivered.</exception>
-    internal Task FlushAsync(Func<CancellationToken, Task> waitForResults, CancellationToken ct)
+    internal async Task FlushAsync(FlushScope scope, Func<CancellationToken, Task> waitForResults, CancellationToken ct)
     {
-        var flush = new Flush(FlushScope.Current);
+        long forgotten,
+            reported;
+        lock (_gate)
+        {
+            if (retention != Timeout.InfiniteTimeSpan && time.GetElapsedTime(_reportedAt) >= retention)
+                _forgotten = _all.Reported;
+            (forgotten, reported) = (_forgotten, _all.Reported);
+        }
 
-        // Tasks that the caller starts later get scopes of their own.
-        if (flush.Scope?.EndedBy == this)
-            FlushScope.Current = null;
-        Volatile.Write(ref _newScopes, 0);
-        return RunAsync(flush, waitForResults, ct);
+        await waitForResults(ct).ConfigureAwait(false);
+        lock (_gate)
+        {
+            if ((scope == Shared ? ReportAll(forgotten, reported) : Report(scope)) is { } failure)
+                throw failure;
+        }
     }
 
-    /// <summary>
-    /// Removes and returns the failures that no flush has reported. Skips a failure if a flush in its scope is running,
-    /// because that flush will report it.
-    /// </summary>
-    internal Failures? TakeUnreported() => Take(own: null);
-
-    private async Task RunAsync(Flush flush, Func<CancellationToken, Task> waitForResults, CancellationToken ct)
+    /// <summary>Describes the failures that no flush has reported; null if there are none.</summary>
+    internal (long Records, string Message)? FindUnreported()
     {
-        Failures? failures;
         lock (_gate)
-            _running.Add(flush);
-        try
         {
-            await waitForResults(ct).ConfigureAwait(false);
-            failures = Take(flush.Scope);
+            AdoptUnflushed();
+            return _all is { Example: { } example } && _all.Failed > _all.Reported
+                ? (_all.Failed - _all.Reported, example.Message)
+                : null;
         }
-        finally
-        {
-            lock (_gate)
-                _running.Remove(flush);
-        }
+    }
 
-        if (failures is { Records: > 1 })
-            throw failures.First.WithDetail(
-                $"That is the first of {failures.Records} records that were not delivered. To identify them, await the Delivery of each."
+    private static RaftLogException Describe(RaftLogException example, long records) =>
+        records > 1
+            ? example.WithDetail(
+                $"That is the first of {records} records that were not delivered. To identify them, await the Delivery of each."
+            )
+            : example.Copy();
+
+    private void AdoptUnflushed()
+    {
+        foreach (var (records, first) in _unflushed.Values)
+            _all.Add(records, first);
+        _unflushed.Clear();
+    }
+
+    private RaftLogException? Report(FlushScope scope)
+    {
+        _unflushed.Remove(scope);
+        if (scope.Example is { } own)
+            return Describe(own, scope.Failed);
+        return Shared.Failed > scope.EarlierSharedFailures ? Shared.Example?.Copy() : null;
+    }
+
+    /// <param name="forgotten">The number of failures that had expired when the flush began.</param>
+    /// <param name="reported">The number of failures that had been reported when the flush began.</param>
+    private RaftLogException? ReportAll(long forgotten, long reported)
+    {
+        AdoptUnflushed();
+        if (_all.Example is not { } example || _all.Failed == forgotten)
+            return null;
+        if (_all.Failed == reported)
+            return example.AsRepeated(
+                "An earlier flush has reported this failure, so the record may be another caller's. To flush only your own records, use CreateFlushScope. See also FlushFailureRetention."
             );
-        if ((failures?.First ?? flush.ObservedFailure) is { } failure)
-            throw failure.Copy();
-    }
-
-    private Failures? Take(FlushScope? own)
-    {
-        lock (_gate)
-        {
-            Failures? all = null;
-            if (own is not null && _reportedElsewhere.TryGetValue(own, out all))
-                _reportedElsewhere.Remove(own);
-            foreach (var (scope, failures) in _unreported)
-            {
-                if (scope != own && _running.Exists(f => f.Scope == scope))
-                    continue;
-                _unreported.Remove(scope);
-                all = failures.After(all);
-                if (scope != own)
-                    _reportedElsewhere.AddOrUpdate(
-                        scope,
-                        failures.After(_reportedElsewhere.TryGetValue(scope, out var earlier) ? earlier : null)
-                    );
-            }
-
-            return all;
-        }
-    }
-
-    /// <summary>A number of failed records, and the first failure.</summary>
-    internal sealed record Failures(long Records, RaftLogException First)
-    {
-        internal Failures After(Failures? earlier) =>
-            earlier is null ? this : earlier with { Records = earlier.Records + Records };
-    }
-
-    private sealed class Flush(FlushScope? scope)
-    {
-        internal FlushScope? Scope => scope;
-
-        /// <summary>The first failure during the flush that may concern its caller.</summary>
-        internal RaftLogException? ObservedFailure { get; set; }
+        if (_all.Failed > _all.Reported)
+            _reportedAt = time.GetTimestamp();
+        _all.MarkReported();
+        Shared.MarkReported();
+        return Describe(example, _all.Failed - reported);
     }
 }

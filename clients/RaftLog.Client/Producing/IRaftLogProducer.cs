@@ -23,11 +23,6 @@ public interface IRaftLogProducer<TKey, TValue> : IAsyncDisposable
     );
 
     /// <inheritdoc cref="Producer{TKey,TValue}.EnqueueAsync"/>
-    /// <remarks>
-    /// A decorator should call the inner producer from a method that is not <c>async</c>. An async method keeps the
-    /// producer from identifying the caller. A failed record may then be reported only to another caller's concurrent
-    /// flush. See <see cref="Producer{TKey,TValue}.FlushAsync"/>.
-    /// </remarks>
     ValueTask<Delivery> EnqueueAsync(
         string topic,
         TKey? key,
@@ -38,6 +33,10 @@ public interface IRaftLogProducer<TKey, TValue> : IAsyncDisposable
 
     /// <inheritdoc cref="Producer{TKey,TValue}.FlushAsync"/>
     Task FlushAsync(CancellationToken ct = default);
+
+    /// <inheritdoc cref="Producer{TKey,TValue}.CreateFlushScope" path="/summary"/>
+    /// <remarks>The default implementation returns this producer. A decorator should wrap the inner scope.</remarks>
+    IRaftLogProducer<TKey, TValue> CreateFlushScope() => this;
 
     /// <inheritdoc cref="Producer{TKey,TValue}.InitTransactionsAsync"/>
     Task InitTransactionsAsync(CancellationToken ct = default);

@@ -16,13 +16,17 @@ namespace RaftLog.Client;
 /// </remarks>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
+public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>, IDisposable
 {
     // Exactly one of _writer and _session is set.
     private readonly RecordWriter<TKey, TValue>? _writer;
     private readonly TransactionSession? _session;
     private readonly ISerializer<TKey> _keys;
     private readonly ISerializer<TValue> _values;
+
+    /// <summary>Null for the shared scope.</summary>
+    private readonly FlushScope? _scope;
+    private readonly bool _isBorrowed;
 
     internal Producer(RecordAccumulator records, ISerializer<TKey> keys, ISerializer<TValue> values) =>
         (_writer, _keys, _values) = (
@@ -33,6 +37,14 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
 
     internal Producer(TransactionSession session, ISerializer<TKey> keys, ISerializer<TValue> values) =>
         (_session, _keys, _values) = (session, keys, values);
+
+    private Producer(Producer<TKey, TValue> owner, FlushScope? scope)
+    {
+        (_writer, _session, _keys, _values) = (owner._writer, owner._session, owner._keys, owner._values);
+        (_scope, _isBorrowed) = (scope, true);
+    }
+
+    private FlushScope Scope => _scope ?? Writer.Records.Report.Shared;
 
     private RecordWriter<TKey, TValue> Writer =>
         _writer
@@ -95,22 +107,34 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
         TValue value,
         RecordOptions options = default,
         CancellationToken ct = default
-    ) => Writer.EnqueueAsync(topic, key, value, options, ct);
+    ) => Writer.EnqueueAsync(topic, key, value, options, Scope, ct);
 
     /// <summary>Sends all previously enqueued records without linger and waits for their results.</summary>
     /// <remarks>
-    /// On a shared producer, a failure is reported to the method or handler that enqueued the record, even if another
-    /// caller's flush has reported it first. Outside handlers, this guarantee has two conditions. First, the flushing
-    /// method or one of its callers has called <see cref="EnqueueAsync"/> directly. Second, at most 4,096 calls of
-    /// application methods have started enqueuing records since the producer's last flush. If either condition does not
-    /// hold, await each <see cref="Delivery"/>.
+    /// A producer cannot tell its callers apart. Every flush therefore reports a failed record, whichever caller
+    /// enqueued it, until <see cref="ProducerOptions{TKey,TValue}.FlushFailureRetention"/> after the first report. To
+    /// get only your own failures, enqueue and flush through <see cref="CreateFlushScope"/>.
     /// </remarks>
     /// <param name="ct">Cancels the wait, but not the deliveries.</param>
     /// <exception cref="RaftLogException">
-    /// A record enqueued since the last flush could not be delivered. The exception describes the first failure and
-    /// gives the number of failed records.
+    /// An enqueued record could not be delivered. The exception describes the first failure and gives the number of
+    /// failed records.
     /// </exception>
-    public Task FlushAsync(CancellationToken ct = default) => _session?.FlushAsync(ct) ?? Writer.Records.FlushAsync(ct);
+    public Task FlushAsync(CancellationToken ct = default) =>
+        _session?.FlushAsync(ct) ?? Writer.Records.FlushAsync(Scope, ct);
+
+    /// <summary>
+    /// Returns a view of this producer for one unit of work, such as a request. It shares the producer's batches and
+    /// connections, and need not be disposed. Once a record that was enqueued through the scope has failed, every
+    /// <see cref="FlushAsync"/> of the scope throws.
+    /// </summary>
+    /// <remarks>
+    /// A scope does not report the failures of other scopes. It does report a record that was enqueued without a scope
+    /// and failed after the scope was created.
+    /// </remarks>
+    public Producer<TKey, TValue> CreateFlushScope() => new(this, _writer?.Records.Report.CreateScope());
+
+    IRaftLogProducer<TKey, TValue> IRaftLogProducer<TKey, TValue>.CreateFlushScope() => CreateFlushScope();
 
     /// <summary>
     /// Initializes the <see cref="ProducerOptions{TKey,TValue}.TransactionalId"/>: fences the previous producer with
@@ -143,9 +167,18 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
     /// <summary>
     /// Stops accepting records and flushes for up to <see cref="ProducerOptions{TKey,TValue}.DisposeTimeout"/>. Aborts
     /// any open transaction. Delivery failures are logged, not thrown; call <see cref="FlushAsync"/> first to get an
-    /// exception.
+    /// exception. Does nothing on a flush scope or an injected producer.
     /// </summary>
-    public ValueTask DisposeAsync() => _session is null ? Writer.Records.DisposeAsync() : _session.DisposeAsync();
+    public ValueTask DisposeAsync() =>
+        _isBorrowed ? default : _session?.DisposeAsync() ?? Writer.Records.DisposeAsync();
+
+    /// <summary>
+    /// Blocks on <see cref="DisposeAsync"/>. A service scope that is disposed synchronously needs it.
+    /// </summary>
+    void IDisposable.Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <summary>Returns a view that has the same flush scope, and whose disposal does nothing.</summary>
+    internal Producer<TKey, TValue> Borrow() => new(this, _scope);
 
     /// <inheritdoc cref="RecordAccumulator.DrainAsync"/>
     internal Task DrainAsync(CancellationToken ct) => _session?.DrainAsync(ct) ?? Writer.Records.DrainAsync(ct);

@@ -81,6 +81,14 @@ public sealed record ProducerOptions<TKey, TValue>
     public TimeSpan DisposeTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
+    /// The time for which <see cref="Producer{TKey,TValue}.FlushAsync"/> repeats a failure after its first report,
+    /// because the record may belong to a caller that has not flushed yet. Defaults to five minutes. Set it to zero if
+    /// the producer has one caller at a time, or to <see cref="Timeout.InfiniteTimeSpan"/> if a caller may take longer
+    /// to flush. A flush scope never forgets a failure.
+    /// </summary>
+    public TimeSpan FlushFailureRetention { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>
     /// The <c>transactional.id</c>. If set, the producer writes only in transactions. Use an id that is unique per
     /// application instance and stable across restarts, because a new producer fences the previous producer with the
     /// same id.
@@ -108,6 +116,8 @@ public sealed record ProducerOptions<TKey, TValue>
             throw new ArgumentOutOfRangeException(nameof(Compression), Compression, "Unknown compression codec.");
         RaftLogClientOptions.CheckPositive(DeliveryTimeout, nameof(DeliveryTimeout));
         RaftLogClientOptions.CheckPositive(DisposeTimeout, nameof(DisposeTimeout));
+        if (FlushFailureRetention != Timeout.InfiniteTimeSpan)
+            ArgumentOutOfRangeException.ThrowIfLessThan(FlushFailureRetention, TimeSpan.Zero);
         if (Linger >= DeliveryTimeout)
             throw new ArgumentException(
                 "Linger must be shorter than DeliveryTimeout, or batches would expire before they are sent.",
@@ -140,6 +150,7 @@ public sealed record ProducerOptions<TKey, TValue>
         )
         {
             Partitioner = CreatePartitioner(),
+            FlushFailureRetention = FlushFailureRetention,
         };
     }
 

@@ -24,4 +24,6 @@ internal sealed record ProducerSettings(
 )
 {
     internal KeyPartitioner Partitioner { get; init; } = KeyPartitioner.Default;
+
+    internal TimeSpan FlushFailureRetention { get; init; }
 }

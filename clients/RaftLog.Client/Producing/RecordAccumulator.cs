@@ -31,7 +31,6 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private readonly ProducerSettings _settings;
     private readonly ConcurrentDictionary<string, TopicQueues> _topics = new();
     private readonly ConcurrentQueue<SerializedRecord> _idle = new();
-    private readonly FlushReport _report = new();
     private readonly BuilderPool _builders;
     private readonly AdmissionQueues _waiting;
     private readonly BatchSender _sender;
@@ -47,9 +46,10 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     {
         (_client, _settings) = (client, settings);
         Sends = new PendingSends(lingers: settings.Linger > TimeSpan.Zero);
+        Report = new FlushReport(settings.FlushFailureRetention, client.Options.TimeProvider);
         _builders = new BuilderPool(settings);
         _waiting = new AdmissionQueues(client, settings, this);
-        _sender = new BatchSender(client, settings, connections, _builders, _report, Sends);
+        _sender = new BatchSender(client, settings, connections, _builders, Report, Sends);
         _timeouts = ProducerTimeouts.Of(settings, client.Options);
         _disposeTimeout = settings.DisposeTimeout;
         _disposal = new Lazy<Task>(DisposeOnceAsync);
@@ -60,6 +60,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
 
     /// <summary>The sends that await their results.</summary>
     internal PendingSends Sends { get; }
+
+    internal FlushReport Report { get; }
 
     /// <summary>True when every record has its result.</summary>
     internal bool IsEmpty => _topics.Values.SelectMany(static t => t.All).All(static queue => queue.IsEmpty);
@@ -140,10 +142,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     }
 
     /// <summary>Sends all previously added records and waits for their results.</summary>
-    internal Task FlushAsync(CancellationToken ct) => _report.FlushAsync(WaitForResultsAsync, ct);
-
-    /// <inheritdoc cref="FlushReport.EnterScope"/>
-    internal FlushScope EnterScope() => _report.EnterScope();
+    internal Task FlushAsync(FlushScope scope, CancellationToken ct) =>
+        Report.FlushAsync(scope, WaitForResultsAsync, ct);
 
     /// <summary>
     /// Like <see cref="FlushAsync"/>, but leaves failures for the next flush or the disposal to report.
@@ -301,8 +301,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
 
         // Only log: throwing from dispose could hide the caller's exception. To see failures, callers flush or await
         // the deliveries.
-        if (_report.TakeUnreported() is { } lost)
-            ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, lost.First.Message);
+        if (Report.FindUnreported() is { } lost)
+            ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, lost.Message);
         _sender.Dispose();
         _client.Unregister(this);
     }

@@ -35,14 +35,12 @@ internal sealed class RecordWriter<TKey, TValue>(
         TKey? key,
         TValue value,
         in RecordOptions options,
+        FlushScope? scope,
         CancellationToken ct
-    )
-    {
-        var scope = transaction is null ? records.EnterScope() : null;
-        return ProducerTelemetry.IsTraced
+    ) =>
+        ProducerTelemetry.IsTraced
             ? EnqueueTracedAsync(topic, key, value, options, scope, ct)
             : AddAsync(topic, key, value, isTombstone: false, options, send: null, scope, ct);
-    }
 
     private static async ValueTask<RecordMetadata> SendLaterAsync(
         ValueTask<Delivery> adding,

@@ -24,7 +24,7 @@ public sealed class RecordFormatException : Exception
         : base(
             $"The record at offset {offset} of {partition} cannot be deserialized: {cause.Message} {Advice(offset, cause)}",
             cause
-        ) => (Partition, Offset, IsRetriable) = (partition, offset, TransientFailure.IsCauseOf(cause));
+        ) => (Partition, Offset, IsRetriable) = (partition, offset, Failure.OfDeserializer(cause).IsTransient);
 
     /// <summary>The record's partition.</summary>
     public TopicPartition Partition { get; }
@@ -36,8 +36,8 @@ public sealed class RecordFormatException : Exception
     public ConsumedRecord<byte[], byte[]> Record { get; private set; }
 
     /// <summary>
-    /// True if the deserializer failed with an I/O error or a timeout, as when a schema registry is down. The record
-    /// itself may be valid.
+    /// True unless the deserializer's exception proves that the record is malformed, as a <see cref="FormatException"/>
+    /// does. The record may then be valid, for example during a schema registry outage.
     /// </summary>
     public bool IsRetriable { get; }
 
@@ -51,7 +51,11 @@ public sealed class RecordFormatException : Exception
     }
 
     private static string Advice(long offset, Exception cause) =>
-        TransientFailure.IsCauseOf(cause)
-            ? "A service that the deserializer needs is unavailable: retry the record later."
-            : $"To skip it, set OnDeserializationError in a consumer's options, or continue at offset {offset + 1}.";
+        Failure.OfDeserializer(cause).Kind switch
+        {
+            FailureKind.Outage => "A service that the deserializer needs is unavailable: retry the record later.",
+            FailureKind.Unknown =>
+                "The record may be valid: retry it later. If it is malformed, make the deserializer throw a FormatException.",
+            _ => $"To skip it, set OnDeserializationError in a consumer's options, or continue at offset {offset + 1}.",
+        };
 }

@@ -15,7 +15,8 @@ internal sealed class HeldRecord(GroupPartition partition, long offset, int deli
 {
     private readonly TaskCompletionSource<bool> _confirmed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _lockLost = new();
-    private volatile ShareOutcome _outcome;
+    private Acknowledgement? _acknowledgement;
+    private long _begunAtTicks = -1;
     private volatile bool _isInHandler;
 
     internal GroupPartition Partition => partition;
@@ -27,16 +28,18 @@ internal sealed class HeldRecord(GroupPartition partition, long offset, int deli
     /// <summary>Null for a gap. Kafka also locks transaction markers and compacted offsets.</summary>
     internal ConsumedRecord<byte[], byte[]>? Record { get; set; }
 
-    internal ShareOutcome Outcome => _outcome;
-
-    internal long DelayMs { get; private set; } = -1;
+    internal Acknowledgement? Acknowledgement => Volatile.Read(ref _acknowledgement);
 
     internal Task<bool> Confirmed => _confirmed.Task;
 
     internal CancellationToken LockLost => _lockLost.Token;
 
-    /// <summary>The time of the acquisition, on the flow's clock.</summary>
-    internal TimeSpan AcquiredAt { get; init; }
+    /// <summary>The start of the current attempt on the flow's clock; null while the record waits.</summary>
+    internal TimeSpan? BegunAt
+    {
+        get => Volatile.Read(ref _begunAtTicks) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
+        set => Volatile.Write(ref _begunAtTicks, value?.Ticks ?? -1);
+    }
 
     /// <summary>The time of the acquisition or the last renewal.</summary>
     internal TimeSpan LockedAt { get; set; }
@@ -49,7 +52,7 @@ internal sealed class HeldRecord(GroupPartition partition, long offset, int deli
     internal bool IsIsolated { get; set; }
 
     /// <summary>True if the record has an outcome to send.</summary>
-    internal bool IsSettled => Record is null || _outcome != ShareOutcome.None;
+    internal bool IsSettled => Record is null || Acknowledgement is not null;
 
     /// <summary>True while the record counts towards the consumer's concurrency.</summary>
     internal bool IsOccupying => _isInHandler || !(IsSettled || Confirmed.IsCompleted);
@@ -61,11 +64,13 @@ internal sealed class HeldRecord(GroupPartition partition, long offset, int deli
             changed.Set();
     }
 
-    internal void Acknowledge(ShareOutcome outcome, TimeSpan? delay = null)
+    /// <summary>Returns false if the record is already acknowledged.</summary>
+    internal bool TryAcknowledge(Acknowledgement acknowledgement)
     {
-        DelayMs = delay is { } time ? (long)Math.Ceiling(time.TotalMilliseconds) : -1;
-        _outcome = outcome;
+        if (Interlocked.CompareExchange(ref _acknowledgement, acknowledgement, null) is not null)
+            return false;
         changed.Set();
+        return true;
     }
 
     internal void Confirm() => _confirmed.TrySetResult(true);

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using RaftLog.Client.Consuming;
-using RaftLog.Client.Reading;
+using RaftLog.Client.Processing;
 using RaftLog.Client.Sharing;
 
 namespace RaftLog.Client;
@@ -11,26 +11,28 @@ namespace RaftLog.Client;
 /// Apache Kafka 4.2 or later.
 /// </summary>
 /// <remarks>
-/// The consumer retries through outages. A record that cannot be deserialized is logged and released, so it counts as a
-/// failed delivery.
+/// The consumer retries through outages. A malformed record is logged and released, so it counts as a failed delivery.
+/// After any other failure of a deserializer, such as a schema registry outage, the record stays locked and is retried.
 /// </remarks>
 public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
 {
+    private static readonly TimeSpan RetryBackoffMax = TimeSpan.FromSeconds(5);
+
     private readonly ShareFlow _flow;
-    private readonly IDeserializer<TKey> _keys;
-    private readonly IDeserializer<TValue> _values;
+    private readonly RecordProcessor<TKey, TValue> _processor;
     private readonly ConsumerTelemetry _telemetry;
+    private readonly IProcessingMonitor? _monitor;
     private readonly Lazy<Task> _disposal;
 
     internal ShareConsumer(RaftLogClient client, ShareConsumerOptions<TKey, TValue> options)
     {
         options.Check();
-        _keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
-        _values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
-        _telemetry = new ConsumerTelemetry(client.Options, options.GroupId);
-        _flow = new ShareFlow(client, options.GroupId, options.Topics)
+        (_telemetry, _monitor) = (new ConsumerTelemetry(client.Options, options.GroupId), options.Monitor);
+        _processor = new(options.KeyDeserializer, options.ValueDeserializer, _telemetry, _monitor);
+        _flow = new ShareFlow(client, options.GroupId, options.Topics, _monitor)
         {
             Capacity = options.MaxConcurrency,
+            Prefetch = options.Prefetch,
             ProcessingTimeMax = options.ProcessingTimeMax,
         };
         _disposal = new(async () =>
@@ -45,47 +47,39 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     /// Unless the handler has acknowledged the record itself, returning accepts the record and throwing releases it.
     /// </summary>
     /// <param name="handler">
-    /// Its token is cancelled with <paramref name="ct"/>, and when the record's lock is lost.
+    /// Its token is cancelled with <paramref name="ct"/>, when the reading fails, and when the record's lock is lost.
+    /// If the handler then throws, RaftLog does not count the delivery as an attempt.
     /// </param>
     /// <param name="ct">Stops acquiring records. The task ends after the running handlers have returned.</param>
     /// <exception cref="RaftLogException">An error that a retry cannot fix, such as a missing ACL.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled.</exception>
-    public async Task RunAsync(
+    public Task RunAsync(
         Func<ShareDelivery<TKey, TValue>, CancellationToken, ValueTask> handler,
         CancellationToken ct = default
-    )
-    {
-        ArgumentNullException.ThrowIfNull(handler);
-        using var slots = new SemaphoreSlim(_flow.Capacity);
-        try
-        {
-            await foreach (var held in ReadHeldAsync(ct).ConfigureAwait(false))
-            {
-                await slots.WaitAsync(CancellationToken.None).ConfigureAwait(false);
-                held.SetInHandler(true);
-                _ = Task.Run(() => HandleAsync(held, handler, slots, ct), CancellationToken.None);
-            }
-        }
-        finally
-        {
-            for (var i = 0; i < _flow.Capacity; i++)
-                await slots.WaitAsync(CancellationToken.None).ConfigureAwait(false);
-        }
-    }
+    ) => RunAsync(handler, stopping: ct, abort: ct);
 
     /// <summary>
     /// Returns deliveries, each of which the application must acknowledge. The sequence pauses while
     /// <see cref="ShareConsumerOptions{TKey,TValue}.MaxConcurrency"/> deliveries are unacknowledged, and ends when the
-    /// consumer is disposed.
+    /// consumer is disposed. A record is acquired when the loop asks for it, unless
+    /// <see cref="ShareConsumerOptions{TKey,TValue}.Prefetch"/> is set.
     /// </summary>
     /// <exception cref="RaftLogException">An error that a retry cannot fix, such as a missing ACL.</exception>
     public async IAsyncEnumerable<ShareDelivery<TKey, TValue>> ReadAsync(
         [EnumeratorCancellation] CancellationToken ct = default
     )
     {
-        await foreach (var held in ReadHeldAsync(ct).ConfigureAwait(false))
+        await foreach (var held in ReadHeldAsync(isContinuous: false, ct).ConfigureAwait(false))
         {
-            if (await DeserializeAsync(held, ct).ConfigureAwait(false) is { } delivery)
+            ShareDelivery<TKey, TValue>? delivery = null;
+            await ProcessAsync(
+                    held,
+                    (raw, token) => _processor.TryReadAsync(raw, record => delivery = new(record, held), token),
+                    stopping: ct,
+                    abort: ct
+                )
+                .ConfigureAwait(false);
+            if (delivery is not null)
                 yield return delivery;
         }
     }
@@ -93,7 +87,46 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     /// <summary>Sends the pending acknowledgements, releases all other records, and leaves the group.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
-    private async IAsyncEnumerable<HeldRecord> ReadHeldAsync([EnumeratorCancellation] CancellationToken ct)
+    /// <param name="handler">Processes one delivery.</param>
+    /// <param name="stopping">Stops acquiring records and retrying them.</param>
+    /// <param name="abort">Cancels the running handlers.</param>
+    internal async Task RunAsync(
+        Func<ShareDelivery<TKey, TValue>, CancellationToken, ValueTask> handler,
+        CancellationToken stopping,
+        CancellationToken abort
+    )
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        using var aborted = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        List<Task> running = [];
+        try
+        {
+            await foreach (var held in ReadHeldAsync(isContinuous: true, stopping).ConfigureAwait(false))
+            {
+                held.SetInHandler(true);
+                if (running.Count >= 2 * _flow.Capacity)
+                    running.RemoveAll(static task => task.IsCompletedSuccessfully);
+                running.Add(
+                    Task.Run(() => HandleAsync(held, handler, stopping, aborted.Token), CancellationToken.None)
+                );
+            }
+        }
+        catch (Exception) when (!stopping.IsCancellationRequested)
+        {
+            // A long job would otherwise delay the error, while the free capacity stays unused.
+            await aborted.CancelAsync().ConfigureAwait(false);
+            throw;
+        }
+        finally
+        {
+            await Task.WhenAll(running).ConfigureAwait(false);
+        }
+    }
+
+    private async IAsyncEnumerable<HeldRecord> ReadHeldAsync(
+        bool isContinuous,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         Disposal.ThrowIf(_disposal.IsValueCreated, GetType());
         var failure = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -103,14 +136,20 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
         {
             while (true)
             {
+                ct.ThrowIfCancellationRequested();
+                if (_flow.Ready.TryRead(out var held))
+                {
+                    yield return held;
+                    continue;
+                }
+
+                _flow.Demand(isContinuous);
                 var ready = _flow.Ready.WaitToReadAsync(ended.Token).AsTask();
-                if (await Task.WhenAny(ready, failure.Task).ConfigureAwait(false) != ready)
+                if (await Task.WhenAny(failure.Task, ready).ConfigureAwait(false) != ready)
                     throw await failure.Task.ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
                 if (!await ready.ConfigureAwait(false))
                     yield break;
-                if (_flow.Ready.TryRead(out var held))
-                    yield return held;
             }
         }
         finally
@@ -120,85 +159,89 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns null if the lock is already lost, or if the record had to be released.</summary>
-    private async ValueTask<ShareDelivery<TKey, TValue>?> DeserializeAsync(HeldRecord held, CancellationToken ct)
-    {
-        if (held is not { LockLost.IsCancellationRequested: false, Record: { } raw })
-            return null;
-        try
-        {
-            ct.ThrowIfCancellationRequested();
-            _telemetry.Consumed(new TopicPartition(raw.Topic, raw.Partition), 1);
-            Backoff? backoff = null;
-            while (true)
-            {
-                try
-                {
-                    return new(await RawRecords.DeserializeAsync(raw, _keys, _values, ct).ConfigureAwait(false), held);
-                }
-                catch (Exception e)
-                    when (TransientFailure.IsCauseOf(e)
-                        && !held.LockLost.IsCancellationRequested
-                        && !_disposal.IsValueCreated
-                    )
-                {
-                    // Keep the lock during a schema registry outage. Releasing would use up the delivery attempts.
-                    backoff ??= new Backoff(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5));
-                    ct.ThrowIfCancellationRequested();
-                    ShareLog.DeserializationRetried(_flow.Log, e, held.Offset, held.Partition.Name);
-                    await Task.Delay(backoff.Next(), _flow.Client.Options.TimeProvider, ct).ConfigureAwait(false);
-                }
-            }
-        }
-        catch (Exception e)
-        {
-            held.Acknowledge(ShareOutcome.Released, ReportFailure(held, e, ct));
-            return null;
-        }
-    }
-
     private async Task HandleAsync(
         HeldRecord held,
         Func<ShareDelivery<TKey, TValue>, CancellationToken, ValueTask> handler,
-        SemaphoreSlim slots,
-        CancellationToken ct
+        CancellationToken stopping,
+        CancellationToken abort
     )
     {
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(ct, held.LockLost);
-        ShareDelivery<TKey, TValue>? delivery = null;
         try
         {
-            if ((delivery = await DeserializeAsync(held, cancellation.Token).ConfigureAwait(false)) is null)
-                return;
-            await _telemetry
-                .ProcessAsync((_, token) => handler(delivery, token), delivery.Record, cancellation.Token)
+            await ProcessAsync(held, (raw, ct) => _processor.TryAsync(raw, CallAsync, ct), stopping, abort)
                 .ConfigureAwait(false);
-            delivery.TryAcknowledge(ShareOutcome.Accepted);
-        }
-        catch (Exception e)
-        {
-            delivery?.TryAcknowledge(ShareOutcome.Released, ReportFailure(held, e, cancellation.Token));
         }
         finally
         {
             held.SetInHandler(false);
-            slots.Release();
+        }
+
+        async ValueTask CallAsync(ConsumedRecord<TKey, TValue> record, CancellationToken ct)
+        {
+            await handler(new ShareDelivery<TKey, TValue>(record, held), ct).ConfigureAwait(false);
+            held.TryAcknowledge(Acknowledgement.Accepted);
         }
     }
 
-    /// <returns>The release delay. A cancellation is not the record's fault, so it skips the group's backoff.</returns>
-    private TimeSpan? ReportFailure(HeldRecord held, Exception failure, CancellationToken ct)
+    /// <summary>
+    /// Makes attempts until one succeeds, or until the record is released. After a transient failure the record stays
+    /// locked, because Apache Kafka counts every release as an attempt.
+    /// </summary>
+    private async Task ProcessAsync(
+        HeldRecord held,
+        Func<ConsumedRecord<byte[], byte[]>, CancellationToken, ValueTask<Failure?>> attempt,
+        CancellationToken stopping,
+        CancellationToken abort
+    )
     {
-        if (failure is OperationCanceledException && ct.IsCancellationRequested)
-            return TimeSpan.Zero;
-        ShareLog.DeliveryFailed(
-            _flow.Log,
-            failure,
-            held.DeliveryCount,
-            held.Offset,
-            held.Partition.Name,
-            _flow.GroupId
-        );
-        return null;
+        if (held is not { LockLost.IsCancellationRequested: false, Record: { } raw })
+            return;
+        using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(abort, held.LockLost);
+        using var stopped = CancellationTokenSource.CreateLinkedTokenSource(cancelled.Token, stopping);
+        var (partition, options) = (held.Partition.Name, _flow.Client.Options);
+        _telemetry.Consumed(partition, records: 1);
+        Backoff? backoff = null;
+        try
+        {
+            while (true)
+            {
+                stopped.Token.ThrowIfCancellationRequested();
+                held.BegunAt = _flow.Now;
+                if (await attempt(raw, cancelled.Token).ConfigureAwait(false) is not { Reason: var reason } failure)
+                    return;
+
+                // The failure may be an effect of the shutdown.
+                stopped.Token.ThrowIfCancellationRequested();
+                if (!failure.IsTransient || held.IsSettled)
+                {
+                    ShareLog.DeliveryFailed(
+                        _flow.Log,
+                        reason,
+                        held.DeliveryCount,
+                        held.Offset,
+                        partition,
+                        _flow.GroupId
+                    );
+                    held.TryAcknowledge(
+                        Acknowledgement.Failed(ShareOutcome.Released, $"{reason.GetType()}: {reason.Message}")
+                    );
+                    return;
+                }
+
+                held.BegunAt = null;
+                _monitor?.SetStalled(partition, held.Offset, failure.StallReason);
+                ShareLog.ProcessingRetried(_flow.Log, reason, held.Offset, partition);
+                backoff ??= new Backoff(options.RetryBackoff, RetryBackoffMax);
+                await Task.Delay(backoff.Next(), options.TimeProvider, stopped.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            held.TryAcknowledge(Acknowledgement.Untried);
+        }
+        finally
+        {
+            _monitor?.ClearStalled(partition, held.Offset);
+        }
     }
 }

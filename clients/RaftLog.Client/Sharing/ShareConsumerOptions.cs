@@ -1,3 +1,5 @@
+using RaftLog.Client.Processing;
+
 namespace RaftLog.Client;
 
 /// <summary>
@@ -12,13 +14,20 @@ public sealed class ShareConsumerOptions<TKey, TValue>
     /// <summary>The topics to take records from. Required.</summary>
     public IReadOnlyCollection<string> Topics { get; set; } = [];
 
-    /// <summary>
-    /// The number of records that this consumer works on at once; 16 by default. It acquires no more than that, apart
-    /// from one record per idle broker, so the other records stay available to other members.
-    /// </summary>
+    /// <summary>The number of records that this consumer works on at once; 16 by default.</summary>
     public int MaxConcurrency { get; set; } = 16;
 
-    /// <summary>The time after which a record's lock is no longer renewed; one hour by default.</summary>
+    /// <summary>
+    /// The number of records to acquire before the application can start them; 0 by default. Prefetching saves round
+    /// trips, but keeps the records from other members. Without it the consumer acquires ahead only the first record
+    /// that reaches each idle broker.
+    /// </summary>
+    /// <remarks>
+    /// When the reading ends, the prefetched records are released. On Apache Kafka that costs each a delivery attempt.
+    /// </remarks>
+    public int Prefetch { get; set; }
+
+    /// <summary>The processing time after which a record's lock is no longer renewed; one hour by default.</summary>
     public TimeSpan ProcessingTimeMax { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>Reads keys; null for the built-in deserializer of the type.</summary>
@@ -26,6 +35,9 @@ public sealed class ShareConsumerOptions<TKey, TValue>
 
     /// <summary>Reads values; null for the built-in deserializer of the type.</summary>
     public IDeserializer<TValue>? ValueDeserializer { get; set; }
+
+    /// <summary>The health monitor of a hosted handler.</summary>
+    internal IProcessingMonitor? Monitor { get; set; }
 
     internal void Check()
     {
@@ -38,6 +50,8 @@ public sealed class ShareConsumerOptions<TKey, TValue>
             );
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxConcurrency, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxConcurrency, 10_000);
+        ArgumentOutOfRangeException.ThrowIfNegative(Prefetch);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Prefetch, 10_000);
         RaftLogClientOptions.CheckPositive(ProcessingTimeMax, nameof(ProcessingTimeMax));
     }
 }

@@ -25,6 +25,8 @@ public enum ShareOutcome
 public sealed class ShareDelivery<TKey, TValue>
 {
     private readonly HeldRecord? _held;
+
+    /// <summary>The outcome of a delivery without a consumer.</summary>
     private int _outcome;
 
     /// <summary>Creates a delivery without a consumer, for unit tests. Its acknowledgement always succeeds.</summary>
@@ -48,7 +50,7 @@ public sealed class ShareDelivery<TKey, TValue>
     public CancellationToken LockLost => _held?.LockLost ?? default;
 
     /// <summary>The application's acknowledgement so far.</summary>
-    public ShareOutcome Outcome => (ShareOutcome)Volatile.Read(ref _outcome);
+    public ShareOutcome Outcome => _held?.Acknowledgement?.Outcome ?? (ShareOutcome)Volatile.Read(ref _outcome);
 
     /// <summary>
     /// Reports that the record was processed. The acknowledgement is sent even if the task is not awaited.
@@ -57,7 +59,7 @@ public sealed class ShareDelivery<TKey, TValue>
     /// True once the broker has stored the outcome. False if the lock was lost; the record may then return.
     /// </returns>
     /// <exception cref="InvalidOperationException">The delivery is already acknowledged.</exception>
-    public Task<bool> AcceptAsync() => AcknowledgeAsync(ShareOutcome.Accepted);
+    public Task<bool> AcceptAsync() => AcknowledgeAsync(Acknowledgement.Accepted);
 
     /// <summary>
     /// Returns the record to the group. After its last allowed delivery, it becomes a dead letter instead.
@@ -65,29 +67,37 @@ public sealed class ShareDelivery<TKey, TValue>
     /// <param name="delay">
     /// The time until the next delivery; null for the group's retry backoff. Apache Kafka ignores it.
     /// </param>
+    /// <param name="reason">
+    /// The failure, for the dead letter. It is cut to 1,000 characters. Apache Kafka ignores it.
+    /// </param>
     /// <exception cref="RaftLogException">The delay exceeds the topic's retention.</exception>
     /// <inheritdoc cref="AcceptAsync"/>
-    public Task<bool> ReleaseAsync(TimeSpan? delay = null)
+    public Task<bool> ReleaseAsync(TimeSpan? delay = null, string? reason = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay.GetValueOrDefault(), TimeSpan.Zero, nameof(delay));
-        return AcknowledgeAsync(ShareOutcome.Released, delay);
+        return AcknowledgeAsync(Acknowledgement.Failed(ShareOutcome.Released, reason, delay));
     }
+
+    /// <inheritdoc cref="ReleaseAsync(TimeSpan?, string)"/>
+    public Task<bool> ReleaseAsync(TimeSpan? delay) => ReleaseAsync(delay, reason: null);
 
     /// <summary>Sends the record to the group's dead-letter topic, or discards it if the group has none.</summary>
+    /// <param name="reason">
+    /// The failure, for the dead letter. It is cut to 1,000 characters. Apache Kafka ignores it.
+    /// </param>
     /// <inheritdoc cref="AcceptAsync"/>
-    public Task<bool> RejectAsync() => AcknowledgeAsync(ShareOutcome.Rejected);
+    public Task<bool> RejectAsync(string? reason) =>
+        AcknowledgeAsync(Acknowledgement.Failed(ShareOutcome.Rejected, reason));
 
-    /// <summary>Returns false if the delivery is already acknowledged.</summary>
-    internal bool TryAcknowledge(ShareOutcome outcome, TimeSpan? delay = null)
-    {
-        if (Interlocked.CompareExchange(ref _outcome, (int)outcome, 0) != 0)
-            return false;
-        _held?.Acknowledge(outcome, delay);
-        return true;
-    }
+    /// <inheritdoc cref="RejectAsync(string)"/>
+    public Task<bool> RejectAsync() => RejectAsync(reason: null);
 
-    private Task<bool> AcknowledgeAsync(ShareOutcome outcome, TimeSpan? delay = null) =>
-        TryAcknowledge(outcome, delay)
+    private bool TryAcknowledge(Acknowledgement acknowledgement) =>
+        _held?.TryAcknowledge(acknowledgement)
+        ?? Interlocked.CompareExchange(ref _outcome, (int)acknowledgement.Outcome, 0) == 0;
+
+    private Task<bool> AcknowledgeAsync(Acknowledgement acknowledgement) =>
+        TryAcknowledge(acknowledgement)
             ? _held?.Confirmed ?? Task.FromResult(true)
             : throw new InvalidOperationException(
                 $"Offset {Record.Offset} of {Record.Topic}-{Record.Partition} is already acknowledged as {Outcome}."

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Consuming;
+using RaftLog.Client.Processing;
 
 namespace RaftLog.Client.Sharing;
 
@@ -14,11 +15,16 @@ internal sealed class ShareFlow : IAsyncDisposable
     internal static readonly TimeSpan FetchWait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
+    private static readonly Problem NoLeader = new(ErrorCode.LeaderNotAvailable);
 
     private readonly ShareMembership _membership;
     private readonly Dictionary<BrokerAddress, ShareSession> _sessions = [];
     private readonly Dictionary<BrokerAddress, TimeSpan> _reconnectAt = [];
+
+    /// <summary>Records that were acquired ahead of the reader's demand.</summary>
+    private readonly Queue<HeldRecord> _prefetched = [];
+
+    /// <summary>Records that were handed to the reader.</summary>
     private readonly List<HeldRecord> _occupying = [];
 
     // Only records that count against the capacity are written, which bounds this channel.
@@ -30,12 +36,19 @@ internal sealed class ShareFlow : IAsyncDisposable
     private Action<Exception>? _onFailure;
     private volatile bool _needsMetadata;
     private TimeSpan _refreshAt;
-    private long _warnAtTicks;
+    private int _demand;
+    private volatile bool _isClosing;
 
-    internal ShareFlow(RaftLogClient client, string groupId, IEnumerable<string> topics)
+    internal ShareFlow(
+        RaftLogClient client,
+        string groupId,
+        IEnumerable<string> topics,
+        IProcessingMonitor? monitor = null
+    )
     {
         (Client, GroupId, _started) = (client, groupId, client.Options.TimeProvider.GetTimestamp());
         Log = client.Options.LoggerFactory.CreateLogger("RaftLog.Client.ShareConsumer");
+        Health = new ShareHealth(client.Options, groupId, Log, monitor);
         _membership = new ShareMembership(this, [.. topics.Distinct()]);
         _running = new(() =>
             Task.WhenAll(GuardAsync(RunAsync), GuardAsync(() => _membership.RunAsync(_closing.Token, _abort.Token)))
@@ -50,9 +63,13 @@ internal sealed class ShareFlow : IAsyncDisposable
 
     internal required int Capacity { get; init; }
 
+    internal int Prefetch { get; init; }
+
     internal required TimeSpan ProcessingTimeMax { get; init; }
 
     internal ILogger Log { get; }
+
+    internal ShareHealth Health { get; }
 
     /// <summary>Wakes the loop.</summary>
     internal AsyncSignal Changed { get; } = new();
@@ -61,14 +78,16 @@ internal sealed class ShareFlow : IAsyncDisposable
 
     internal TimeSpan Now => Client.Options.TimeProvider.GetElapsedTime(_started);
 
+    private bool IsReading => !_isClosing && Volatile.Read(ref _onFailure) is not null;
+
+    /// <summary>The number of records that the reader can start now. Used only on the loop.</summary>
+    private int Wanted => Math.Min(Capacity - _occupying.Count, Volatile.Read(ref _demand));
+
     /// <summary>Sends the remaining outcomes, releases the other records, and leaves the group.</summary>
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
-        _ready.Writer.TryComplete();
-        while (Ready.TryRead(out var unread))
-            unread.Acknowledge(ShareOutcome.Released, TimeSpan.Zero);
-        Changed.Set();
+        Close(failure: null);
         _abort.CancelAfter(CloseTimeout);
         if (_running.IsValueCreated)
             await _running.Value.ConfigureAwait(false);
@@ -89,31 +108,45 @@ internal sealed class ShareFlow : IAsyncDisposable
         Changed.Set();
     }
 
-    internal void EndReading() => Volatile.Write(ref _onFailure, null);
+    /// <summary>Releases the records that the reader has not taken.</summary>
+    internal void EndReading()
+    {
+        Volatile.Write(ref _demand, 0);
+        Volatile.Write(ref _onFailure, null);
+        Changed.Set();
+    }
+
+    /// <summary>Asks for one record in <see cref="Ready"/>, or for a record whenever capacity is free.</summary>
+    internal void Demand(bool isContinuous)
+    {
+        var demand = isContinuous ? int.MaxValue : 1;
+        if (Interlocked.Exchange(ref _demand, demand) != demand)
+            Changed.Set();
+    }
 
     internal void Deliver(HeldRecord record)
     {
-        _occupying.Add(record);
-        if (!_ready.Writer.TryWrite(record))
-            record.Acknowledge(ShareOutcome.Released, TimeSpan.Zero);
+        if (IsReading)
+            _prefetched.Enqueue(record);
+        else
+            record.TryAcknowledge(Acknowledgement.Untried);
     }
 
-    internal RaftLogException FailureOf(Problem problem) =>
-        new($"Consuming in share group {GroupId}", problem, TimeSpan.Zero);
-
-    /// <summary>Fails the reader, or logs a transient problem at intervals. Thread-safe.</summary>
-    internal void Report(Problem problem)
+    /// <summary>
+    /// Reports a failed request to <see cref="Health"/>, and fails the reader if needed. Thread-safe.
+    /// </summary>
+    internal void Report(object source, Problem problem)
     {
         _needsMetadata = true;
-        if (!problem.MayBeTransient)
-        {
-            Volatile.Read(ref _onFailure)?.Invoke(FailureOf(problem));
-        }
-        else if (Now.Ticks >= Volatile.Read(ref _warnAtTicks) && problem.Code != ErrorCode.CoordinatorLoadInProgress)
-        {
-            Volatile.Write(ref _warnAtTicks, (Now + WarningInterval).Ticks);
-            ShareLog.RequestFailed(Log, GroupId, problem.Description);
-        }
+        if (Health.Report(source, problem) is { } failure)
+            Volatile.Read(ref _onFailure)?.Invoke(failure);
+    }
+
+    private void Close(Exception? failure)
+    {
+        _isClosing = true;
+        _ready.Writer.TryComplete(failure);
+        Changed.Set();
     }
 
     /// <summary>The error boundary of the background loops: an unexpected exception reaches the reader.</summary>
@@ -125,7 +158,7 @@ internal sealed class ShareFlow : IAsyncDisposable
         }
         catch (Exception e)
         {
-            _ready.Writer.TryComplete(e);
+            Close(e);
         }
     }
 
@@ -137,19 +170,21 @@ internal sealed class ShareFlow : IAsyncDisposable
             while (!_abort.IsCancellationRequested)
             {
                 var changed = Changed.Next;
-                var isClosing = Ready.Completion.IsCompleted;
+                var isClosing = _isClosing;
                 var assigned = Client.Metadata.View.ByLeader(_membership.Assignment, static p => p.Name);
+                if (!IsReading)
+                    ReleaseUnread();
                 AdvanceSessions(assigned, isClosing);
                 if (isClosing && _sessions.Count == 0)
                     return;
-                if (!isClosing && Volatile.Read(ref _onFailure) is not null)
-                    StartFetches(assigned);
-                if ((_needsMetadata || assigned.Contains(null)) && Now >= _refreshAt)
+                if (IsReading)
                 {
-                    (_needsMetadata, _refreshAt) = (false, Now + Client.Options.RetryBackoff);
-                    _ = Client.Metadata.RefreshAsync();
+                    Dispatch();
+                    StartFetches(assigned);
                 }
 
+                if (Now >= _refreshAt)
+                    RefreshMetadata(hasAllLeaders: !assigned.Contains(null));
                 await AsyncSignal.WaitAsync(changed, Tick, Client.Options.TimeProvider).ConfigureAwait(false);
             }
         }
@@ -157,6 +192,39 @@ internal sealed class ShareFlow : IAsyncDisposable
         {
             foreach (var session in _sessions.Values)
                 session.Dispose();
+        }
+    }
+
+    private void RefreshMetadata(bool hasAllLeaders)
+    {
+        if (hasAllLeaders)
+            Health.Clear(NoLeader);
+        else
+            Report(NoLeader, NoLeader);
+        if (!_needsMetadata)
+            return;
+        (_needsMetadata, _refreshAt) = (false, Now + Client.Options.RetryBackoff);
+        _ = Client.Metadata.RefreshAsync();
+    }
+
+    private void ReleaseUnread()
+    {
+        while (Ready.TryRead(out var record) || _prefetched.TryDequeue(out record))
+            record.TryAcknowledge(Acknowledgement.Untried);
+    }
+
+    private void Dispatch()
+    {
+        _occupying.RemoveAll(static record => !record.IsOccupying);
+        while (_prefetched.TryPeek(out var record) && (Wanted > 0 || record.Confirmed.IsCompleted))
+        {
+            // A prefetched record is confirmed only by the loss of its lock.
+            if (_prefetched.Dequeue().Confirmed.IsCompleted)
+                continue;
+            Interlocked.CompareExchange(ref _demand, 0, comparand: 1);
+            _occupying.Add(record);
+            if (!_ready.Writer.TryWrite(record))
+                record.TryAcknowledge(Acknowledgement.Untried);
         }
     }
 
@@ -176,7 +244,7 @@ internal sealed class ShareFlow : IAsyncDisposable
             {
                 session.Abort(problem.Description);
                 _reconnectAt[broker] = Now + Client.Options.RetryBackoffMax;
-                Report(problem);
+                Report(broker, problem);
             }
 
             _sessions.Remove(broker);
@@ -195,11 +263,7 @@ internal sealed class ShareFlow : IAsyncDisposable
                 _sessions[broker] = new ShareSession(this, broker);
         }
 
-        _occupying.RemoveAll(static record => !record.IsOccupying);
-        var free =
-            Capacity
-            - Math.Max(_occupying.Count, Ready.Count)
-            - _sessions.Values.Sum(static session => session.Reserved);
+        var free = Wanted + Prefetch - _prefetched.Count - _sessions.Values.Sum(static session => session.Reserved);
         var ready = _sessions
             .Where(s => s.Value.CanFetch && assigned.Contains(s.Key))
             .OrderBy(static s => (s.Value.HasBacklog, s.Value.FetchedAt))

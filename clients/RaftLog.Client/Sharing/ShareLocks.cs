@@ -23,9 +23,12 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
 
     internal bool IsRenewing => _sent.Exists(static sent => sent.Type == Renew);
 
-    /// <summary>Decodes the acquired records of a response, and hands them to the application.</summary>
+    internal bool HasUnsettledSince(TimeSpan time) =>
+        _held.Values.Any(record => !record.IsSettled && (record.BegunAt ?? record.LockedAt) >= time);
+
+    /// <summary>Decodes the acquired records of a response, and returns those for the application.</summary>
     /// <exception cref="RaftLogException">The response is corrupt.</exception>
-    internal void Acquired(ShareFetchResponse.PartitionData row)
+    internal List<HeldRecord> Acquired(ShareFetchResponse.PartitionData row)
     {
         var now = flow.Now;
         SortedList<long, HeldRecord> acquired = [];
@@ -34,7 +37,6 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
             for (var offset = range.FirstOffset; offset <= range.LastOffset && acquired.Count < OffsetsMax; offset++)
                 acquired[offset] = new HeldRecord(partition, offset, range.DeliveryCount, flow.Changed)
                 {
-                    AcquiredAt = now,
                     LockedAt = now,
                 };
         }
@@ -49,9 +51,9 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
             )
                 earlier.Lose();
             _held[record.Offset] = record;
-            if (record.Record is not null)
-                flow.Deliver(record);
         }
+
+        return [.. acquired.Values.Where(static record => record.Record is not null)];
     }
 
     /// <summary>
@@ -63,11 +65,11 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
         foreach (var record in _held.Values)
         {
             if (record.IsSettled)
-                _sent.Add((record, record.Record is null ? Gap : (sbyte)record.Outcome));
+                _sent.Add((record, record.Acknowledgement is { } settled ? (sbyte)settled.Outcome : Gap));
             else if (
                 record.MayRenew
                 && now - record.LockedAt > lockDuration / 3
-                && now - record.AcquiredAt < flow.ProcessingTimeMax
+                && now - (record.BegunAt ?? now) < flow.ProcessingTimeMax
             )
                 _sent.Add((record, Renew));
         }
@@ -76,12 +78,13 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
             _sent.RemoveAll(sent => sent.Record != isolated);
 
         List<ShareAcknowledgeRequest.AcknowledgementBatch> batches = [];
+        Acknowledgement? previous = null;
         foreach (var (record, type) in _sent)
         {
+            var details = type == Renew ? null : record.Acknowledgement;
             if (
                 batches is [.., var last]
-                && (last.LastOffset + 1, last.AcknowledgeTypes[0], last.ReleaseDelayMs)
-                    == (record.Offset, type, record.DelayMs)
+                && (last.LastOffset + 1, last.AcknowledgeTypes[0], previous) == (record.Offset, type, details)
             )
                 last.LastOffset++;
             else
@@ -91,9 +94,12 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
                         FirstOffset = record.Offset,
                         LastOffset = record.Offset,
                         AcknowledgeTypes = [type],
-                        ReleaseDelayMs = record.DelayMs,
+                        ReleaseDelayMs = details?.DelayMs ?? -1,
+                        FailureReason = details?.Reason ?? "",
+                        IsUntried = details is { IsUntried: true },
                     }
                 );
+            previous = details;
         }
 
         return batches;
@@ -126,7 +132,7 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
                 Lose(
                     [only],
                     result.Description,
-                    result.Code == ErrorCode.PolicyViolation ? flow.FailureOf(result) : null
+                    result.Code == ErrorCode.PolicyViolation ? flow.Health.FailureOf(result) : null
                 );
         }
         else if (!concernsOneRecord && result.Code != ErrorCode.None && _sent.Count > 0)
@@ -173,7 +179,7 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
             if (status == OperationStatus.NeedMoreData)
                 return;
             if (status != OperationStatus.Done || !RecordBatch.HasValidCrc(bytes.Span[..length]))
-                throw flow.FailureOf(
+                throw flow.Health.FailureOf(
                     new Problem(ErrorCode.CorruptMessage, Detail: $"A batch of {partition.Name} is corrupt.")
                 );
             if (new RecordBatchHeader(bytes.Span).IsControl)

@@ -32,9 +32,9 @@ internal static partial class ShareLog
     [LoggerMessage(
         6453,
         LogLevel.Warning,
-        "Deserialization of offset {Offset} of {Partition} failed with a transient error; retrying while the lock is held"
+        "Processing of offset {Offset} of {Partition} failed with a transient error; retrying while the lock is held"
     )]
-    internal static partial void DeserializationRetried(
+    internal static partial void ProcessingRetried(
         ILogger logger,
         Exception exception,
         long offset,

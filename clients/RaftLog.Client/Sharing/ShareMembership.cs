@@ -13,6 +13,13 @@ internal sealed class ShareMembership(ShareFlow flow, List<string> topics)
 
     private readonly RaftLogClient _client = flow.Client;
     private readonly Coordinator _coordinator = new(flow.Client, flow.GroupId);
+
+    // A hosted handler reports missing topics itself.
+    private readonly TopicCheck _topics = new(
+        flow.Health.IsMonitored ? [] : topics,
+        flow.Client.Calls.ProbeTimeout,
+        flow.Client.Options.TimeProvider
+    );
     private volatile GroupPartition[] _assignment = [];
     private int _epoch;
     private bool _hasAssignment;
@@ -30,10 +37,12 @@ internal sealed class ShareMembership(ShareFlow flow, List<string> topics)
             {
                 pause = await HeartbeatAsync(abort).ConfigureAwait(false);
                 backoff = null;
+                flow.Health.Clear(this);
+                await WarnOfMissingTopicsAsync(closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (CallFailedException e)
             {
-                flow.Report(e.Problem);
+                flow.Report(this, e.Problem);
                 _hasAssignment = false;
                 pause = (backoff ??= new Backoff(_client.Options.RetryBackoff, _client.Options.RetryBackoffMax)).Next();
             }
@@ -50,6 +59,15 @@ internal sealed class ShareMembership(ShareFlow flow, List<string> topics)
             if (leaving.IsCompletedSuccessfully && !leaving.Result.ErrorCode.IsRetriable())
                 return;
         }
+    }
+
+    private async Task WarnOfMissingTopicsAsync(CancellationToken ct)
+    {
+        if (_topics.Unseen.Count == 0)
+            return;
+        var response = await _client.Metadata.RequestAsync(_topics.Unseen, mayCreate: false, ct).ConfigureAwait(false);
+        foreach (var topic in _topics.FindMissing(response))
+            ConsumerLog.NoTopic(flow.Log, flow.GroupId, topic);
     }
 
     /// <returns>The time until the next heartbeat.</returns>

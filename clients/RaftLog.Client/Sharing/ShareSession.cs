@@ -15,6 +15,13 @@ internal sealed class ShareSession : IDisposable
     private const sbyte RecordLimitMode = 1;
     private const int FetchBytesMax = 16 << 20;
 
+    /// <summary>
+    /// On Apache Kafka an acknowledgement waits behind the connection's long poll. Fetches therefore wait only briefly
+    /// while a record that is younger than <see cref="ShortJobTime"/> is being processed.
+    /// </summary>
+    private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ShortJobTime = TimeSpan.FromSeconds(1);
+
     private readonly ShareFlow _flow;
     private readonly BrokerAddress _broker;
     private readonly ConnectionSet _connections;
@@ -33,8 +40,8 @@ internal sealed class ShareSession : IDisposable
         _connection = Watch(_connections.GetAsync(broker, CancellationToken.None));
     }
 
-    /// <summary>True if the last fetch returned records.</summary>
-    internal bool HasBacklog { get; private set; }
+    /// <summary>True unless the last fetch returned no records.</summary>
+    internal bool HasBacklog { get; private set; } = true;
 
     /// <summary>The capacity that the fetch in flight has reserved.</summary>
     internal int Reserved { get; private set; }
@@ -82,6 +89,9 @@ internal sealed class ShareSession : IDisposable
     /// <summary>Closes the session once all outcomes are sent. Returns true when the broker has responded.</summary>
     internal bool TryClose()
     {
+        // The last fetch may still acquire records, which must be released as untried.
+        if (_fetch is not null)
+            return false;
         if (_acknowledgement is not null || _epoch <= 0)
             return _acknowledgement is null;
         _epoch = CloseEpoch;
@@ -98,6 +108,8 @@ internal sealed class ShareSession : IDisposable
 
     internal void Fetch(IEnumerable<GroupPartition> partitions, int recordsMax, bool reserves, TimeSpan wait)
     {
+        if (wait > ShortWait && _locks.Values.Any(locks => locks.HasUnsettledSince(_flow.Now - ShortJobTime)))
+            wait = ShortWait;
         var wanted = partitions.ToDictionary(static p => (p.TopicId, p.Partition));
         var request = new ShareFetchRequest
         {
@@ -154,6 +166,7 @@ internal sealed class ShareSession : IDisposable
     {
         Check(response.ErrorCode, response.ErrorMessage, response.AcquisitionLockTimeoutMs);
         (Reserved, HasBacklog) = (0, false);
+        var hasErrors = false;
         foreach (
             var (topicId, row) in response.Responses.SelectMany(
                 static t => t.Partitions,
@@ -165,7 +178,9 @@ internal sealed class ShareSession : IDisposable
                 continue;
             if (row.ErrorCode != ErrorCode.None)
             {
+                hasErrors = true;
                 _flow.Report(
+                    _broker,
                     new Problem(
                         row.ErrorCode,
                         _broker.ToString(),
@@ -179,9 +194,12 @@ internal sealed class ShareSession : IDisposable
                 HasBacklog = true;
                 if (!_locks.TryGetValue(partition, out var locks))
                     _locks[partition] = locks = new ShareLocks(_flow, partition);
-                locks.Acquired(row);
+                locks.Acquired(row).ForEach(_flow.Deliver);
             }
         }
+
+        if (!hasErrors)
+            _flow.Health.Clear(_broker);
 
         // One failing partition must not slow down the others.
         if (HasBacklog)

@@ -15,8 +15,8 @@ public sealed class ClientModelTests
     private const string Command =
         "dotnet test -c Release -p:Tier=all --project tests/RaftLog.Client.Hosting.Tests --filter-method '*_for_fresh_seeds'";
 
-    /// <summary>Together they find the client's bugs in the bug bank.</summary>
-    private static readonly ulong[] FixedSeeds = [8040, 15467, 17106, 18302];
+    /// <summary>Together they find the client's bugs in the bug bank. The last one runs a queue.</summary>
+    private static readonly ulong[] FixedSeeds = [8040, 15467, 17106, 18302, 20003];
 
     /// <summary>The index of each case's first seed. A case ends soon enough for the hang detection of CI.</summary>
     public static TheoryData<int> Cases =>

@@ -37,7 +37,8 @@ internal sealed class ConsumerMember(ModelRunState scene, string name) : Member(
             {
                 // The member leaves.
             }
-            catch (Exception e) when (e is RaftLogException or PlannedException)
+            catch (Exception e)
+                when (e is RaftLogException or PlannedException or RecordFormatException { IsRetriable: true })
             {
                 Scene.History.Note(Name, e.Message);
                 await Scene.Clock.NextTick;
@@ -58,7 +59,7 @@ internal sealed class ConsumerMember(ModelRunState scene, string name) : Member(
             GroupId = Scene.Group,
             Topics = [Scene.Input],
             AckMode = Workload.AckMode,
-            ValueDeserializer = new ItemDeserializer(Scene.Ledger, ItemDeserializer.Reject),
+            ValueDeserializer = new ItemDeserializer(Scene.Ledger, ItemDeserializer.Reject, usesRegistry: true),
             CommitInterval = TimeSpan.FromMilliseconds(Workload.CommitIntervalMs),
             SessionTimeout = ModelCluster.SessionTimeout,
             ProcessingTimeMax = TimeSpan.FromHours(1),
@@ -114,7 +115,7 @@ internal sealed class ConsumerMember(ModelRunState scene, string name) : Member(
         {
             await ConsumeAsync(client, consumer, stop);
         }
-        catch (RecordFormatException e)
+        catch (RecordFormatException e) when (!e.IsRetriable)
         {
             ModelRunState.PoisonOf(e).IsProcessed = true;
             Scene.History.Note(Name, $"skips {e.Partition.Partition}/{e.Offset}");

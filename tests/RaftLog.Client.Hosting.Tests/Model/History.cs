@@ -68,6 +68,11 @@ internal sealed class History(VirtualClock clock)
             if (IsEnabled(logLevel))
                 history.Note(client, $"{formatter(state, exception)} {exception?.Message}");
 
+            // Only the messages of retries may name a registry outage.
+            var isOutage = (exception?.InnerException ?? exception) is RegistryOutageException;
+            if (isOutage && eventId.Name is not ("TriesAgain" or "ProcessingRetried" or "DeserializationRetried"))
+                history.Fail(Check.NoRecordSkipped, $"{client} blamed a valid record: {formatter(state, exception)}");
+
             // A host retries after any exception, so its log is the only place where an undocumented one shows.
             // An injected INVALID_RECORD can hit a dead letter, which the host logs and retries.
             var isRejectedDeadLetter =
@@ -77,6 +82,7 @@ internal sealed class History(VirtualClock clock)
                 };
             if (
                 logLevel >= LogLevel.Warning
+                && !isOutage
                 && !isRejectedDeadLetter
                 && exception is not (null or RaftLogException or PlannedException)
             )

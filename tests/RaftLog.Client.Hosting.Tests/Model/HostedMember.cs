@@ -28,6 +28,8 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
         );
         if (Scene.Workload.Style == MemberStyle.Hosted)
             raftLog.AddHandler<Handler, string, Item>(Configure);
+        else if (Scene.Workload.IsQueue)
+            raftLog.AddQueueHandler<Handler, string, Item>(ConfigureQueue);
         else
             raftLog.AddExactlyOnceHandler<Handler, string, Item>(
                 Configure,
@@ -55,12 +57,25 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
         );
         (options.SessionTimeout, options.HandoverTimeMax) = (ModelCluster.SessionTimeout, TimeSpan.FromHours(1));
         options.Processing = new() { Ordering = Scene.Workload.Ordering, MaxConcurrency = 4 };
-        options.ValueDeserializer = new ItemDeserializer(Scene.Ledger, static item =>
-        {
-            item.IsProcessed = true;
-            ItemDeserializer.Reject(item);
-        });
+        options.ValueDeserializer = NewDeserializer();
     }
+
+    private void ConfigureQueue(ShareConsumerOptions<string, Item> options)
+    {
+        (options.GroupId, options.Topics, options.ValueDeserializer) = (Scene.Group, [Scene.Input], NewDeserializer());
+        (options.MaxConcurrency, options.Prefetch) = (4, Scene.Workload.Ordering == Ordering.None ? 8 : 0);
+    }
+
+    private ItemDeserializer NewDeserializer() =>
+        new(
+            Scene.Ledger,
+            static item =>
+            {
+                item.IsProcessed = true;
+                ItemDeserializer.Reject(item);
+            },
+            usesRegistry: true
+        );
 
     /// <summary>
     /// A record that may become a dead letter counts as processed. The end of the run checks that it has an output or a
@@ -68,8 +83,12 @@ internal sealed class HostedMember(ModelRunState scene, string name) : Member(sc
     /// </summary>
     private sealed class Handler(HostedMember member, Producer<string, string> producer)
         : IRecordHandler<string, Item>,
-            IExactlyOnceHandler<string, Item>
+            IExactlyOnceHandler<string, Item>,
+            IQueueHandler<string, Item>
     {
+        public ValueTask HandleAsync(ShareDelivery<string, Item> delivery, CancellationToken ct) =>
+            HandleAsync(delivery.Record, ct);
+
         public async ValueTask HandleAsync(ConsumedRecord<string, Item> record, CancellationToken ct)
         {
             var item = Entry.Of(record).Item;

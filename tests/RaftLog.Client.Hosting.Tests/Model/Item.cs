@@ -10,6 +10,7 @@ internal sealed class Item(int id, ItemKind kind, int epoch)
 
     private volatile bool _isProcessed;
     private int _attempts;
+    private int _lookups;
 
     internal int Id => id;
 
@@ -37,6 +38,13 @@ internal sealed class Item(int id, ItemKind kind, int epoch)
             throw new PlannedException(this);
     }
 
+    /// <exception cref="RegistryOutageException">This lookup of the record's schema is to fail.</exception>
+    internal void LookUpSchema()
+    {
+        if (kind == ItemKind.MeetsRegistryOutage && Interlocked.Increment(ref _lookups) <= 3)
+            throw new RegistryOutageException();
+    }
+
     /// <summary>An oversized value is random, so that compression does not make it fit.</summary>
     private string ValueOf(bool isOversized) =>
         isOversized
@@ -57,6 +65,9 @@ internal enum ItemKind
     /// <summary>The deserializer throws.</summary>
     Poison,
 
+    /// <summary>The members' deserializer fails for more attempts than a hosted handler makes.</summary>
+    MeetsRegistryOutage,
+
     /// <summary>The input topic rejects it.</summary>
     Oversized,
 
@@ -65,7 +76,10 @@ internal enum ItemKind
 }
 
 /// <summary>A failure that the model's own deserializer or handler throws.</summary>
-internal sealed class PlannedException(Item item) : Exception($"Planned failure of {item}.")
+internal sealed class PlannedException(Item item) : FormatException($"Planned failure of {item}.")
 {
     internal Item Item => item;
 }
+
+/// <summary>An exception that the client does not know, like that of a registry's token provider.</summary>
+internal sealed class RegistryOutageException() : Exception("The schema registry is down.");

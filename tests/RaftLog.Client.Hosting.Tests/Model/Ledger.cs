@@ -123,13 +123,16 @@ internal readonly record struct Entry(Item Item, int Partition, long Offset)
 /// <summary>
 /// Finds the <see cref="Item"/> of a value, and calls <paramref name="onPoison"/> for a poison record.
 /// </summary>
-internal sealed class ItemDeserializer(Ledger ledger, Action<Item> onPoison) : IDeserializer<Item>
+internal sealed class ItemDeserializer(Ledger ledger, Action<Item> onPoison, bool usesRegistry = false)
+    : IDeserializer<Item>
 {
     internal static void Reject(Item item) => throw new PlannedException(item);
 
     public Item Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
     {
         var item = ledger.Find(data);
+        if (usesRegistry)
+            item.LookUpSchema();
         if (item.Kind == ItemKind.Poison)
             onPoison(item);
         return item;

@@ -24,9 +24,15 @@ internal abstract class Member(ModelRunState scene, string name)
     protected async ValueTask WorkAsync(ConsumedRecord<string, Item> record)
     {
         var entry = Entry.Of(record);
-        scene.Ownership.CheckDelivery(name, entry);
         scene.Ledger.Locate(entry, entry.Item.Epoch);
-        scene.Ownership.Claim(name, entry.Partition);
+
+        // The members of a share group share their partitions.
+        if (!scene.Workload.IsQueue)
+        {
+            scene.Ownership.CheckDelivery(name, entry);
+            scene.Ownership.Claim(name, entry.Partition);
+        }
+
         try
         {
             if (entry.Item.Kind == ItemKind.Slow)

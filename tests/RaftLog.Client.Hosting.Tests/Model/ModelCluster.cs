@@ -129,6 +129,24 @@ internal sealed class ModelCluster : IAsyncDisposable
             static t => t is not null
         );
 
+    internal async Task CreateQueueAsync(string group, string deadLetters)
+    {
+        await Client.Admin.AlterTopicConfigAsync(
+            deadLetters,
+            new Dictionary<string, string?> { ["errors.deadletterqueue.group.enable"] = "true" }
+        );
+        await Client.Admin.AlterGroupConfigAsync(
+            group,
+            new Dictionary<string, string?>
+            {
+                ["share.auto.offset.reset"] = "earliest",
+                ["share.delivery.count.limit"] = "10",
+                ["errors.deadletterqueue.topic.name"] = deadLetters,
+                ["errors.deadletterqueue.copy.record.enable"] = "true",
+            }
+        );
+    }
+
     internal Task DeleteTopicAsync(string topic) =>
         ChangeTopicAsync(topic, () => Client.Admin.DeleteTopicAsync(topic), static t => t is null);
 

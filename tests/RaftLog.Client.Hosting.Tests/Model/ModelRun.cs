@@ -15,6 +15,7 @@ internal sealed class ModelRun : IDisposable
     private static readonly string[] CoordinatorApis =
     [
         "ConsumerGroupHeartbeat",
+        "ShareGroupHeartbeat",
         "Heartbeat",
         "JoinGroup",
         "SyncGroup",
@@ -75,6 +76,8 @@ internal sealed class ModelRun : IDisposable
             Cluster.CreateTopicAsync(_scene.Input, _scene.Partitions),
             .. OutputTopics.Select(t => Cluster.CreateTopicAsync(t, partitions: 1)),
         ]);
+        if (_plan.Workload.IsQueue)
+            await Cluster.CreateQueueAsync(_scene.Group, _scene.DeadLetters);
         StartInBackground("observer", _observer.WatchCommitsAsync);
         foreach (var operation in _plan.Operations.TakeWhile(_ => History.Violation is null))
         {
@@ -318,7 +321,10 @@ internal sealed class ModelRun : IDisposable
             var missing = await findMissing();
             if (missing is null || _scene.Clock.Ticks - since < stallTicks)
                 return missing;
-            if (_plan.Workload.HasTransactions || await _observer.MayAwaitTimeoutAsync(_members.Keys, _stop.Token))
+            if (
+                _plan.Workload is { HasTransactions: true } or { IsQueue: true }
+                || await _observer.MayAwaitTimeoutAsync(_members.Keys, _stop.Token)
+            )
             {
                 History.Note("model", $"expires all sessions, because {missing}");
                 await ExpireSessionsAsync();

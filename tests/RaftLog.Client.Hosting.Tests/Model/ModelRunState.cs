@@ -21,7 +21,7 @@ internal sealed class ModelRunState
         Ledger = new Ledger(History);
         Ownership = new Ownership(History);
         var run = cluster.NextRunNumber();
-        (Group, Input, Output, DeadLetters) = ($"group{run}", $"input{run}", $"output{run}", $"dead{run}");
+        (Group, Input, Output, DeadLetters) = ($"group{run}", $"input{run}", $"output{run}", $"dlq.dead{run}");
     }
 
     internal static TimeSpan FetchWait { get; } = TimeSpan.FromMilliseconds(100);

@@ -17,10 +17,15 @@ internal sealed class Observer(ModelRunState scene)
             try
             {
                 var epoch = scene.Ledger.Epoch;
-                var offsets = (await Client.Admin.ListGroupOffsetsAsync(scene.Group, stop)).ToDictionary(
-                    static o => o.Key.Partition,
-                    static o => o.Value
-                );
+                var offsets = scene.Workload.IsQueue
+                    ? (await Client.Admin.ListShareOffsetsAsync(scene.Group, stop)).ToDictionary(
+                        static o => o.Key.Partition,
+                        static o => o.Value.StartOffset
+                    )
+                    : (await Client.Admin.ListGroupOffsetsAsync(scene.Group, stop)).ToDictionary(
+                        static o => o.Key.Partition,
+                        static o => o.Value
+                    );
                 scene.Ledger.CheckCommits(offsets, epoch);
                 _commits = new Commits(epoch, offsets);
             }

@@ -43,6 +43,17 @@ internal sealed class Plan
         ("SyncGroup", "REBALANCE_IN_PROGRESS"),
     ];
 
+    private static readonly (string Api, string Error)[] ShareErrors =
+    [
+        ("ShareGroupHeartbeat", "FENCED_MEMBER_EPOCH"),
+        ("ShareGroupHeartbeat", "NOT_COORDINATOR"),
+        ("ShareGroupHeartbeat", "GROUP_AUTHORIZATION_FAILED"),
+        ("ShareFetch", "NOT_LEADER_OR_FOLLOWER"),
+        ("ShareFetch", "SHARE_SESSION_NOT_FOUND"),
+        ("ShareAcknowledge", "INVALID_SHARE_SESSION_EPOCH"),
+        ("ShareAcknowledge", "NOT_LEADER_OR_FOLLOWER"),
+    ];
+
     private static readonly (string Api, string Error)[] TransactionErrors =
     [
         ("EndTxn", "CONCURRENT_TRANSACTIONS"),
@@ -82,7 +93,7 @@ internal sealed class Plan
 
     private Workload NewWorkload()
     {
-        var style = Any(Enum.GetValues<MemberStyle>());
+        var style = Seed % 5 == 3 ? MemberStyle.HostedQueue : (MemberStyle)_random.Next((int)MemberStyle.HostedQueue);
         var ackMode = style switch
         {
             MemberStyle.ReadBatchesAsync => Any(Enum.GetValues<AckMode>()),
@@ -221,6 +232,10 @@ internal sealed class Plan
         {
             < 2 => (ProducerName(_random.Next(Producers)), Any(["", "Produce", "Metadata"])),
             2 when _readers.Count > 0 => (Any(_readers), Any(["", "Fetch"])),
+            _ when Workload.IsQueue => (
+                Any(_members),
+                Any(["", "ShareFetch", "Produce", "Metadata", "ShareAcknowledge", "ShareGroupHeartbeat"])
+            ),
             _ => (
                 Any(_members),
                 Any([
@@ -238,7 +253,10 @@ internal sealed class Plan
 
     private void AddRequestFault()
     {
-        var groupErrors = Workload.Protocol == GroupProtocol.Consumer ? ConsumerErrors : ClassicErrors;
+        var groupErrors =
+            Workload.IsQueue ? ShareErrors
+            : Workload.Protocol == GroupProtocol.Consumer ? ConsumerErrors
+            : ClassicErrors;
         var (api, error) = Any([.. DataErrors, .. groupErrors, .. Workload.HasTransactions ? TransactionErrors : []]);
         var times = _random.Next(1, 4);
         _operations.Add(OneIn(3) ? new LoseResponses(api, times) : new FailRequests(api, error, times));

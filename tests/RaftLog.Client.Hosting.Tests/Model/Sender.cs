@@ -76,6 +76,7 @@ internal sealed class Sender : IAsyncDisposable
             < 9 => ItemKind.Poison,
             < 14 => ItemKind.Oversized,
             < 17 when _scene.Workload.IsHosted => ItemKind.OversizedOutput,
+            >= 98 => ItemKind.MeetsRegistryOutage,
             _ => ItemKind.Plain,
         };
         var (key, partition) = ($"key{random.Next(6)}", random.Next(60) % _scene.Partitions);
@@ -83,11 +84,12 @@ internal sealed class Sender : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends as one caller, and returns the number of acknowledged records. An overtaken caller flushes after another
-    /// caller has.
+    /// Sends as one caller, and returns the number of acknowledged records. An overtaken caller flushes the shared
+    /// producer after another caller has. The other callers use a flush scope.
     /// </summary>
     private async Task<int> CallAsync(SendStyle style, Draft[] drafts, bool isOvertaken = false)
     {
+        var producer = isOvertaken ? _producer : _producer.CreateFlushScope();
         var results = new List<Task<Entry?>>();
         var enqueued = new List<(Item Item, Delivery Delivery)>();
         foreach (var (item, key, partition) in drafts)
@@ -105,7 +107,7 @@ internal sealed class Sender : IAsyncDisposable
 
             try
             {
-                var delivery = await _producer.EnqueueAsync(_scene.Input, key, item.Value, options);
+                var delivery = await producer.EnqueueAsync(_scene.Input, key, item.Value, options);
                 enqueued.Add((item, delivery));
                 CheckMemory(delivery);
             }
@@ -116,9 +118,9 @@ internal sealed class Sender : IAsyncDisposable
         }
 
         if (enqueued.Count > 0 && isOvertaken)
-            await OvertakeAsync();
+            await _producer.FlushAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (enqueued.Count > 0)
-            await FlushAsync(enqueued);
+            await FlushAsync(producer, enqueued);
         results.AddRange(enqueued.Select(e => ResultOfAsync(e.Item, () => e.Delivery.AsTask())));
         Entry[] written = [.. (await Task.WhenAll(results)).OfType<Entry>()];
         if (_scene.Ledger.IsStableSince(drafts[0].Item.Epoch))
@@ -126,21 +128,11 @@ internal sealed class Sender : IAsyncDisposable
         return written.Length;
     }
 
-    /// <summary>
-    /// Enqueues and flushes as an unrelated caller. The producer tells callers apart by their execution context.
-    /// </summary>
-    private Task OvertakeAsync()
-    {
-        Draft[] drafts = [new(_scene.Ledger.NewItem(ItemKind.Plain), "other", Partition: 0)];
-        using (ExecutionContext.SuppressFlow())
-            return _scene.History.Start(_name, () => CallAsync(SendStyle.EnqueueAndFlush, drafts));
-    }
-
-    private async Task FlushAsync(List<(Item Item, Delivery Delivery)> enqueued)
+    private async Task FlushAsync(Producer<string, string> producer, List<(Item Item, Delivery Delivery)> enqueued)
     {
         try
         {
-            await _producer.FlushAsync();
+            await producer.FlushAsync();
         }
         catch (RaftLogException)
         {

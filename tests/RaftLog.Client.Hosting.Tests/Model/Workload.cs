@@ -16,7 +16,9 @@ internal sealed record Workload(
     CompressionCodec Compression
 )
 {
-    internal bool IsHosted => Style is MemberStyle.Hosted or MemberStyle.HostedExactlyOnce;
+    internal bool IsHosted => Style >= MemberStyle.Hosted;
+
+    internal bool IsQueue => Style == MemberStyle.HostedQueue;
 
     internal bool HasTransactions => Style == MemberStyle.HostedExactlyOnce || AckMode == AckMode.Transactional;
 
@@ -30,6 +32,7 @@ internal enum MemberStyle
     RunAsync,
     Hosted,
     HostedExactlyOnce,
+    HostedQueue,
 }
 
 internal enum GroupProtocol

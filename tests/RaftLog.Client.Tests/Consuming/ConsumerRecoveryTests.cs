@@ -77,10 +77,27 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_record_is_not_skipped_when_its_deserializer_has_an_outage()
+    public async Task A_consumer_waits_for_a_deserializer_that_fails_with_an_unknown_exception()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, "good");
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                ValueDeserializer = new FailsTwice(),
+                OnDeserializationError = static (_, _) => throw new NotSupportedException(),
+            }
+        );
+
+        Assert.Equal(0, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Offset);
+    }
+
+    [Fact]
+    public async Task A_record_is_not_skipped_when_the_outage_of_its_deserializer_outlasts_the_call_timeout()
+    {
+        await using var admin = broker.Connect();
+        var topic = await FillAsync(admin, "good");
+        await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromSeconds(3));
         await using var consumer = client.CreateConsumer(
             Options(topic) with
             {
@@ -264,6 +281,14 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
             await producer.EnqueueAsync(topic, "k", word, new() { Headers = [new RecordHeader("origin", [1])] }, Ct);
         await producer.FlushAsync(Ct);
         return topic;
+    }
+
+    private sealed class FailsTwice : IDeserializer<int>
+    {
+        private int _calls;
+
+        public int Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
+            ++_calls <= 2 ? throw new InvalidOperationException("The token issuer is down.") : 0;
     }
 
     private sealed class Unreachable : IDeserializer<int>

@@ -122,7 +122,9 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client, new() { ["max.message.bytes"] = "3000" });
-        await using var producer = client.CreateProducer<string, byte[]>(new() { Linger = TimeSpan.FromSeconds(1) });
+        await using var producer = client.CreateProducer<string, byte[]>(
+            new() { Linger = TimeSpan.FromSeconds(1), FlushFailureRetention = TimeSpan.Zero }
+        );
 
         var deliveries = new List<Delivery>();
         for (var i = 0; i < 100; i++)

@@ -14,34 +14,61 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_flush_reports_its_callers_failure_although_another_flush_came_first()
+    public async Task Every_flush_reports_a_failure_until_the_retention_has_passed_since_its_first_report()
+    {
+        var clock = new FakeTimeProvider();
+        await using var admin = broker.Connect();
+        var topic = await CreateTopicAsync(admin);
+        await using var client = broker.Connect(o => o.TimeProvider = clock);
+        var retention = TimeSpan.FromSeconds(1);
+        await using var producer = client.CreateProducer<string, byte[]>(
+            new() { Linger = TimeSpan.Zero, FlushFailureRetention = retention }
+        );
+        var refused = Task.Run(async () => await await producer.EnqueueAsync(topic, "k", TooLarge, ct: Ct), Ct);
+        await clock.AdvanceUntilAsync(ClockSteps.Small, () => refused.IsCompleted);
+        clock.Advance(retention);
+
+        Assert.False((await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct))).IsRepeated);
+        clock.Advance(retention / 2);
+        Assert.True((await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct))).IsRepeated);
+        clock.Advance(retention / 2);
+        await producer.FlushAsync(Ct);
+    }
+
+    [Fact]
+    public async Task A_scope_keeps_its_failure_although_the_shared_producer_has_reported_and_forgotten_it()
+    {
+        await using var client = broker.Connect();
+        var topic = await CreateTopicAsync(client);
+        await using var producer = client.CreateProducer<string, byte[]>(
+            new() { FlushFailureRetention = TimeSpan.Zero }
+        );
+        var scope = producer.CreateFlushScope();
+        await scope.EnqueueAsync(topic, "k", TooLarge, ct: Ct);
+
+        await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
+        await producer.FlushAsync(Ct);
+
+        await Assert.ThrowsAsync<RaftLogException>(() => scope.FlushAsync(Ct));
+        await Assert.ThrowsAsync<RaftLogException>(() => scope.FlushAsync(Ct));
+    }
+
+    [Fact]
+    public async Task A_scope_reports_the_shared_failures_of_its_lifetime()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>();
-        await producer.EnqueueAsync(topic, "k", Small, ct: Ct);
-        await producer.FlushAsync(Ct);
-        var (enqueued, flushed) = (new TaskCompletionSource(), new TaskCompletionSource());
-
-        var sender = SendAsync();
-        await enqueued.Task;
+        var earlier = producer.CreateFlushScope();
+        await producer.EnqueueAsync(topic, "k", TooLarge, ct: Ct);
         await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
-        flushed.SetResult();
 
-        Assert.Equal(ErrorCode.MessageTooLarge, (await Assert.ThrowsAsync<RaftLogException>(() => sender)).ErrorCode);
-        await producer.FlushAsync(Ct);
-
-        async Task SendAsync()
-        {
-            await producer.EnqueueAsync(topic, "k", TooLarge, ct: Ct);
-            enqueued.SetResult();
-            await flushed.Task;
-            await producer.FlushAsync(Ct);
-        }
+        await Assert.ThrowsAsync<RaftLogException>(() => earlier.FlushAsync(Ct));
+        await producer.CreateFlushScope().FlushAsync(Ct);
     }
 
     [Fact]
-    public async Task Among_concurrent_flushes_only_the_caller_of_the_failed_record_gets_an_exception()
+    public async Task Among_concurrent_flushes_only_the_scope_of_the_failed_record_gets_an_exception()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
@@ -54,11 +81,13 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         Assert.Equal([false, true, true, false], callers.Select(static c => c.IsFaulted));
+        await producer.FlushAsync(Ct);
 
         async Task SendAsync(byte[] value)
         {
-            await producer.EnqueueAsync(topic, "k", value, ct: Ct);
-            await producer.FlushAsync(Ct);
+            await using var scope = producer.CreateFlushScope();
+            await scope.EnqueueAsync(topic, "k", value, ct: Ct);
+            await scope.FlushAsync(Ct);
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Net;
-using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Tests.Reading;
 
@@ -13,14 +12,23 @@ public sealed class OutageTests
             Google.Protobuf.WellKnownTypes.Timestamp.Parser.ParseFrom([0x0f, 0xff])
         );
 
-        Assert.False(TransientFailure.IsCauseOf(failure));
-        Assert.True(TransientFailure.IsCauseOf(new IOException()));
+        Assert.Equal(FailureKind.Malformed, Failure.OfDeserializer(failure).Kind);
+        Assert.Equal(FailureKind.Outage, Failure.OfDeserializer(new IOException()).Kind);
     }
 
-    [Theory]
-    [InlineData(HttpStatusCode.NotFound, false)]
-    [InlineData(HttpStatusCode.ServiceUnavailable, true)]
-    [InlineData(null, true)]
-    public void An_unknown_schema_is_a_poison_record(HttpStatusCode? status, bool isOutage) =>
-        Assert.Equal(isOutage, TransientFailure.IsCauseOf(new HttpRequestException("registry", inner: null, status)));
+    [Fact]
+    public void Only_an_exception_that_proves_a_record_malformed_is_permanent()
+    {
+        (Exception Reason, FailureKind Kind)[] cases =
+        [
+            (new FormatException(), FailureKind.Malformed),
+            (new InvalidOperationException("", new EndOfStreamException()), FailureKind.Malformed),
+            (new FormatException("", new TimeoutException()), FailureKind.Outage),
+            (new AggregateException(new FormatException(), new IOException()), FailureKind.Outage),
+            (new HttpRequestException("gateway", inner: null, HttpStatusCode.NotFound), FailureKind.Outage),
+            (new InvalidOperationException(), FailureKind.Unknown),
+        ];
+
+        Assert.All(cases, static c => Assert.Equal(c.Kind, Failure.OfDeserializer(c.Reason).Kind));
+    }
 }

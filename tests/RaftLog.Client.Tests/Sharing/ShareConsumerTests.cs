@@ -166,6 +166,79 @@ public abstract class ShareConsumerTests(BrokerUnderTest broker) : IAsyncDisposa
         Assert.Equal(1, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).DeliveryCount);
     }
 
+    [Fact]
+    public async Task A_job_that_reads_one_record_acquires_no_other()
+    {
+        await PrepareAsync(records: 4);
+        for (var offset = 0; offset < 4; offset++)
+        {
+            await using var consumer = Consumer();
+            var delivery = await consumer.ReadAsync(Ct).FirstAsync(Ct);
+            Assert.Equal((offset, 1), ((int)delivery.Record.Offset, delivery.DeliveryCount));
+            Assert.True(await delivery.AcceptAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Prefetched_records_are_released_when_the_reading_ends()
+    {
+        await PrepareAsync(records: 4);
+        var prefetching = Client.CreateShareConsumer<string, string>(
+            new()
+            {
+                GroupId = _name,
+                Topics = [_name],
+                Prefetch = 8,
+            }
+        );
+        await prefetching.ReadAsync(Ct).FirstAsync(Ct);
+
+        var others = await Consumer().ReadAsync(Ct).Take(3).ToListAsync(Ct);
+
+        Assert.Equal([1, 2, 3], others.Select(static d => d.Record.Offset).Order());
+        Assert.All(others, d => Assert.Equal(broker is KafkaBroker ? 2 : 1, d.DeliveryCount));
+    }
+
+    [Fact]
+    public async Task A_stopping_consumer_releases_the_records_of_its_last_fetch_while_a_job_runs()
+    {
+        await PrepareAsync(records: 1);
+        using var stop = new CancellationTokenSource();
+        var (begun, finish) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var running = Consumer()
+            .RunAsync(
+                async (_, _) =>
+                {
+                    begun.SetResult();
+                    await finish.Task;
+                },
+                stop.Token
+            );
+        await begun.Task.WaitAsync(Ct);
+        await stop.CancelAsync();
+
+        await Client.CreateProducer<string, string>().SendAsync(_name, "k", "late", ct: Ct);
+
+        Assert.Equal("late", (await Consumer().ReadAsync(Ct).FirstAsync(Ct)).Record.Value);
+        finish.SetResult();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task A_missing_topic_is_logged()
+    {
+        var logs = new RecordingLogs();
+        _client = broker.Connect(o => o.LoggerFactory = logs);
+
+        var running = Consumer().RunAsync(static (_, _) => default, Ct);
+
+        await Waiting.UntilAsync(() =>
+            logs.Has($"Warning: Group {_name}: topic {_name} does not exist. It will be consumed once it is created")
+        );
+        await Client.DisposeAsync();
+        await running;
+    }
+
     private sealed class UnavailableOnce : IDeserializer<string>
     {
         private int _calls;

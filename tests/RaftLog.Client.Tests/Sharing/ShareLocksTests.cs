@@ -17,13 +17,38 @@ public sealed class ShareLocksTests
         await using var flow = new ShareFlow(client, "g", ["t"]) { Capacity = 1, ProcessingTimeMax = TimeSpan.Zero };
         var locks = new ShareLocks(flow, new(Guid.NewGuid(), "t", 0));
         var batch = new RecordBatchBuilder().Append(0, NullableBytes.Null, NullableBytes.Null).ToArray();
-        locks.Acquired(new() { Records = new(batch), AcquiredRecords = [new() { DeliveryCount = 1 }] });
-        Assert.True(flow.Ready.TryRead(out var record));
-        record.Acknowledge(ShareOutcome.Released, TimeSpan.FromSeconds(1));
+        var record = Assert.Single(
+            locks.Acquired(new() { Records = new(batch), AcquiredRecords = [new() { DeliveryCount = 1 }] })
+        );
+        record.TryAcknowledge(new(ShareOutcome.Released, DelayMs: 1000));
         locks.TakeBatches(TimeSpan.Zero);
 
         locks.Acknowledged(new(error));
 
         Assert.False(await record.Confirmed);
+    }
+
+    [Fact]
+    public async Task Only_equal_acknowledgements_share_a_batch()
+    {
+        await using var client = new RaftLogClient("unused.invalid:9092");
+        await using var flow = new ShareFlow(client, "g", ["t"]) { Capacity = 1, ProcessingTimeMax = TimeSpan.Zero };
+        var locks = new ShareLocks(flow, new(Guid.NewGuid(), "t", 0));
+        var batch = new RecordBatchBuilder();
+        for (var i = 0; i < 4; i++)
+            batch.Append(0, NullableBytes.Null, NullableBytes.Null);
+        var records = locks.Acquired(
+            new() { Records = new(batch.ToArray()), AcquiredRecords = [new() { LastOffset = 3 }] }
+        );
+
+        records[0].TryAcknowledge(Acknowledgement.Untried);
+        records[1].TryAcknowledge(Acknowledgement.Untried);
+        _ = new ShareDelivery<int, int>(default, records[2]).ReleaseAsync(TimeSpan.Zero, "timeout");
+        _ = new ShareDelivery<int, int>(default, records[3]).RejectAsync("no address");
+
+        Assert.Equal(
+            [(1, true, ""), (2, false, "timeout"), (3, false, "no address")],
+            locks.TakeBatches(TimeSpan.Zero).Select(static b => ((int)b.LastOffset, b.IsUntried, b.FailureReason))
+        );
     }
 }

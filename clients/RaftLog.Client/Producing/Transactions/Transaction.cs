@@ -64,7 +64,7 @@ public sealed class Transaction<TKey, TValue> : IRaftLogTransaction<TKey, TValue
         TValue value,
         RecordOptions options = default,
         CancellationToken ct = default
-    ) => _writer.EnqueueAsync(topic, key, value, options, ct);
+    ) => _writer.EnqueueAsync(topic, key, value, options, scope: null, ct);
 
     /// <summary>
     /// Returns a view of this transaction for other key and value types. Committing, aborting or disposing either view

@@ -1,0 +1,187 @@
+using RaftLog.Client.Consuming;
+using RaftLog.Client.Processing;
+using RaftLog.Records;
+
+namespace RaftLog.Client.Hosting.Handlers;
+
+/// <summary>Feeds a record, batch or exactly-once handler from its own topics or from one retry topic.</summary>
+internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
+{
+    private static readonly TimeSpan DeliveryTimeMax = TimeSpan.FromSeconds(30);
+
+    private readonly RaftLogClient _client;
+    private readonly GroupHandler<TKey, TValue> _handler;
+    private readonly Consumer<byte[], byte[]> _consumer;
+    private readonly RecordWorker<TKey, TValue> _worker;
+    private readonly BatchWorker<TKey, TValue>? _batchWorker;
+    private readonly OutputCommitter? _committer;
+    private readonly CancellationTokenSource _left;
+    private Task? _committing;
+
+    private GroupLoop(
+        RaftLogClient client,
+        GroupHandler<TKey, TValue> handler,
+        RetryStage stage,
+        CancellationToken shutdownTimeout
+    )
+    {
+        (_client, _handler) = (client, handler);
+        _left = CancellationTokenSource.CreateLinkedTokenSource(shutdownTimeout);
+        _consumer = client.CreateConsumer(ConsumerOptionsOf(stage.Source, shutdownTimeout));
+        var failedRecords = new FailedRecords(
+            new(() => CreateProducer(CompressionCodec.None)),
+            new(() => CreateProducer(CompressionCodec.Zstd)),
+            _consumer.Flow,
+            Options.GroupId,
+            isRetryTopic: stage.Source is not null
+        );
+        if (handler.Transactions is { } transactions)
+            _committer = CreateCommitter(transactions, failedRecords);
+        _worker = new RecordWorker<TKey, TValue>(handler, stage)
+        {
+            Consumer = _consumer,
+            Processor = new RecordProcessor<TKey, TValue>(
+                Options.KeyDeserializer,
+                Options.ValueDeserializer,
+                new ConsumerTelemetry(client.Options, Options.GroupId),
+                handler.Status
+            ),
+            Committer = _committer,
+            FailedRecords = failedRecords,
+            Time = client.Options.TimeProvider,
+            ShutdownTimeout = shutdownTimeout,
+        };
+        if (handler.Batching is { } batching)
+            _batchWorker = new BatchWorker<TKey, TValue>(_worker, handler, batching);
+    }
+
+    private HandlerOptions<TKey, TValue> Options => _handler.Options;
+
+    /// <summary>Each retry topic has its own group member, so that its waiting records block no other topic.</summary>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    internal static HandlerSetup SetupOf(
+        RaftLogClient client,
+        GroupHandler<TKey, TValue> handler,
+        CancellationToken shutdownTimeout
+    )
+    {
+        handler.Check();
+        var options = handler.Options;
+        return new HandlerSetup(
+            [
+                .. RetryStage
+                    .AllOf(options.RetryTopics)
+                    .Select(stage => new GroupLoop<TKey, TValue>(client, handler, stage, shutdownTimeout)),
+            ],
+            [.. options.Topics, .. options.RetryTopics.Select(static retry => retry.Topic)],
+            options.DeadLetterTopic,
+            options.StuckAfter
+        );
+    }
+
+    public Task ConsumeAsync(CancellationToken stopping)
+    {
+        _committing ??= _committer?.RunAsync(_left.Token);
+        return _batchWorker?.RunAsync(stopping)
+            ?? _consumer.RunAsync(_worker.HandleAsync, Options.Processing, stopping);
+    }
+
+    public Task LeaveAsync() => _consumer.LeaveAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _consumer.DisposeAsync().ConfigureAwait(false);
+        await _left.CancelAsync().ConfigureAwait(false);
+        await (_committing ?? Task.CompletedTask).ConfigureAwait(false);
+        _left.Dispose();
+    }
+
+    private ConsumerOptions<byte[], byte[]> ConsumerOptionsOf(RetryTopic? retry, CancellationToken shutdownTimeout)
+    {
+        var source = retry is null
+            ? Options
+            : new HandlerOptions<TKey, TValue>
+            {
+                Topics = [retry.Topic],
+                InstanceId = Options.InstanceId is { } id ? $"{id}-{retry.Topic}" : null,
+            };
+        return new()
+        {
+            GroupId = Options.GroupId,
+            Topics = source.Topics,
+            TopicPattern = source.TopicPattern,
+            TopicPatternRefreshInterval = source.TopicPatternRefreshInterval,
+            InstanceId = source.InstanceId,
+            StartAt = source.StartAt,
+            Isolation = source.Isolation,
+            AckMode =
+                _handler.Transactions is not null ? AckMode.Manual
+                : _handler.Batching is not null ? AckMode.Explicit
+                : AckMode.OnNext,
+            OnPartitionsAssigned = source.OnPartitionsAssigned,
+            OnPartitionsRevoked = async (change, ct) =>
+            {
+                if (_committer is not null)
+                    await _committer.DrainAsync(change, shutdownTimeout).ConfigureAwait(false);
+                await ReleaseAsync(change, source.OnPartitionsRevoked, ct).ConfigureAwait(false);
+            },
+            OnPartitionsLost = (change, ct) => ReleaseAsync(change, source.OnPartitionsLost, ct),
+            ProcessingTimeMax = Options.HandoverTimeMax,
+            SessionTimeout = Options.SessionTimeout,
+            AlterGroup = group =>
+                group with
+                {
+                    IsHosted = true,
+                    OnFailure = e => _handler.Status.SetConsumeFailure(e.Message),
+                },
+        };
+    }
+
+    private async ValueTask ReleaseAsync(
+        PartitionsChange change,
+        Func<PartitionsChange, CancellationToken, ValueTask>? callback,
+        CancellationToken ct
+    )
+    {
+        if (_batchWorker is not null)
+            await _batchWorker.WaitForRecoveriesAsync(change).ConfigureAwait(false);
+        if (callback is not null)
+            await callback(change, ct).ConfigureAwait(false);
+    }
+
+    private OutputCommitter CreateCommitter(ExactlyOnceOptions transactions, FailedRecords failedRecords)
+    {
+        var producer = new ProducerOptions<byte[], byte[]>
+        {
+            TransactionalId = $"{transactions.TransactionalIdPrefix ?? $"{Options.GroupId}-"}{Guid.NewGuid():N}",
+            TransactionTimeout = transactions.TransactionTimeout,
+            Compression = transactions.Compression,
+            DeliveryTimeout = DeliveryTimeMax,
+            DisposeTimeout = HandlerService.FinalCleanupTimeout,
+        };
+        var committer = new OutputCommitter(_client, _consumer.Flow, producer, _handler.Status, _handler.Log)
+        {
+            FailedRecords = failedRecords,
+            DeadLetterTopic = Options.DeadLetterTopic,
+            BackoffMax = Options.RetryBackoffMax,
+        };
+        _consumer.OnFinished = committer.Wake;
+        _consumer.IsBackpressured = () => committer.IsFull;
+        return committer;
+    }
+
+    /// <summary>
+    /// Creates a producer for failed records. Its timeouts are short so that failures are reported early. This is safe
+    /// because the write is retried until it succeeds, even after a restart.
+    /// </summary>
+    private Producer<byte[], byte[]> CreateProducer(CompressionCodec compression) =>
+        _client.CreateProducer(
+            new ProducerOptions<byte[], byte[]>
+            {
+                Linger = TimeSpan.Zero,
+                Compression = compression,
+                DeliveryTimeout = DeliveryTimeMax,
+                DisposeTimeout = HandlerService.FinalCleanupTimeout,
+            }
+        );
+}

@@ -1,0 +1,101 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.Serialization;
+using System.Text;
+using System.Text.Json;
+using System.Xml;
+
+namespace RaftLog.Client;
+
+/// <summary>A failed attempt at a record. All consumers and handlers classify exceptions here.</summary>
+internal sealed record Failure(Exception Reason, FailureKind Kind)
+{
+    // The client does not reference the packages of these types.
+    private const string RegistryException = "RaftLog.Client.SchemaRegistry.SchemaRegistryException";
+    private static readonly string[] ParserExceptions =
+    [
+        "Avro.AvroException",
+        "Google.Protobuf.InvalidProtocolBufferException",
+        "MessagePack.MessagePackSerializationException",
+        "Newtonsoft.Json.JsonException",
+        "ProtoBuf.ProtoException",
+    ];
+
+    /// <summary>True if the record may be valid. Such a record is neither skipped nor dead-lettered.</summary>
+    internal bool IsTransient => Kind is FailureKind.Outage or FailureKind.Unknown;
+
+    /// <summary>Completes "the record …" in a health report.</summary>
+    internal string StallReason =>
+        Kind == FailureKind.Unknown
+            ? $"waits for its deserializer to succeed. If the record is malformed, throw a FormatException. {Reason.Message}"
+            : $"waits for a dependency: {Reason.Message}";
+
+    internal static Failure OfDeserializer(Exception reason) =>
+        new(
+            reason,
+            HasCause(reason, IsOutage) ? FailureKind.Outage
+                : HasCause(reason, IsMalformed) ? FailureKind.Malformed
+                : FailureKind.Unknown
+        );
+
+    /// <summary>
+    /// A handler's exception counts against its record, unless the schema registry is unavailable or a flush has
+    /// repeated an earlier failure.
+    /// </summary>
+    internal static Failure OfHandler(Exception reason) =>
+        new(
+            reason,
+            HasCause(reason, static e => e is RaftLogException { IsRepeated: true } || IsRegistryOutage(e))
+                ? FailureKind.Outage
+                : FailureKind.Handler
+        );
+
+    private static bool HasCause(Exception? failure, Func<Exception, bool> matches) =>
+        failure switch
+        {
+            null => false,
+
+            // A synchronous deserializer may block on a task.
+            AggregateException several => several.InnerExceptions.Any(cause => HasCause(cause, matches)),
+            _ => matches(failure) || HasCause(failure.InnerException, matches),
+        };
+
+    private static bool IsOutage(Exception e) =>
+        e is IOException or TimeoutException or HttpRequestException or SocketException or OperationCanceledException
+            ? !IsMalformed(e)
+            : e is RaftLogException { IsRetriable: true };
+
+    private static bool IsMalformed(Exception e) =>
+        e
+            is FormatException
+                or InvalidDataException
+                or JsonException
+                or XmlException
+                or SerializationException
+                or DecoderFallbackException
+                // A binary parser throws these for a wrong length or tag.
+                or EndOfStreamException
+                or OverflowException
+                or IndexOutOfRangeException
+                or ArgumentOutOfRangeException
+                or InvalidCastException
+        || Array.Exists(ParserExceptions, name => IsA(e, name))
+        || RegistryStatusOf(e) == HttpStatusCode.NotFound; // the record names an unknown schema
+
+    private static bool IsRegistryOutage(Exception e) =>
+        IsA(e, RegistryException)
+        && RegistryStatusOf(e)
+            is not (HttpStatusCode.NotFound or HttpStatusCode.Conflict or HttpStatusCode.UnprocessableEntity);
+
+    /// <summary>The status of an error that a schema registry has returned; null for a gateway's error page.</summary>
+    private static HttpStatusCode? RegistryStatusOf(Exception e) =>
+        e is HttpRequestException { InnerException: null } http && IsA(e, RegistryException) ? http.StatusCode : null;
+
+    private static bool IsA(Exception e, string typeName)
+    {
+        var type = e.GetType();
+        while (type is not null && type.FullName != typeName)
+            type = type.BaseType;
+        return type is not null;
+    }
+}

@@ -1,0 +1,280 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using static RaftLog.Client.Hosting.Tests.Records;
+
+namespace RaftLog.Client.Hosting.Tests;
+
+/// <summary>The scenarios in which all kinds of handlers must behave alike.</summary>
+public sealed class HandlerKindTests
+{
+    public static TheoryData<HandlerKind> Kinds => [.. Enum.GetValues<HandlerKind>()];
+
+    public static MatrixTheoryData<HandlerKind, bool> KindsAndFlags =>
+        new(Enum.GetValues<HandlerKind>(), [false, true]);
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_flush_fails_only_the_record_whose_output_was_refused(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("refused", "valid");
+        var journal = new Journal();
+        await using var application = await AnyHandler.StartAsync(broker, kind, async (order, services, ct) =>
+        {
+            await EnqueueAsync(services, order.Value == "refused" ? 2 << 20 : 1);
+
+            // Another attempt flushes first.
+            using (var other = services.CreateScope())
+                await ProducerOf(other.ServiceProvider).FlushAsync(ct);
+            await ProducerOf(services).FlushAsync(ct);
+            await journal.Write(order, ct);
+        });
+
+        await journal.HasAsync("valid");
+        await application.StopAsync();
+
+        Assert.Equal(["valid"], journal.Values);
+
+        static async Task EnqueueAsync(IServiceProvider services, int bytes) =>
+            await ProducerOf(services).EnqueueAsync("invoices", "key", new string('x', bytes), ct: Ct);
+
+        static IRaftLogProducer<string, string> ProducerOf(IServiceProvider services) =>
+            services.GetRequiredService<IRaftLogProducer<string, string>>();
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_failure_that_a_shared_flush_repeats_gives_no_record_up(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("valid");
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        var shared = client.CreateProducer<string, string>();
+        await shared.EnqueueAsync("invoices", "key", new string('x', 2 << 20), ct: Ct);
+        await Assert.ThrowsAsync<RaftLogException>(() => shared.FlushAsync(Ct));
+        var (journal, attempts) = (new Journal(), 0);
+
+        await using var application = await AnyHandler.StartAsync(broker, kind, (order, _, ct) =>
+            ++attempts <= 3 ? new ValueTask(shared.FlushAsync(ct)) : journal.Write(order, ct)
+        );
+
+        await journal.HasAsync("valid");
+        Assert.Empty(await broker.DeadLettersAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_cancellation_that_is_reported_with_another_exception_costs_no_attempt(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("slow");
+        var journal = new Journal();
+        for (var life = 1; life <= 3; life++)
+        {
+            await using var application = await AnyHandler.StartAsync(
+                broker,
+                kind,
+                async (order, _, ct) =>
+                {
+                    await journal.Write(order, ct);
+                    await new TaskCompletionSource()
+                        .Task.WaitAsync(ct)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+                    throw new DriverException();
+                },
+                configure: static o => o.RetryRules = [RetryRule.Skip<DbException>()],
+                shutdownTime: TimeSpan.FromMilliseconds(1)
+            );
+            await Waiting.UntilAsync(() => journal.Values.Length == life);
+        }
+
+        Assert.Equal(0, await AnyHandler.FinishedAsync(broker, kind));
+    }
+
+    [Theory]
+    [MemberData(nameof(KindsAndFlags))]
+    public async Task Records_wait_for_their_deserializer_and_the_health_check_reports_it(HandlerKind kind, bool isHttp)
+    {
+        await using var broker = await StartBrokerAsync("valid");
+        var (journal, registry) = (new Journal(), new Registry());
+        registry.Failure = isHttp
+            ? new HttpRequestException("registry down", inner: null, System.Net.HttpStatusCode.NotFound)
+            : new InvalidOperationException("registry down");
+        await using var application = await AnyHandler.StartAsync(
+            broker,
+            kind,
+            (order, _, ct) => journal.Write(order, ct),
+            registry,
+            static o => o.RetryRules = [RetryRule.Skip<HttpRequestException>(), RetryRule.Skip<Exception>()]
+        );
+
+        await Waiting.UntilAsync(() => registry.Calls > 3);
+        var health = await application.CheckHealthAsync();
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.EndsWith("registry down", health.Description, StringComparison.Ordinal);
+        registry.Failure = null;
+
+        await journal.HasAsync("valid");
+        await UntilAsync(application, HealthStatus.Healthy);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Malformed_and_failing_records_are_given_up(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("unreadable", "failing", "valid");
+        var journal = new Journal();
+
+        await using var application = await AnyHandler.StartAsync(
+            broker,
+            kind,
+            (order, _, ct) => order.Value == "failing" ? throw new DriverException() : journal.Write(order, ct),
+            new FailingDeserializer()
+        );
+
+        await journal.HasAsync("valid");
+        await Waiting.UntilAsync(async () => await AnyHandler.FinishedAsync(broker, kind) == 3);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_denied_heartbeat_is_reported_while_a_long_job_runs(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("long");
+        var (journal, finish) = (new Journal(), new TaskCompletionSource());
+        await using var application = await AnyHandler.StartAsync(broker, kind, async (order, _, ct) =>
+        {
+            await journal.Write(order, ct);
+            if (order.Value == "long")
+                await finish.Task.WaitAsync(ct);
+        });
+        await journal.HasAsync("long");
+
+        var heartbeat = kind == HandlerKind.Queue ? "ShareGroupHeartbeat" : "ConsumerGroupHeartbeat";
+        broker.Faults.FailNext(heartbeat, "GROUP_AUTHORIZATION_FAILED", times: 100_000);
+        await UntilAsync(application, HealthStatus.Unhealthy);
+        await broker.Faults.HealAsync();
+
+        // Only a queue has no order to keep.
+        if (kind != HandlerKind.Queue)
+            finish.SetResult();
+        await broker.SendAsync("orders", "next");
+        await journal.HasAsync("next");
+        finish.TrySetResult();
+        await UntilAsync(application, HealthStatus.Healthy);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_disposed_application_can_be_stopped_again(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync();
+        var application = await AnyHandler.StartAsync(broker, kind, static (_, _, _) => default);
+        await application.DisposeAsync();
+
+        Assert.Null(await Record.ExceptionAsync(application.StopAsync));
+    }
+
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Batch)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task A_record_passes_through_the_retry_topics_and_keeps_its_origin(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("valid", "unreadable", "failing");
+        await broker.CreateTopicAsync("retry1", cancellationToken: Ct);
+        await broker.CreateTopicAsync("retry2", cancellationToken: Ct);
+        var (seen, delay) = (new ConcurrentDictionary<string, bool>(), TimeSpan.FromMilliseconds(1));
+        await using var application = await AnyHandler.StartAsync(
+            broker,
+            kind,
+            (order, _, _) =>
+            {
+                seen[$"{order.Topic}/{order.Offset}"] = true;
+                return order.Value == "failing" ? throw new DriverException() : default;
+            },
+            new FailingDeserializer(),
+            o => (o.InstanceId, o.RetryTopics) = ("one", [new("retry1", delay), new("retry2", delay)])
+        );
+
+        await Waiting.UntilAsync(async () => (await broker.DeadLettersAsync()).Count == 2);
+
+        Assert.Equal(["unreadable:1", "failing:6"], await broker.DeadLettersAsync());
+        Assert.Equal(["failing"], await broker.ReadAsync("retry2"));
+        Assert.Equal(["orders/0", "orders/2"], seen.Keys.Order(StringComparer.Ordinal));
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        var id = Primitives.KafkaUuid.ToKafkaString((await client.Admin.DescribeTopicAsync("orders", Ct)).Id);
+        var headers = (await broker.ReadRecordsAsync("orders.dlq"))[1].Headers;
+        Assert.Equal(
+            ("orders", id, "2"),
+            (
+                headers.GetText(DeadLetterHeaders.Topic),
+                headers.GetText(DeadLetterHeaders.TopicId),
+                headers.GetText(DeadLetterHeaders.Offset)
+            )
+        );
+    }
+
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Batch)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task A_record_that_waits_in_a_retry_topic_blocks_neither_others_nor_the_shutdown(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("failing");
+        await broker.CreateTopicAsync("retry", cancellationToken: Ct);
+        var (journal, assigned, revoked) = (new Journal(), new ConcurrentBag<string>(), new ConcurrentBag<string>());
+        await using var application = await AnyHandler.StartAsync(
+            broker,
+            kind,
+            (order, _, ct) => order.Value == "failing" ? throw new DriverException() : journal.Write(order, ct),
+            configure: o =>
+            {
+                (o.Topics, o.TopicPattern, o.RetryTopics) = ([], "order.", [new("retry", TimeSpan.FromHours(1))]);
+                o.OnPartitionsAssigned = (change, _) => Note(assigned, change);
+                o.OnPartitionsRevoked = (change, _) => Note(revoked, change);
+            }
+        );
+        await Waiting.UntilAsync(async () => (await broker.ReadAsync("retry")).Count == 1);
+
+        await broker.SendAsync("orders", "next");
+        await journal.HasAsync("next");
+        await application.StopAsync();
+
+        Assert.Equal(2, await broker.CommittedAsync());
+        Assert.Empty(await broker.DeadLettersAsync());
+        Assert.Equal(["orders", "orders"], [.. assigned, .. revoked]);
+
+        static ValueTask Note(ConcurrentBag<string> topics, PartitionsChange change)
+        {
+            foreach (var partition in change.Partitions)
+                topics.Add(partition.Topic);
+            return default;
+        }
+    }
+
+    private static Task UntilAsync(Application application, HealthStatus status) =>
+        Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == status);
+
+    private sealed class DriverException() : DbException("The command failed.");
+
+    private sealed class Registry : IDeserializer<string>
+    {
+        private int _calls;
+
+        internal int Calls => Volatile.Read(ref _calls);
+
+        internal Exception? Failure
+        {
+            get => Volatile.Read(ref field);
+            set => Volatile.Write(ref field, value);
+        }
+
+        public string Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
+        {
+            Interlocked.Increment(ref _calls);
+            return Failure is { } failure ? throw failure : Serdes.String.Deserialize(data, context);
+        }
+    }
+}
