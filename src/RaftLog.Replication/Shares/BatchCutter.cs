@@ -56,7 +56,7 @@ internal sealed class BatchCutter(long cacheBytesMax = 64 << 20)
             : batch;
     }
 
-    /// <summary>The newest batch is kept even if it exceeds the limit, because it is the most expensive to decode.</summary>
+    /// <summary>A batch above the limit is kept too, alone, because it is the most expensive to decode.</summary>
     private void Update(Key key, DecodedBatch? batch)
     {
         lock (_gate)

@@ -30,7 +30,7 @@ public sealed record ShareProgress(string GroupId, long Epoch, Offset StartOffse
     /// <summary>The reason why the last dead-letter write failed; null if it succeeded.</summary>
     public string? DeadLetterFailure { get; init; }
 
-    /// <summary>The timestamp of the first unfinished record's batch, as of a second ago; negative if unknown.</summary>
+    /// <summary>The timestamp of the first unfinished record's batch, read each second; negative if unknown.</summary>
     public long OldestTimestampMs { get; init; } = -1;
 
     /// <summary>The totals since this replica became the leader.</summary>
@@ -40,7 +40,7 @@ public sealed record ShareProgress(string GroupId, long Epoch, Offset StartOffse
     public long LagAt(Offset highWatermark) =>
         Math.Max(0, highWatermark - Cursor) + Available + Locked + Waiting + Archiving;
 
-    /// <summary>Returns the age of the first unfinished record: 0 if there is none, and null if it is unknown.</summary>
+    /// <summary>Returns the age of the first unfinished record: 0 if there is none, and null if unknown.</summary>
     public long? OldestAgeMsAt(Offset highWatermark, long unixMs) =>
         LagAt(highWatermark) == 0 ? 0
         : OldestTimestampMs < 0 ? null
