@@ -387,9 +387,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public void ScheduleTrashPurge() =>
         _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
 
-    /// <summary>
-    /// Runs the periodic retention check on all partitions now. Completes when the trims are committed.
-    /// </summary>
+    /// <summary>Runs the retention check on all partitions now. Completes when the trims are committed.</summary>
     public Task EnforceRetentionAsync() => _maintenance.EnforceRetentionAsync();
 
     /// <summary>Flushes and closes every group. Call after produces have stopped. Blocks.</summary>
