@@ -196,7 +196,7 @@ public sealed class ShareScenarioTests
         Expect(await a.AcknowledgeAsync(0, 4, Release), "");
         Expect(await a.FetchAsync(10), "0-4#5", inKafka: "0-0#5");
         Expect(await a.AcknowledgeAsync(0, 0, Release), "");
-        Expect(await a.OffsetsAsync(), "start 1 lag 9");
+        Expect(await a.OffsetsAsync(), "start 1 lag 9", inKafka: "start 0 lag 9");
     }
 
     private async Task OffsetsAsync(RawShareMember a, RawShareMember b)
