@@ -16,6 +16,13 @@ finish() { echo "$passed passed, $failed failed, $skipped skipped"; exit $((fail
 # needs TOOL...: skips the whole suite if a tool is missing.
 needs() { for tool; do command -v "$tool" >/dev/null || { skip "everything: $tool is missing"; finish; }; done; }
 
+# needs_isolation: skips the whole suite if $isolated cannot create a network namespace.
+isolated=$(realpath "$(dirname "${BASH_SOURCE[0]}")/isolated")
+needs_isolation() { "$isolated" true 2>/dev/null || { skip "everything: needs unshare, ip and user namespaces"; finish; }; }
+
+# block LANGUAGE PAGE: prints the first code block in that language.
+block() { awk -v start="\`\`\`$1" '$0 == start { inside = 1; next } inside && /^```$/ { exit } inside' "$2"; }
+
 # check NAME COMMAND...: passes if the command succeeds.
 check() { if "${@:2}" >"$work/said" 2>&1; then pass "$1"; else fail "$1" "$work/said"; fi; }
 

@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # Tests the NuGet packages: packs the last commit, installs the packages into new projects outside the checkout, and
 # runs the first example in each package's README. Then repeats the examples with project references to a git clone.
+# The examples run as written, without arguments, so each gets a network namespace with a broker on the default ports.
 #   tests/programs/install.sh BROKER
 # The programs of the client packages also run on .NET 8, if `dotnet` has that runtime or RAFTLOG_DOTNET8 names a
 # `dotnet` executable that has it.
 set -u
 . "$(dirname "$0")/common.sh"
+broker=$(realpath "$broker")
+needs_isolation
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 clone=$work/clone
 packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.Client.Hosting RaftLog.Testing"
@@ -14,16 +17,13 @@ packages+=" $(echo RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf})"
 version=0.0.0-commit.$(date +%s)
 dotnet8=${RAFTLOG_DOTNET8:-dotnet}
 
-# block LANGUAGE README: prints the first code block in that language.
-block() { awk -v start="\`\`\`$1" '$0 == start { inside = 1; next } inside && /^```$/ { exit } inside' "$2"; }
-
-# program PACKAGE FROM REFERENCE [README]: builds and runs the README's example in a new project with one reference. An
-# Aspire app host is only built, because it starts other programs; the package's tests run app hosts.
+# program PACKAGE FROM REFERENCE [README]: builds and runs the README's example in a new project with one reference.
+# The programs of one FROM share the broker's data: the handler's example reads the records of the client's example.
 program() {
   local package=$1 folder=$work/$2/$1 readme=${4:-$clone/clients/$1/README.md} host="" sdk="" harmless=ASPIRE010 framework=net10.0 runner=dotnet
   [ "$2" = a-folder-on-net8 ] && framework=net8.0 runner=$dotnet8
   mkdir -p "$folder"
-  block csharp "$readme" | sed "s/localhost:9092/$servers/; s/localhost:8081/127.0.0.1:$registry_port/" >"$folder/Program.cs"
+  block csharp "$readme" >"$folder/Program.cs"
   case $package in
     RaftLog.Client.Hosting | RaftLog.Broker.Hosting) host='<PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.*" />' ;;
     RaftLog.Aspire.Hosting) sdk=$(grep -h '<Sdk Name="Aspire' "$clone/clients/samples/aspire/"*.csproj) ;;
@@ -49,7 +49,7 @@ END
     return
   fi
   if [ -n "$sdk" ]; then
-    pass "the program of $package, from $2: builds"
+    app_host "the program of $package, from $2" "$folder"
     return
   fi
   if [ $framework = net8.0 ] && ! "$runner" --list-runtimes | grep -q '^Microsoft.NETCore.App 8\.'; then
@@ -57,12 +57,24 @@ END
     skip "the program of $package, from $2: no .NET 8 runtime. Install one, or set RAFTLOG_DOTNET8"
     return
   fi
-  shows "the program of $package, from $2" "$runner" "$folder/out/Program.dll" --RaftLog:BootstrapServers="$servers" \
-    --Broker:Node:DataDir="$folder/data" --Broker:Listeners:0:Port=0 --Broker:Admin:Port=0 < <(block text "$readme")
+  local surroundings=(--broker "$broker" "$work/$2/data")
+  [ "$package" = RaftLog.Broker.Hosting ] && surroundings=()
+  shows "the program of $package, from $2" env -C "$folder" "$isolated" "${surroundings[@]}" "$runner" out/Program.dll < <(block text "$readme")
 }
 
-registry_port=$(free_ports 1)
-RAFTLOG__SCHEMAREGISTRY__PORT=$registry_port start_broker
+# app_host NAME FOLDER: runs Aspire's example, which starts the project ../Shop. Only the dashboard shows that project's
+# output, so it writes a file.
+app_host() {
+  local shop=$2/../Shop pid
+  dotnet new console -o "$shop" >/dev/null
+  echo 'File.WriteAllText("servers", Environment.GetEnvironmentVariable("ConnectionStrings__kafka"));' >"$shop/Program.cs"
+  env -C "$2" "$isolated" dotnet out/Program.dll >"$work/printed" 2>&1 </dev/null &
+  pid=$!
+  if soon grep -q '^127.0.0.1:' "$shop/servers"; then pass "$1"; else fail "$1" "$work/printed"; fi
+  kill "$pid" 2>/dev/null
+  wait "$pid" 2>/dev/null
+}
+
 git clone -q "$repository" "$clone"
 if ! dotnet pack "$clone" -o "$work/packages" -p:Version="$version" -v q >"$work/pack" 2>&1; then
   fail "dotnet pack" "$work/pack"
@@ -92,7 +104,7 @@ echo "$twice" >"$work/twice"
 # For .NET 8 the Generic Host needs packages that the packing did not restore, so the usual registries stay.
 mkdir "$work/a-folder-on-net8"
 sed 's/<clear \/>//' "$work/a-folder/nuget.config" >"$work/a-folder-on-net8/nuget.config"
-for package in RaftLog.Client RaftLog.Client.Hosting RaftLog.Client.SchemaRegistry.Json; do
+for package in RaftLog.Client RaftLog.Client.Hosting RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf}; do
   program "$package" a-folder-on-net8 "<PackageReference Include=\"$package\" Version=\"$version\" />"
 done
 program codecs a-folder-on-net8 "<PackageReference Include=\"RaftLog.Client\" Version=\"$version\" />" "$repository/tests/programs/codecs.md"
