@@ -26,7 +26,7 @@ internal static partial class ReadmeCode
 
     private static string WithoutLayout(string code) => Layout().Replace(code, "");
 
-    /// <summary>Whole programs, which begin with their usings, are run by <c>tests/programs/install.sh</c>.</summary>
+    /// <summary>Whole programs, which begin with their usings, are run by <c>tests/RaftLog.Snippets</c>.</summary>
     [GeneratedRegex("```csharp\n(?!using [A-Z])(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Code();
 
