@@ -21,7 +21,8 @@ internal static class Pages
             "clients/RaftLog.Broker.Hosting/README.md" => new BrokerHostingPage(),
             "clients/RaftLog.Client/README.md" => new ClientPage(),
             "clients/RaftLog.Client.Hosting/README.md" => new HostingPage(),
-            "clients/RaftLog.Client.SchemaRegistry/README.md" => new HostPage(),
+            "clients/RaftLog.Client.SchemaRegistry/README.md"
+            or "clients/RaftLog.Client.SchemaRegistry.Json/README.md" => new HostPage(),
             "clients/RaftLog.Client.SchemaRegistry.Avro/README.md"
             or "clients/RaftLog.Client.SchemaRegistry.Protobuf/README.md" => new SerializerPage(),
             "clients/RaftLog.Testing/README.md" => new TestingPage(),
@@ -68,7 +69,7 @@ public class HostingPage : HostPage
     internal override string Settings =>
         Snippet.Section == "Several clusters"
             ? $$"""{ "RaftLog": { "Eu": "{{DefaultServers}}", "Us": "{{DefaultServers}}" } }"""
-            : $$"""{ "RaftLog": "{{DefaultServers}}" }""";
+            : base.Settings;
 
     protected HandlerOptions<string, string> o { get; } = new();
 
@@ -134,7 +135,7 @@ public class ClientPage : Context
 
 public class SerializerPage : Context
 {
-    internal override string Usings => "Google.Protobuf.WellKnownTypes RaftLog.Client.SchemaRegistry";
+    internal override string Usings => "Google.Protobuf.WellKnownTypes";
 
     protected static SchemaRegistryClient registry { get; } = new("http://localhost:8081");
 }

@@ -16,7 +16,8 @@ internal static class SnippetCompiler
     private const string FragmentUsings =
         "System.Buffers System.Net System.Text.Json System.Text.Json.Serialization Microsoft.Extensions.Configuration "
         + "Microsoft.Extensions.DependencyInjection Microsoft.Extensions.Hosting Microsoft.Extensions.Logging "
-        + "RaftLog.Client RaftLog.Client.Hosting RaftLog.Primitives RaftLog.Protocol RaftLog.Records";
+        + "RaftLog.Client RaftLog.Client.Hosting RaftLog.Client.SchemaRegistry "
+        + "RaftLog.Primitives RaftLog.Protocol RaftLog.Records";
 
     private static readonly MetadataReference[] References =
     [
