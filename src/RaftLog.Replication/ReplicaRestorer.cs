@@ -13,8 +13,6 @@ namespace RaftLog.Replication;
 /// <remarks>The journal record is written last, so an interrupted restore starts again.</remarks>
 public sealed class ReplicaRestorer(ReplicationHost host)
 {
-    private const int ObjectAttempts = 5;
-
     private readonly ReplicationEnvironment _environment = host.Dependencies;
 
     /// <summary>True if this broker has restored or opened the replica before.</summary>
@@ -29,7 +27,7 @@ public sealed class ReplicaRestorer(ReplicationHost host)
     /// <param name="name">The partition's name.</param>
     /// <param name="settings">The topic's configuration.</param>
     /// <param name="downloads">True to copy the records to disk; false to leave them in the object store.</param>
-    /// <param name="amendment">Adds batches to a downloaded log; may be null.</param>
+    /// <param name="appended">Batches to add to a downloaded log. Every replica must pass the same.</param>
     /// <exception cref="ObjectStoreException">An object cannot be read.</exception>
     /// <exception cref="StorageFailedException">The log cannot be written.</exception>
     public async Task RestoreAsync(
@@ -37,7 +35,7 @@ public sealed class ReplicaRestorer(ReplicationHost host)
         TopicPartition name,
         PartitionSettings settings,
         bool downloads,
-        IRestoreAmendment? amendment
+        IEnumerable<byte[]> appended
     )
     {
         var (io, folder) = (_environment.Io, ReplicaFolders.Of(name, backup.Group));
@@ -60,22 +58,12 @@ public sealed class ReplicaRestorer(ReplicationHost host)
         try
         {
             var nowMs = (_environment.Calendar ?? _environment.Time).GetUtcNow().ToUnixTimeMilliseconds();
-            var writer = new RestoredLogWriter(
-                log,
-                backup.Manifest,
-                downloads,
-                amendment,
-                _environment.Payloads,
-                nowMs
-            );
+            var writer = new RestoredLogWriter(log, backup.Manifest, downloads, _environment.Payloads, nowMs);
             if (downloads)
-                await backup.ReadAllAsync(
-                    (block, aborted) => io.RunAsync(folder, () => writer.Append(block, aborted)),
-                    RetryAsync
-                );
+                await backup.ReadAllAsync((block, aborted) => io.RunAsync(folder, () => writer.Append(block, aborted)));
             await io.RunAsync(folder, () =>
             {
-                writer.Finish();
+                writer.Finish(appended);
                 var flags =
                     ReplicaFlags.HasLog
                     | (settings.SyncsBeforeAck ? ReplicaFlags.None : ReplicaFlags.MemoryDurability)
@@ -90,23 +78,6 @@ public sealed class ReplicaRestorer(ReplicationHost host)
         finally
         {
             log.Discard();
-        }
-    }
-
-    /// <summary>Retries one object, so that an occasional failure does not restart a long download.</summary>
-    private static async Task RetryAsync(Func<Task> read)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await read();
-                return;
-            }
-            catch (ObjectStoreException) when (attempt < ObjectAttempts)
-            {
-                // The store's client has counted and logged the failure.
-            }
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization.Metadata;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Cluster.Backup;
 
 namespace RaftLog.Cli.Backups;
 
@@ -9,6 +10,21 @@ namespace RaftLog.Cli.Backups;
 internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSummary> Backups)
 {
     internal const string RaftLogOnly = "RaftLog only: it uses the admin API, and the brokers need tiering.url.";
+
+    private const int PollsPerNote = 40;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    internal static Option<string[]> AcceptOption() =>
+        Values.Repeatable(
+            "--accept",
+            "PARTITION",
+            "Succeed although this partition (orders-0), this topic, or any partition ('*') is incomplete.",
+            Values.NotEmpty
+        );
+
+    internal static Option<bool> QuickOption() =>
+        new("--quick") { Description = "Only check that every object exists and has the right size." };
 
     internal static async Task<BackupApi> OpenAsync(Invocation run)
     {
@@ -43,8 +59,87 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
                 })
         );
 
+    internal static Cell TableOf(IEnumerable<BackupProblem> problems) =>
+        Cell.Table(
+            problems.Select(static each => new Row
+            {
+                { "topic", each.Topic },
+                { "partition", each.Partition },
+                { "problem", each.Problem },
+            })
+        );
+
+    /// <summary>Returns the failure for some partitions, with the next step for the first of them.</summary>
+    internal static CliException FailureOf(string message, IReadOnlyList<BackupProblem> problems) =>
+        new(
+            ExitCode.Failed,
+            message,
+            $"{problems[0].Topic}-{problems[0].Partition}: {problems[0].Problem}",
+            problems[0].Lost is [_, ..]
+                ? $"Put the objects back from a version or copy of the bucket, or give them up: raftlog topic skip-lost {problems[0].Topic}"
+                : $"Repeat this command when the cause is gone, or add --accept {problems[0].Topic}-{problems[0].Partition}."
+        );
+
+    /// <summary>Returns the problems that the operator has not accepted, and warns of the others.</summary>
+    internal List<BackupProblem> ExceptAccepted(IEnumerable<BackupProblem> problems, string[] accepted)
+    {
+        var acceptance = new Acceptance(accepted);
+        var byAcceptance = problems.ToLookup(each => acceptance.Covers(each.Topic, each.Partition));
+        foreach (var each in byAcceptance[true])
+            Run.Terminal.WriteLines($"Warning: {each.Topic}-{each.Partition} is accepted as it is. {each.Problem}");
+        return [.. byAcceptance[false]];
+    }
+
+    /// <summary>Backs up and checks some or all topics, however long that takes.</summary>
+    internal async Task<BackupReceipt> BackUpAsync(BackupRequest request)
+    {
+        while (true)
+        {
+            var receipt = await PostAsync(
+                "backups",
+                request,
+                ApiJson.Default.BackupRequest,
+                ApiJson.Default.BackupReceipt
+            );
+            if (receipt.Incomplete.Count(static each => each.IsRunning) is not (> 0 and var running))
+                return receipt;
+            Run.Terminal.WriteInfo($"Still uploading or checking {DisplayFormat.Count(running, "partition")}.");
+            request = request with { CheckId = receipt.CheckId };
+        }
+    }
+
+    /// <summary>Waits until the restored partitions of one topic, or of all topics, have leaders.</summary>
+    /// <exception cref="CliException">A partition cannot be restored.</exception>
+    internal async Task WaitForRestoreAsync(string? topic)
+    {
+        for (var polls = 1; ; polls++)
+        {
+            var progress = await AdminApiCall.GetAsync(
+                Run,
+                "backup/restores",
+                ApiJson.Default.RestoreProgress,
+                BackupCalls.Timeout
+            );
+            var waiting = progress.Waiting.Where(each => (topic ?? each.Topic) == each.Topic).ToList();
+            if (waiting.Count == 0)
+                return;
+            if (waiting.Find(static each => !each.IsRunning) is { } failed)
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"{failed.Topic}-{failed.Partition} cannot be restored. The other partitions are not affected.",
+                    failed.Problem,
+                    $"Put the object back; the brokers keep trying. Or restore the topic without it: raftlog topic restore {failed.Topic} --from BACKUP --replace --accept {failed.Topic}"
+                );
+            if (polls % PollsPerNote == 0)
+                Run.Terminal.WriteInfo(
+                    $"Waiting for {DisplayFormat.Count(waiting.Count, "partition")}. {waiting[0].Problem} The restore continues if you interrupt this command."
+                );
+            await Task.Delay(PollInterval, Run.Token);
+        }
+    }
+
     internal static DateTimeOffset? TimeOf(long? unixMs) =>
-        unixMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
+        unixMs is > 0 and { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
 
     /// <summary>
     /// Returns the backup with the given backup id or cluster id, or else the only default candidate.
@@ -59,11 +154,14 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
                     ? isDefault
                     : each => each.Id == given || each.Id.StartsWith(given + ".", StringComparison.Ordinal)
             )
-            .Select(static each => each.Id)
             .ToList();
+
+        // Prefer the backups that have topics, and those that their clusters have not left.
+        if (matches.Exists(static each => each is { Topics: > 0, ContinuedIn: null }))
+            matches.RemoveAll(static each => each is { Topics: 0 } or { ContinuedIn: not null } or { Time: 0 });
         return matches switch
         {
-            [var only] => only,
+            [var only] => only.Id,
             [] => throw new CliException(
                 ExitCode.NotFound,
                 given is null ? "No suitable backup was found." : $"There is no backup '{given}'.",
@@ -73,7 +171,7 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
             _ => throw new CliException(
                 ExitCode.UsageError,
                 "Several backups match.",
-                $"They are, newest first: {string.Join(", ", matches)}.",
+                $"They are, newest first: {string.Join(", ", matches.Select(static each => each.Id))}.",
                 Advice
             ),
         };

@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Backups;
 internal sealed class ListBackups()
     : Verb(
         "backups",
-        $"List the backups in the object store, one per cluster that has used it.\n{BackupApi.RaftLogOnly}",
+        $"List the backups in the object store, and which of them others depend on.\n{BackupApi.RaftLogOnly}",
         "raftlog cluster backups"
     )
 {
@@ -17,6 +17,11 @@ internal sealed class ListBackups()
                 { "lastWritten", BackupApi.TimeOf(backup.Time) },
                 { "thisCluster", backup.IsOwn },
                 { "restoredHere", backup.IsSource },
+                { "topics", backup.Topics },
+                { "neededBy", Cell.List(backup.NeededBy ?? []) },
+                { "continuedIn", backup.ContinuedIn },
+                { "takenOverBy", backup.TakenOverBy },
+                { "problem", backup.Problem },
             }),
             "The object store has no backup yet."
         );

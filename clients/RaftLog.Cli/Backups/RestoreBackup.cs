@@ -4,12 +4,9 @@ using RaftLog.Server.AdminApi.Models;
 namespace RaftLog.Cli.Backups;
 
 /// <summary><c>raftlog cluster restore</c></summary>
-internal sealed class RestoreBackup : Verb
+internal sealed class RestoreBackup : RestoreVerb
 {
     private const string Kind = "Restore";
-    private const int PollsPerNote = 40;
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Option<string?> _from = Values.Text(
         "--from",
@@ -24,13 +21,18 @@ internal sealed class RestoreBackup : Verb
     );
     private readonly Option<bool> _takeOver = new("--take-over")
     {
-        Description = "Let this cluster delete the backup's objects when it no longer needs them. Can be added later.",
+        Description =
+            "Fence the backup's cluster, and delete its objects when no cluster needs them. Can be added later.",
+    };
+    private readonly Option<bool> _keepPositions = new("--keep-positions")
+    {
+        Description = "Do not rewind groups whose transactional output or dead letters may be missing.",
     };
 
     public RestoreBackup()
         : base(
             "restore",
-            $"Fill an empty cluster from another cluster's backup, and wait until it is available.\n{BackupApi.RaftLogOnly}",
+            "Fill an empty cluster from another cluster's backup, wait until it is available, and check it.",
             "raftlog cluster restore --dry-run",
             "raftlog cluster restore"
         )
@@ -38,6 +40,7 @@ internal sealed class RestoreBackup : Verb
         Add(_from);
         Add(_exclude);
         Add(_takeOver);
+        Add(_keepPositions);
     }
 
     internal override async Task RunAsync(Invocation run)
@@ -46,10 +49,14 @@ internal sealed class RestoreBackup : Verb
         var isRestored = api.Backups.Any(static backup => backup.IsSource);
         var id = api.Choose(run.Get(_from), backup => isRestored ? backup.IsSource : !backup.IsOwn);
         var (row, takesOver) = (new Row { { "id", id } }, run.Get(_takeOver));
-        var request = new RestoreRequest(run.Get(_exclude), takesOver, run.IsDryRun);
-        if (run.IsDryRun)
-            await SendAsync();
-
+        var request = new RestoreRequest(
+            run.Get(_exclude),
+            takesOver,
+            run.IsDryRun,
+            AcceptedOf(run),
+            run.Get(_keepPositions)
+        );
+        var planned = run.IsDryRun ? await SendAsync() : null;
         await (
             takesOver
                 ? run.ConfirmAndApplyAtAsync(
@@ -72,11 +79,15 @@ internal sealed class RestoreBackup : Verb
                     )
                 )
         );
+        if (planned is not null)
+            RequireAccepted(planned);
 
         async Task RestoreAsync()
         {
-            await SendAsync();
-            await WaitForLeadersAsync(run);
+            var receipt = await SendAsync();
+            await api.WaitForRestoreAsync(topic: null);
+            if (receipt.Contents is not null || !takesOver)
+                await CheckAsync(api, topic: null);
         }
 
         async Task<RestoreReceipt> SendAsync()
@@ -100,35 +111,14 @@ internal sealed class RestoreBackup : Verb
             return;
         }
 
-        var topics = contents.Partitions.DistinctBy(static each => each.Topic).ToList();
+        var topics = contents.Partitions.DistinctBy(static each => each.Topic).Count();
         row.Add("metadataTime", BackupApi.TimeOf(contents.Time));
-        row.Add("topics", topics.Count);
+        row.Add("topics", topics);
         row.Add("users", contents.Users);
         row.Add("acls", contents.Acls);
-        row.Add("partitions", BackupApi.TableOf(contents.Partitions));
         run.Terminal.WriteInfo(
-            $"The backup has {DisplayFormat.Count(topics.Count, "topic")}, {DisplayFormat.Count(contents.Users, "user")} and {DisplayFormat.Count(contents.Acls, "ACL")}, as of {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(contents.Time))}."
+            $"The backup has {DisplayFormat.Count(topics, "topic")}, {DisplayFormat.Count(contents.Users, "user")} and {DisplayFormat.Count(contents.Acls, "ACL")}, as of {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(contents.Time))}."
         );
-        foreach (var problem in contents.Problems)
-            run.Terminal.WriteLines($"Warning: {problem} An older copy of the metadata is used.");
-        if (topics.Count(each => each.ReplicationFactor > receipt.Brokers) is > 0 and var lowered)
-            run.Terminal.WriteLines(
-                $"Warning: the replication factor of {DisplayFormat.Count(lowered, "topic")} is lowered to {receipt.Brokers}, the number of brokers."
-            );
-    }
-
-    private static async Task WaitForLeadersAsync(Invocation run)
-    {
-        for (var polls = 1; ; polls++)
-        {
-            var counts = (await AdminApiCall.GetAsync(run, "overview", ApiJson.Default.Overview, TimeSpan.Zero)).Counts;
-            if (counts.Leaderless == 0)
-                return;
-            if (polls % PollsPerNote == 0)
-                run.Terminal.WriteInfo(
-                    $"Waiting for {DisplayFormat.Count(counts.Leaderless, "partition")}. The restore continues if you interrupt this command."
-                );
-            await Task.Delay(PollInterval, run.Token);
-        }
+        Describe(run, receipt, contents, row);
     }
 }

@@ -1,6 +1,7 @@
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Cluster.Backup;
 
 namespace RaftLog.Cli.Backups;
 
@@ -8,66 +9,115 @@ namespace RaftLog.Cli.Backups;
 internal sealed class VerifyBackup : Verb
 {
     private readonly Option<string?> _from = Values.Text("--from", "ID", "The backup. The default is this cluster's.");
-    private readonly Option<bool> _quick = new("--quick")
-    {
-        Description = "Only check that every object exists and has the right size.",
-    };
+    private readonly Option<bool> _quick = BackupApi.QuickOption();
+    private readonly Option<string[]> _accept = BackupApi.AcceptOption();
 
     public VerifyBackup()
         : base(
             "verify",
-            $"Read a backup from the object store, and verify every checksum.\n{BackupApi.RaftLogOnly}",
+            $"Read a backup as a restore would, and verify every checksum. This cluster's backup must also have all its records.\n{BackupApi.RaftLogOnly}",
             "raftlog cluster verify",
             "raftlog cluster verify --quick"
         )
     {
         Add(_from);
         Add(_quick);
+        Add(_accept);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
         var api = await BackupApi.OpenAsync(run);
-        var path = $"backups/{api.Choose(run.Get(_from), static backup => backup.IsOwn)}";
-        var backup = await AdminApiCall.GetAsync(run, path, ApiJson.Default.BackupDetail, BackupCalls.Timeout);
-        var (partitions, bytes) = (new List<BackupPartition>(), 0L);
-        foreach (var partition in backup.Partitions)
+        var id = api.Choose(run.Get(_from), static backup => backup.IsOwn);
+        var (backup, isOwn) = (await ReadAsync(run, id), api.Backups.Any(each => each.Id == id && each.IsOwn));
+        List<string> ofMetadata = [.. backup.Problems];
+        List<BackupProblem> problems = [.. ProblemsOf(backup)];
+        if (isOwn)
         {
-            var found = partition.Problems.ToList();
-            var next = partition.Bytes == 0 || run.Get(_quick) ? default(Int64Text?) : partition.StartOffset;
-            while (next is not null)
-            {
-                var receipt = await api.PostAsync(
-                    $"{path}/verify",
-                    new VerifyRequest(partition.TopicId, partition.Partition, next),
-                    ApiJson.Default.VerifyRequest,
-                    ApiJson.Default.VerifyReceipt
-                );
-                found.AddRange(receipt.Problems);
-                (bytes, next) = (bytes + receipt.Bytes, receipt.NextOffset);
-            }
-
-            partitions.Add(partition with { Problems = found });
+            // The leaders repair what they find, so the store is read before they are asked.
+            var receipt = await api.BackUpAsync(new BackupRequest(run.IsDryRun));
+            backup = await ReadAsync(run, receipt.Id ?? id);
+            problems.AddRange([.. receipt.Incomplete, .. ProblemsOf(backup)]);
         }
 
-        List<string> problems = [.. backup.Problems, .. partitions.SelectMany(static each => each.Problems)];
+        var (bytes, corrupt) = run.Get(_quick) ? (0, []) : await VerifyChecksumsAsync(api, backup);
+        problems.AddRange(corrupt);
+        var byPartition = problems.ToLookup(static each => (each.Topic, each.Partition), static each => each.Problem);
+        var partitions = backup.Partitions.Select(each =>
+            each with
+            {
+                Problems = [.. byPartition[(each.Topic, each.Partition)].Distinct()],
+            }
+        );
         run.Output.Item(
             "BackupVerification",
             new Row
             {
                 { "id", backup.Id },
-                { "intact", problems.Count == 0 },
+                { "intact", problems.Count + ofMetadata.Count == 0 },
                 { "metadataTime", BackupApi.TimeOf(backup.Time) },
                 { "verifiedBytes", Cell.Bytes(bytes) },
                 { "partitions", BackupApi.TableOf(partitions) },
             }
         );
-        if (problems.Count > 0)
+
+        // The leaders replace the corrupt objects, or report them to the health check and the alerts.
+        if (isOwn && !run.IsDryRun && corrupt.Count > 0)
+            await api.BackUpAsync(
+                new(VerifyChecksums: true, Topics: [.. corrupt.Select(static each => each.Topic).Distinct()])
+            );
+        var acceptance = new Acceptance(run.Get(_accept));
+        List<string> unaccepted =
+        [
+            .. ofMetadata,
+            .. problems
+                .Where(each => !acceptance.Covers(each.Topic, each.Partition))
+                .Select(static each => each.Problem)
+                .Distinct(),
+        ];
+        if (unaccepted.Count > 0)
             throw new CliException(
                 ExitCode.Failed,
-                $"Backup {backup.Id} has {DisplayFormat.Count(problems.Count, "problem")}.",
-                problems[0],
-                "Put the objects back from a version or copy of the bucket. A leader uploads a missing object again while its disk has the records."
+                $"Backup {backup.Id} has {DisplayFormat.Count(unaccepted.Count, "problem")}.",
+                unaccepted[0],
+                isOwn && !run.IsDryRun
+                    ? "The leaders have uploaded again what their disks still have. 'raftlog cluster backup' shows what is left."
+                    : "Put the objects back from a version or copy of the bucket."
             );
+    }
+
+    private static Task<BackupDetail> ReadAsync(Invocation run, string id) =>
+        AdminApiCall.GetAsync(run, $"backups/{id}", ApiJson.Default.BackupDetail, BackupCalls.Timeout);
+
+    private static IEnumerable<BackupProblem> ProblemsOf(BackupDetail backup) =>
+        backup.Partitions.SelectMany(
+            static each => each.Problems,
+            static (each, problem) => new BackupProblem(each.Topic, each.Partition, problem)
+        );
+
+    private static async Task<(long Bytes, List<BackupProblem> Problems)> VerifyChecksumsAsync(
+        BackupApi api,
+        BackupDetail backup
+    )
+    {
+        var (bytes, problems) = (0L, new List<BackupProblem>());
+        foreach (var partition in backup.Partitions.Where(static each => each.Bytes > 0))
+        {
+            for (Int64Text? next = partition.StartOffset; next is not null; )
+            {
+                var receipt = await api.PostAsync(
+                    $"backups/{backup.Id}/verify",
+                    new VerifyRequest(partition.TopicId, partition.Partition, next),
+                    ApiJson.Default.VerifyRequest,
+                    ApiJson.Default.VerifyReceipt
+                );
+                problems.AddRange(
+                    receipt.Problems.Select(each => new BackupProblem(partition.Topic, partition.Partition, each))
+                );
+                (bytes, next) = (bytes + receipt.Bytes, receipt.NextOffset);
+            }
+        }
+
+        return (bytes, problems);
     }
 }

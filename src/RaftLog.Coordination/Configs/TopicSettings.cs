@@ -180,7 +180,7 @@ public sealed record TopicSettings
     /// Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were
     /// stored.
     /// </summary>
-    internal static TopicSettings Resolve(Func<string, string> value, bool isInternal)
+    public static TopicSettings Resolve(Func<string, string> value, bool isInternal)
     {
         return new TopicSettings
         {

@@ -35,6 +35,10 @@ internal static class MetadataReplay
             SurvivorsRecord r => PartitionReplay.Apply(image, r),
             MetadataVotersRecord r => image with { MetadataVoters = r.Nodes },
             BackupRecord r => image with { Backup = r.Backup },
+            BackupRevisionRecord r => image with
+            {
+                Backup = image.Backup is { } backup ? backup with { Revision = r.Revision } : null,
+            },
             SetScramCredentialRecord r => SetCredential(image, r),
             DeleteScramCredentialRecord r => DeleteCredential(image, r),
             AddAclRecord r => Add(image, r),

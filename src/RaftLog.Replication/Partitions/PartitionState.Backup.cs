@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using RaftLog.Primitives;
+using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Replication.Partitions;
@@ -20,7 +21,7 @@ internal sealed partial class PartitionState
         var rest = snapshot[(HeadBytes + NoProducers().ReadFrom(snapshot[HeadBytes..]))..];
         while (!rest.IsEmpty)
         {
-            var length = SectionHeadBytes + BinaryPrimitives.ReadInt32LittleEndian(rest[1..]);
+            var length = SectionLength(rest);
             if (rest[0] is not (TransactionsSection or CompactionSection or UndecidedSection or CatalogSection))
                 kept.Write(rest[..length]);
             rest = rest[length..];
@@ -41,6 +42,38 @@ internal sealed partial class PartitionState
         output.Write(sections);
         return output.WrittenSpan.ToArray();
     }
+
+    /// <summary>Returns the share groups in the sections of a manifest; null without that section.</summary>
+    internal static ShareCommand? ReadShares(ReadOnlySpan<byte> sections) =>
+        FindSection(sections, SharesSection) is { } found
+            ? ShareCommand.Read(sections[found][SectionHeadBytes..])
+            : null;
+
+    /// <summary>Replaces the share groups in the sections of a manifest.</summary>
+    internal static byte[] WithShares(ReadOnlySpan<byte> sections, ShareCommand checkpoint)
+    {
+        var (old, bytes) = (FindSection(sections, SharesSection) ?? ^0.., checkpoint.ToBytes());
+        var output = new ArrayBufferWriter<byte>();
+        output.Write(sections[..old.Start]);
+        BeginSection(output, SharesSection, bytes.Length);
+        output.Write(bytes);
+        output.Write(sections[old.End..]);
+        return output.WrittenSpan.ToArray();
+    }
+
+    private static Range? FindSection(ReadOnlySpan<byte> sections, byte tag)
+    {
+        for (var start = 0; start < sections.Length; start += SectionLength(sections[start..]))
+        {
+            if (sections[start] == tag)
+                return start..(start + SectionLength(sections[start..]));
+        }
+
+        return null;
+    }
+
+    private static int SectionLength(ReadOnlySpan<byte> section) =>
+        SectionHeadBytes + BinaryPrimitives.ReadInt32LittleEndian(section[1..]);
 
     private static void WriteCatalog(IBufferWriter<byte> output, RemoteCatalog catalog)
     {

@@ -3,69 +3,77 @@ using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;
 
-/// <summary>Compares a catalog with the listings of a partition's folders.</summary>
+/// <summary>Compares catalog rows with the object store. Lists each folder, and reads each object, once.</summary>
 internal sealed class ObjectInventory(RemoteStorage storage, RaftGroupId group)
 {
     private readonly RemoteObjects _objects = new(storage, group, usesCache: false);
     private readonly Dictionary<string, List<StoredObject>> _listings = [];
-    private readonly Dictionary<string, long> _unreferenced = [];
+    private readonly Dictionary<string, long> _sizes = [];
+    private readonly Dictionary<string, bool> _isIntact = [];
 
-    /// <summary>
-    /// The rows whose object is absent or has another size, and the pages that are corrupt, in order.
-    /// </summary>
-    internal List<RemoteObject> Missing { get; } = [];
+    /// <summary>The keys of all rows that were looked up.</summary>
+    internal HashSet<string> Listed { get; } = [];
 
-    /// <summary>Lists the partition's folder in one backup, once.</summary>
-    internal async Task<List<StoredObject>> ListAsync(string backupId)
+    /// <summary>The backups and topic ids in whose folders those rows are.</summary>
+    internal HashSet<(string BackupId, Guid Topic)> Origins { get; } = [];
+
+    /// <summary>True if a page could not be read, so that <see cref="Listed"/> is incomplete.</summary>
+    internal bool LacksPage { get; private set; }
+
+    internal async Task<List<StoredObject>> ListAsync(string folder)
     {
-        if (_listings.TryGetValue(backupId, out var listing))
+        if (_listings.TryGetValue(folder, out var listing))
             return listing;
-        var folder = RemoteKeys.Folder(backupId, group);
-        listing = _listings[backupId] = await storage.Client.ListAsync(folder);
+        listing = _listings[folder] = await storage.Client.ListAsync(folder);
         foreach (var stored in listing)
-            _unreferenced[folder + stored.Name] = stored.Bytes;
+            _sizes[folder + stored.Name] = stored.Bytes;
         return listing;
     }
 
-    /// <summary>Looks up the rows, and the rows in their pages.</summary>
-    internal async Task CheckAsync(IEnumerable<RemoteObject> rows)
+    /// <summary>Looks up the rows, and the rows in their pages. Returns the lost ones, in order.</summary>
+    /// <param name="rows">The rows of a catalog.</param>
+    /// <param name="reads">Selects the data objects whose checksums are verified too.</param>
+    internal async Task<List<LostObject>> FindLostAsync(IEnumerable<RemoteObject> rows, Func<RemoteObject, bool> reads)
     {
+        List<LostObject> lost = [];
         foreach (var row in rows)
         {
-            await ListAsync(row.Owner);
+            var key = row.KeyIn(group);
+            Listed.Add(key);
+            Origins.Add((row.Owner, row.GroupIn(group).TopicId));
+            await ListAsync(row.FolderIn(group));
+            var exists = _sizes.TryGetValue(key, out var bytes);
+            if (!exists || bytes != row.StoredBytes || !await CheckAsync(row, key))
+            {
+                lost.Add(new LostObject(row, key, IsCorrupt: exists));
+                LacksPage |= row.IsPage;
+            }
+        }
+
+        return lost;
+
+        async Task<bool> CheckAsync(RemoteObject row, string key)
+        {
+            if (_isIntact.TryGetValue(key, out var isIntact))
+                return isIntact;
             try
             {
-                if (!_unreferenced.Remove(row.KeyIn(group), out var bytes) || bytes != row.StoredBytes)
-                    Missing.Add(row);
-                else if (row.IsPage)
-                    await CheckAsync(await _objects.ReadPageAsync(row));
+                if (row.IsPage)
+                {
+                    lost.AddRange(await FindLostAsync(await _objects.ReadPageAsync(row), reads));
+                }
+                else if (reads(row))
+                {
+                    await _objects.VerifyAsync(row);
+                    _isIntact[key] = true;
+                }
+
+                return true;
             }
             catch (ObjectStoreException e) when (e.IsBadObject)
             {
-                Missing.Add(row);
+                return _isIntact[key] = false;
             }
         }
     }
-
-    /// <summary>
-    /// Returns the keys in one backup that no checked row refers to. Objects of a term after <paramref name="term"/>
-    /// are left out, because they may belong to a later leader.
-    /// </summary>
-    internal async Task<IEnumerable<string>> ListUnreferencedAsync(string backupId, Term term)
-    {
-        // An unreadable page may refer to any object.
-        if (Missing.Exists(static row => row.IsPage))
-            return [];
-        var folder = RemoteKeys.Folder(backupId, group);
-        return from stored in await ListAsync(backupId)
-            let key = folder + stored.Name
-            where RemoteKeys.TermOf(stored.Name) <= term && _unreferenced.ContainsKey(key)
-            select key;
-    }
-
-    /// <summary>Describes <see cref="Missing"/> in a sentence; null if it is empty.</summary>
-    internal string? DescribeMissing() =>
-        Missing is [var first, ..]
-            ? $"{(Missing.Count == 1 ? "1 object is" : $"{Missing.Count} objects are")} missing between offsets {first.Start.Offset} and {Missing[^1].End.Offset - 1}, starting with {first.KeyIn(group)}."
-            : null;
 }

@@ -94,6 +94,13 @@ internal sealed class ObjectWriter(RemoteStorageOptions options)
         return (row, _buffer.AsMemory(0, _length));
     }
 
+    /// <summary>Lends the empty buffer for the copy of an existing object, until <see cref="Reset"/>.</summary>
+    internal Memory<byte> Lend(int bytes)
+    {
+        Extend(bytes);
+        return _buffer.AsMemory(0, bytes);
+    }
+
     private void EndBlock()
     {
         var block = _buffer.AsSpan(_blockStart.._length);

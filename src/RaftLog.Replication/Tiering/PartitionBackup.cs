@@ -1,21 +1,22 @@
 using RaftLog.Primitives;
+using RaftLog.Records;
 using RaftLog.Replication.Transactions;
+using RaftLog.Storage.Log;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;
 
-/// <summary>One partition in a backup, as one manifest describes it. Reads only the object store.</summary>
-public sealed class PartitionBackup
+/// <summary>One partition in a backup, as one manifest describes it.</summary>
+public sealed record PartitionBackup
 {
+    private readonly RemoteStorage _storage;
     private readonly RemoteObjects _objects;
 
-    private PartitionBackup(RemoteStorage storage, RaftGroupId group, StoredObject stored, byte[] manifest) =>
-        (_objects, Group, Stored, Manifest) = (
-            new(storage, group, usesCache: false),
-            group,
-            stored,
-            PartitionManifest.Read(manifest)
-        );
+    private PartitionBackup(RemoteStorage storage, RaftGroupId group, StoredObject stored, PartitionManifest manifest)
+    {
+        (_storage, _objects) = (storage, new RemoteObjects(storage, group, usesCache: false));
+        (Group, Stored, Manifest) = (group, stored, manifest);
+    }
 
     /// <summary>The partition.</summary>
     public RaftGroupId Group { get; }
@@ -38,39 +39,26 @@ public sealed class PartitionBackup
     /// <summary>The size of the entries.</summary>
     public long Bytes => Manifest.Catalog.Bytes;
 
-    internal PartitionManifest Manifest { get; }
+    /// <summary>A time in Unix ms before which every committed record is in the backup.</summary>
+    public long CompleteMs =>
+        PendingRecords == 0 ? TimeMs
+        : Manifest.Catalog.Rows is [.., var last] ? last.FirstAppendTimeMs
+        : 0;
 
-    /// <summary>Finds the newest intact manifest, and checks that its objects exist; null without a manifest.</summary>
-    /// <param name="storage">The broker's tiered storage.</param>
-    /// <param name="backupId">The backup.</param>
-    /// <param name="group">The partition.</param>
-    /// <param name="problems">Receives sentences about corrupt manifests and missing objects.</param>
-    public static async Task<(PartitionBackup? Backup, bool LacksObjects)> FindAsync(
-        RemoteStorage storage,
-        string backupId,
-        RaftGroupId group,
-        ICollection<string> problems
-    )
-    {
-        var folder = RemoteKeys.Folder(backupId, group);
-        var manifests = (await storage.Client.ListAsync(folder)).Where(static stored =>
-            stored.Name.EndsWith(RemoteKeys.ManifestSuffix, StringComparison.Ordinal)
-        );
-        if (await storage.Client.ReadNewestAsync(folder, manifests, problems) is not var (stored, bytes))
-            return default;
+    /// <summary>The time by which retention judges the first object, in Unix ms; null without objects.</summary>
+    public long? OldestTimeMs => Manifest.Catalog.Rows is [var first, ..] ? first.NewestTimeMs : null;
 
-        // The inventory lists the folder again. A listing during an upload may have a manifest but not its objects.
-        var (backup, inventory) = (
-            new PartitionBackup(storage, group, stored, bytes),
-            new ObjectInventory(storage, group)
-        );
-        await inventory.CheckAsync(backup.Manifest.Catalog.Rows);
-        if (inventory.DescribeMissing() is { } missing)
-            problems.Add(missing);
-        return (backup, inventory.Missing.Count > 0);
-    }
+    /// <summary>The time by which retention judges the last object, in Unix ms; null without objects.</summary>
+    public long? NewestTimeMs => Manifest.Catalog.Rows is [.., var last] ? last.NewestTimeMs : null;
 
-    /// <summary>Reads a manifest that <see cref="FindAsync"/> has found.</summary>
+    /// <summary>A sentence about the lost objects that a check has found; null if there are none.</summary>
+    public string? Loss => LostObject.Describe(Lost);
+
+    internal PartitionManifest Manifest { get; init; }
+
+    internal IReadOnlyList<LostObject> Lost { get; init; } = [];
+
+    /// <summary>Reads one manifest.</summary>
     public static async Task<PartitionBackup> ReadAsync(
         RemoteStorage storage,
         string backupId,
@@ -81,8 +69,41 @@ public sealed class PartitionBackup
             storage,
             group,
             manifest,
-            await storage.Client.ReadEnvelopeAsync(RemoteKeys.Folder(backupId, group), manifest)
+            PartitionManifest.Read(await storage.Client.ReadEnvelopeAsync(RemoteKeys.Folder(backupId, group), manifest))
         );
+
+    /// <summary>
+    /// Writes the manifest into the folder of the partition that is restored from it, with gaps in place of the lost
+    /// objects. That folder is then a complete backup, and protects the objects that it lists.
+    /// </summary>
+    /// <param name="backupId">The restoring cluster's backup.</param>
+    /// <param name="topic">The id of the restored topic.</param>
+    /// <param name="nowMs">The time, which orders the copies of several attempts.</param>
+    /// <param name="nonce">A random number of at most 60 bits, for the new names.</param>
+    public async Task<PartitionBackup> CopyToAsync(string backupId, Guid topic, long nowMs, long nonce)
+    {
+        var (group, catalog) = (new RaftGroupId(topic, Group.Partition), Manifest.Catalog);
+        if (group != Group)
+            catalog = catalog with { Rows = [.. catalog.Rows.Select(row => row.InheritedFrom(Group.TopicId))] };
+        var objects = new RemoteObjects(_storage, group, usesCache: false);
+        foreach (var lost in Lost)
+        {
+            catalog = await objects.WithGapAsync(catalog, lost.Row, async (gap, content) =>
+            {
+                var row = gap with { Owner = backupId, Term = Manifest.Term, Nonce = nonce };
+                await _storage.Client.PutAsync(row.KeyIn(group), content);
+                return row;
+            });
+        }
+
+        var manifest = Manifest with { Catalog = catalog };
+        var (name, bytes) = (
+            RemoteKeys.Name(manifest.Term, nowMs, nonce, RemoteKeys.ManifestSuffix),
+            manifest.ToBytes()
+        );
+        await _storage.Client.PutAsync(RemoteKeys.Folder(backupId, group) + name, bytes);
+        return new PartitionBackup(_storage, group, new StoredObject(name, bytes.Length), manifest);
+    }
 
     /// <summary>
     /// Reads objects, starting at an offset, and checks their checksums and that their offsets connect.
@@ -114,7 +135,7 @@ public sealed class PartitionBackup
 
                 if (row.Start.Offset > next)
                     problems.Add($"Offsets {next} to {row.Start.Offset - 1} are in no object.");
-                await ReadObjectAsync(row, static (_, _) => Task.CompletedTask);
+                await _objects.VerifyAsync(row);
                 bytes += row.Bytes;
             }
             catch (ObjectStoreException e) when (e.IsBadObject)
@@ -130,40 +151,30 @@ public sealed class PartitionBackup
         return (bytes, null);
     }
 
-    /// <summary>
-    /// Visits every block in order, with the aborted transactions that have batches in the block's object.
-    /// </summary>
-    internal async Task ReadAllAsync(
-        Func<ReadOnlyMemory<byte>, AbortedTransactions, Task> visit,
-        Func<Func<Task>, Task> retry
-    )
-    {
-        List<RemoteObject> rows = [];
-        await retry(async () =>
-        {
-            rows.Clear();
-            await foreach (var row in _objects.WalkAsync(Manifest.Catalog.Rows, static _ => true))
-                rows.Add(row);
-        });
-        foreach (var row in rows)
-            await retry(() => ReadObjectAsync(row, visit));
-    }
+    /// <summary>Visits the committed batches and the markers in order, each with its append time in Unix ms.</summary>
+    public Task ReadCommittedAsync(Action<ReadOnlyMemory<byte>, long> visit) =>
+        ReadAllAsync(
+            (block, aborted) =>
+            {
+                foreach (var (entry, batch) in EncodedEntries.Read(block))
+                {
+                    if (entry.Kind == EntryKind.Data && !IsAborted(batch.Span, aborted))
+                        visit(batch, entry.AppendTimeMs);
+                }
 
-    private async Task ReadObjectAsync(RemoteObject row, Func<ReadOnlyMemory<byte>, AbortedTransactions, Task> visit)
+                return Task.CompletedTask;
+            }
+        );
+
+    internal static bool IsAborted(ReadOnlySpan<byte> batch, AbortedTransactions aborted) =>
+        new RecordBatchHeader(batch) is { IsTransactional: true } header
+        && aborted.Contains(header.ProducerId, header.BaseOffset);
+
+    /// <summary>Visits every block in order, except those of the objects that a check has found lost.</summary>
+    internal async Task ReadAllAsync(Func<ReadOnlyMemory<byte>, AbortedTransactions, Task> visit)
     {
-        var footer = await _objects.ReadFooterAsync(row);
-        var aborted = new AbortedTransactions(footer.Aborted);
-        foreach (var block in footer.Blocks)
-        {
-            var payload = await _objects.ReadBlockAsync(row, block);
-            try
-            {
-                await visit(payload.Memory, aborted);
-            }
-            finally
-            {
-                payload.Release();
-            }
-        }
+        var lost = Lost.Select(static each => each.Key).ToHashSet();
+        await foreach (var row in _objects.WalkAsync(Manifest.Catalog.Rows, row => !lost.Contains(row.KeyIn(Group))))
+            await _objects.ReadBlocksAsync(row, visit);
     }
 }

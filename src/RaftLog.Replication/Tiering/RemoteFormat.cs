@@ -13,6 +13,7 @@ public static class RemoteFormat
     internal const byte Version = 1;
 
     private const int CrcBytes = sizeof(uint);
+    private const int IdBytes = 16;
 
     /// <summary>Encodes a structure.</summary>
     public static byte[] Encode(RemoteKind kind, Action<BinaryWriter> writeBody)
@@ -65,6 +66,28 @@ public static class RemoteFormat
         writer.WriteNumbers(bytes.Length);
         writer.Write(bytes);
     }
+
+    /// <summary>Writes a topic id.</summary>
+    public static void WriteId(this BinaryWriter writer, Guid id) => writer.Write(id.ToByteArray(bigEndian: true));
+
+    /// <summary>Writes a topic id and a partition index.</summary>
+    public static void WriteGroup(this BinaryWriter writer, RaftGroupId group)
+    {
+        writer.WriteId(group.TopicId);
+        writer.WriteNumbers(group.Partition);
+    }
+
+    /// <summary>Reads the output of <see cref="WriteId"/>.</summary>
+    public static Guid ReadId(this BinaryReader reader) =>
+        reader.ReadBytes(IdBytes) is { Length: IdBytes } bytes
+            ? new Guid(bytes, bigEndian: true)
+            : throw new EndOfStreamException();
+
+    /// <summary>Reads the output of <see cref="WriteGroup"/>.</summary>
+    public static RaftGroupId ReadGroup(this BinaryReader reader) => new(reader.ReadId(), reader.ReadSmallNumber());
+
+    /// <summary>True if fields follow, which the writer of an earlier release did not know.</summary>
+    public static bool HasMore(this BinaryReader reader) => reader.BaseStream.Position < reader.BaseStream.Length;
 
     /// <summary>Reads a varint.</summary>
     public static long ReadNumber(this BinaryReader reader) => reader.Read7BitEncodedInt64();

@@ -15,12 +15,16 @@ public static class RemoteKeys
     /// <summary>Returns the folder that has one subfolder per topic id.</summary>
     public static string TopicsFolder(string backupId) => $"{backupId}/topics/";
 
-    internal static string Folder(string backupId, RaftGroupId group) =>
+    /// <summary>Returns a partition's folder.</summary>
+    public static string Folder(string backupId, RaftGroupId group) =>
         $"{TopicsFolder(backupId)}{group.TopicId.ToKafkaString()}/{group.Partition}/";
 
     /// <summary>Builds a name that sorts by term, and then by <paramref name="number"/>.</summary>
     internal static string Name(Term term, long number, long nonce, string suffix) =>
         $"{term.Value:D10}-{number:D20}-{nonce:x15}{suffix}";
+
+    internal static bool IsManifest(string name) =>
+        name.EndsWith(ManifestSuffix, StringComparison.Ordinal) && TermOf(name) is not null;
 
     /// <summary>Returns null for a name that RaftLog did not write.</summary>
     internal static Term? TermOf(string name) =>

@@ -25,4 +25,7 @@ public enum RemoteKind : byte
 
     /// <summary>The manifests that a restore uses.</summary>
     RestorePlan = 20,
+
+    /// <summary>The history that writes a folder.</summary>
+    History = 21,
 }

@@ -11,6 +11,9 @@ internal sealed record RemoteObject
     /// </summary>
     internal string Owner { get; init; } = "";
 
+    /// <summary>The topic id in the object's key; empty for that of the partition, or of the row's page.</summary>
+    internal Guid Topic { get; init; }
+
     /// <summary>The term of the leader that wrote the object.</summary>
     internal Term Term { get; init; }
 
@@ -54,8 +57,15 @@ internal sealed record RemoteObject
 
     internal bool Overlaps(Offset start, Offset end) => End.Offset > start && Start.Offset < end;
 
+    internal RaftGroupId GroupIn(RaftGroupId group) => Topic == Guid.Empty ? group : new(Topic, group.Partition);
+
+    internal string FolderIn(RaftGroupId group) => RemoteKeys.Folder(Owner, GroupIn(group));
+
+    /// <summary>Returns the row as another topic lists it, given the topic that lists it now.</summary>
+    internal RemoteObject InheritedFrom(Guid topic) => Topic == Guid.Empty ? this with { Topic = topic } : this;
+
     internal string KeyIn(RaftGroupId group) =>
-        RemoteKeys.Folder(Owner, group)
+        FolderIn(group)
         + RemoteKeys.Name(Term, Start.Offset.Value, Nonce, IsPage ? RemoteKeys.PageSuffix : RemoteKeys.DataSuffix);
 
     /// <summary>Returns an unnamed page for rows of one level, and the page's content.</summary>
@@ -83,8 +93,9 @@ internal sealed record RemoteObject
         var owner = "";
         writer.WriteList(rows, row =>
         {
-            writer.Write(row.Owner == owner ? "" : row.Owner);
-            owner = row.Owner;
+            var next = row.Topic == Guid.Empty ? row.Owner : $"{row.Owner}/{row.Topic:N}";
+            writer.Write(next == owner ? "" : next);
+            owner = next;
             writer.WriteNumbers(row.Term.Value, row.Nonce, row.Level);
             row.Start.Write(writer);
             row.End.Write(writer);
@@ -95,11 +106,12 @@ internal sealed record RemoteObject
 
     internal static RemoteObject[] ReadRows(BinaryReader reader)
     {
-        var owner = "";
+        string[] owner = [""];
         return reader.ReadList(() =>
             new RemoteObject
             {
-                Owner = owner = reader.ReadString() is { Length: > 0 } other ? other : owner,
+                Owner = (owner = reader.ReadString() is { Length: > 0 } other ? other.Split('/') : owner)[0],
+                Topic = owner is [_, var topic] ? Guid.ParseExact(topic, "N") : Guid.Empty,
                 Term = new Term(reader.ReadSmallNumber()),
                 Nonce = reader.ReadNumber(),
                 Level = reader.ReadSmallNumber(),

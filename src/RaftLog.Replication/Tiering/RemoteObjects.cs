@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;
@@ -16,8 +17,13 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
     /// <summary>The size of a cache item's key and bookkeeping.</summary>
     private const int ItemBytes = 512;
 
-    internal Task<RemoteObject[]> ReadPageAsync(RemoteObject page) =>
-        ReadFooterAsync(page, static bytes => RemoteFormat.Decode(RemoteKind.Page, bytes, RemoteObject.ReadRows));
+    internal async Task<RemoteObject[]> ReadPageAsync(RemoteObject page)
+    {
+        var rows = await ReadFooterAsync(page, static bytes =>
+            RemoteFormat.Decode(RemoteKind.Page, bytes, RemoteObject.ReadRows)
+        );
+        return page.Topic == Guid.Empty ? rows : Array.ConvertAll(rows, row => row.InheritedFrom(page.Topic));
+    }
 
     internal Task<ObjectFooter> ReadFooterAsync(RemoteObject row) => ReadFooterAsync(row, ObjectFooter.Read);
 
@@ -32,6 +38,92 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
             new(group, from ?? block.End.Offset, block.End.Offset),
             () => LoadAsync(key, block)
         );
+    }
+
+    /// <summary>Visits a data object's blocks in order, each with the object's aborted transactions.</summary>
+    internal async Task ReadBlocksAsync(RemoteObject row, Func<ReadOnlyMemory<byte>, AbortedTransactions, Task> visit)
+    {
+        var footer = await ReadFooterAsync(row);
+        var aborted = new AbortedTransactions(footer.Aborted);
+        foreach (var block in footer.Blocks)
+        {
+            var payload = await ReadBlockAsync(row, block);
+            try
+            {
+                await visit(payload.Memory, aborted);
+            }
+            finally
+            {
+                payload.Release();
+            }
+        }
+    }
+
+    /// <summary>Verifies every checksum of a data object.</summary>
+    internal Task VerifyAsync(RemoteObject row) => ReadBlocksAsync(row, static (_, _) => Task.CompletedTask);
+
+    /// <summary>Reads and verifies a whole data object with one request.</summary>
+    internal Task ReadWholeAsync(RemoteObject row, Memory<byte> destination) =>
+        storage.Client.ReadAsync(row.KeyIn(group), 0, destination, bytes =>
+        {
+            var footer = bytes[(int)row.FooterPosition..];
+            if (!IsFooterOf(row, footer))
+                return false;
+            foreach (var block in ObjectFooter.Read(footer.ToArray()).Blocks)
+            {
+                if (Crc32C.Compute(bytes.Slice(block.Position, block.Bytes)) != block.Crc)
+                    return false;
+            }
+
+            return true;
+        });
+
+    /// <summary>
+    /// Replaces pages by their rows, until the first row that ends after <paramref name="index"/> has at most the given
+    /// level.
+    /// </summary>
+    /// <returns>The catalog and that row's position, which is the number of rows if there is no such row.</returns>
+    internal async Task<(RemoteCatalog Catalog, int Position)> ExpandAsync(
+        RemoteCatalog catalog,
+        LogIndex index,
+        int level = 0
+    )
+    {
+        while (true)
+        {
+            var position = catalog.Rows.Count(row => row.End.Index <= index);
+            if (position == catalog.Rows.Length || catalog.Rows[position].Level <= level)
+                return (catalog, position);
+            catalog = catalog.Replace(position, 1, await ReadPageAsync(catalog.Rows[position]));
+        }
+    }
+
+    /// <summary>Replaces a lost object or page by an object that has no records, which consumers pass over.</summary>
+    /// <param name="catalog">The catalog.</param>
+    /// <param name="lost">The lost row.</param>
+    /// <param name="put">Names and uploads the new object.</param>
+    internal async Task<RemoteCatalog> WithGapAsync(
+        RemoteCatalog catalog,
+        RemoteObject lost,
+        Func<RemoteObject, ReadOnlyMemory<byte>, Task<RemoteObject>> put
+    )
+    {
+        var writer = new ObjectWriter(storage.Options).Reset();
+        writer.TryAdd(
+            new LogEntry
+            {
+                Kind = EntryKind.Gap,
+                Index = lost.Start.Index,
+                IndexSpan = checked((int)(lost.End.Index - lost.Start.Index)),
+                Term = catalog.Epochs.At(lost.Start.Offset),
+                BaseOffset = lost.Start.Offset,
+                RecordSpan = lost.End.Offset - lost.Start.Offset,
+                AppendTimeMs = lost.NewestTimeMs,
+            }
+        );
+        var (gap, content) = writer.Finish();
+        var (expanded, position) = await ExpandAsync(catalog, lost.Start.Index, lost.Level);
+        return expanded.Replace(position, 1, await put(gap, content));
     }
 
     internal bool TryReadAhead(RemoteObject row, ObjectFooter.Block block, Offset from)
@@ -81,6 +173,9 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
         return null;
     }
 
+    private static bool IsFooterOf(RemoteObject row, ReadOnlySpan<byte> bytes) =>
+        RemoteFormat.IsIntact(bytes) && RemoteFormat.CrcOf(bytes) == row.FooterCrc;
+
     private Task<T> ReadFooterAsync<T>(RemoteObject row, Func<byte[], T> decode)
         where T : class
     {
@@ -88,9 +183,7 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
         return GetAsync<T>(key, row.FooterPosition, row.FooterBytes * DecodedFactor, unread: null, async () =>
         {
             var footer = new byte[row.FooterBytes];
-            await storage.Client.ReadAsync(key, row.FooterPosition, footer, bytes =>
-                RemoteFormat.IsIntact(bytes) && RemoteFormat.CrcOf(bytes) == row.FooterCrc
-            );
+            await storage.Client.ReadAsync(key, row.FooterPosition, footer, bytes => IsFooterOf(row, bytes));
             return decode(footer);
         });
     }

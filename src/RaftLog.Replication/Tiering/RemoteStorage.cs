@@ -13,6 +13,7 @@ namespace RaftLog.Replication.Tiering;
 public sealed class RemoteStorage : IDisposable
 {
     private const int CyclesMax = 16;
+    private const int ChecksumScansMax = 8;
 
     private static readonly TimeSpan IdleBufferLifetime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ProbeDelayMin = TimeSpan.FromMilliseconds(100);
@@ -55,9 +56,8 @@ public sealed class RemoteStorage : IDisposable
     /// <summary>The cluster's folder in the store. Nothing is written until the controller has chosen it.</summary>
     public string? BackupId { get; set; }
 
-    /// <summary>Lists the backups of earlier clusters in which this cluster may delete objects at the moment.</summary>
-    public Func<Task<IReadOnlyList<string>>> ListTakenOverAsync { get; set; } =
-        static () => Task.FromResult<IReadOnlyList<string>>([]);
+    /// <summary>The owner of that folder. The default assumes that no other history uses the store.</summary>
+    public IBackupFolder Folder { get; set; } = new UnsharedFolder();
 
     /// <summary>The memory that the read cache uses.</summary>
     public long CachedBytes => Cache.Bytes;
@@ -71,6 +71,9 @@ public sealed class RemoteStorage : IDisposable
     /// Limits the number of replicas that verify objects at a time. Evictions do not wait for uploads.
     /// </summary>
     internal AsyncSlots EvictionChecks { get; } = new(CyclesMax);
+
+    /// <summary>Limits the number of partitions whose objects a backup reads at a time.</summary>
+    internal AsyncSlots ChecksumScans { get; } = new(ChecksumScansMax);
 
     /// <summary>Fails all running and later requests.</summary>
     public void Dispose()
@@ -135,5 +138,15 @@ public sealed class RemoteStorage : IDisposable
         {
             _probeFailures = (_probeFailures.Count + 1, _time.GetTimestamp());
         }
+    }
+
+    private sealed class UnsharedFolder : IBackupFolder
+    {
+        public Task<BackupHistories> ConfirmAsync(string backupId) =>
+            Task.FromResult(new BackupHistories(new BackupHistory(backupId), [], 0));
+
+        public Task ReportConflictAsync(string backupId) => Task.CompletedTask;
+
+        public bool Detaches(Guid topic) => false;
     }
 }

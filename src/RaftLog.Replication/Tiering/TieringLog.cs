@@ -40,14 +40,14 @@ internal static partial class TieringLog
     [LoggerMessage(
         6505,
         LogLevel.Warning,
-        "Objects of {Partition} were missing from the object store, and {Count} were uploaded again. Check that all brokers have the same tiering.url, and that no lifecycle rule deletes objects"
+        "Objects of {Partition} were missing or corrupt in the object store, and {Count} were uploaded again. Check that all brokers have the same tiering.url, and that no lifecycle rule deletes objects"
     )]
     internal static partial void ObjectsUploadedAgain(ILogger logger, TopicPartition partition, int count);
 
     [LoggerMessage(
         6506,
         LogLevel.Error,
-        "Objects of {Partition} are lost: {Reason} Check tiering.url, put the objects back, or skip their offsets with 'raftlog topic trim'"
+        "Objects of {Partition} are lost: {Reason} Check tiering.url, put the objects back, or skip their offsets with 'raftlog topic skip-lost'"
     )]
     internal static partial void ObjectsLost(ILogger logger, TopicPartition partition, string reason);
 
@@ -69,5 +69,18 @@ internal static partial class TieringLog
         int count,
         Term term,
         string folder
+    );
+
+    [LoggerMessage(
+        6520,
+        LogLevel.Warning,
+        "Offsets {First} to {Last} of {Partition} were skipped, because their object {Key} is lost"
+    )]
+    internal static partial void OffsetsSkipped(
+        ILogger logger,
+        TopicPartition partition,
+        Offset first,
+        Offset last,
+        string key
     );
 }

@@ -101,7 +101,12 @@ internal sealed class NoLeaderCause
         }
 
         return _voters.TrueForAll(voter => voter.IsWitness || _partition.IsLost(voter))
-            ? "Start one of the partition's brokers with its original data directory. If all those directories are lost, delete the topic and create it again."
+            ? "Start one of the partition's brokers with its original data directory. If all those directories are lost, "
+                + (
+                    _partition.Snapshot.Image.Backup is null
+                        ? "delete the topic and create it again."
+                        : $"restore the topic from its backup: raftlog topic restore {_partition.Topic.Name} --replace"
+                )
             : $"Waiting does not help. The partition needs {Unclean}";
 
         bool IsRunning(ReplicaIdentity voter) => _partition.Snapshot.IsReachable(voter.Node.Value);

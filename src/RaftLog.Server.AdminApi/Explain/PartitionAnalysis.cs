@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
+using RaftLog.Server.Cluster;
 using static RaftLog.Server.AdminApi.Health.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explain;

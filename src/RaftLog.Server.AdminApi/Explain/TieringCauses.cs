@@ -10,11 +10,11 @@ internal static class TieringCauses
     /// <summary>Returns the cause for a restored partition that has never had a leader, or null.</summary>
     internal static Cause? OfRestore(PartitionAnalysis partition) =>
         partition is { Leader: null, Image.State.IsReported: false, Snapshot.Image.Backup: { } backup }
-        && backup.RestoredTopics.Contains(partition.Topic.Id)
+        && backup.PlanOf(partition.Topic.Id, partition.Image.Index) is not null
             ? new Cause(
                 Severity.Error,
                 "restoring",
-                $"{partition.Name} is being restored from backup {backup.RestoredFrom}.",
+                $"{partition.Name} is being restored from a backup.",
                 [],
                 "Wait until a majority of its replicas have been downloaded. If that fails, the brokers log the cause in lines that begin with 'Restore of'."
             )
@@ -61,7 +61,8 @@ internal static class TieringCauses
                 "tieringFails",
                 $"Tiered storage of {partition.Name} fails: {problem}",
                 evidence,
-                "Records stay on disk until they are uploaded, so watch the free disk space. Uploads and reads resume automatically.",
+                "Records stay on disk until they are uploaded, so watch the free disk space. Uploads and reads resume automatically."
+                    + " Put a lost object back, or skip its offsets with 'raftlog topic skip-lost'.",
                 Broker: partition.Leader
             );
         }

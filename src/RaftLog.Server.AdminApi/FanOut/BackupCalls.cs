@@ -1,11 +1,11 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Network;
@@ -17,30 +17,77 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// Runs the steps of a backup or restore on the leaders and the controller. The broker that received the HTTP request
 /// has already authorized the caller.
 /// </summary>
-internal sealed class BackupCalls
+internal sealed class BackupCalls : IBackupPeers
 {
     internal static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>The time for which a broker waits for its uploads. They continue afterwards.</summary>
-    internal static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ClusterBackup? _backup;
     private readonly IClusterMetadata _cluster;
-    private readonly string? _auditTopic;
+    private readonly RestoreTarget _target;
+    private readonly TimeProvider _time;
     private readonly AdminPeerCall _peerCall;
 
     internal BackupCalls(
         ClusterBackup? backup,
         IClusterMetadata cluster,
-        string? auditTopic,
+        RestoreTarget target,
         IPeerCalls peers,
         PeerCallDispatcher calls,
         TimeProvider time
     )
     {
-        (_backup, _cluster, _auditTopic) = (backup, cluster, auditTopic);
+        (_backup, _cluster, _target, _time) = (backup, cluster, target, time);
         _peerCall = new AdminPeerCall(PeerCallKind.Backup, RespondAsync, cluster.SelfId, peers, time);
         _peerCall.Register(calls);
+        backup?.Peers = this;
+    }
+
+    /// <inheritdoc/>
+    public async Task<PublishedBackup> PublishAsync(CancellationToken cancellationToken)
+    {
+        var result = await CallAsync(_cluster.Controller, new BackupStep(UploadsMetadata: true), cancellationToken);
+        return new PublishedBackup(result.BackupId ?? "", result.MetadataTimeMs ?? 0, result.Revision);
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<PartitionUpload>> UploadAsync(
+        NodeId broker,
+        PublishedBackup backup,
+        UploadOrder order,
+        CancellationToken cancellationToken
+    )
+    {
+        var step = new BackupStep(
+            BackupId: backup.Id,
+            MetadataTimeMs: backup.TimeMs,
+            Revision: backup.Revision,
+            Upload: order
+        );
+        try
+        {
+            return (await CallAsync(broker, step, cancellationToken)).Uploads ?? [];
+        }
+        catch (ApiException e)
+        {
+            throw new BackupException(e.Code, e.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<BrokerProgress?> ReadProgressAsync(NodeId broker, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (
+                await SendAsync(broker, new BackupStep(ReadsProgress: true), ProgressTimeout, cancellationToken)
+            ).Progress;
+        }
+        catch (ApiException)
+        {
+            return null;
+        }
     }
 
     /// <exception cref="ApiException">This broker has no object store.</exception>
@@ -50,27 +97,6 @@ internal sealed class BackupCalls
             StatusCodes.Status409Conflict,
             ErrorCode.InvalidConfig,
             $"Broker {_cluster.SelfId} has no object store. Set tiering.url on every broker."
-        );
-
-    internal static BackupDetail DetailOf(BackupSurvey survey) =>
-        new(
-            survey.Id,
-            survey.TimeMs,
-            survey.Image.Users.Count,
-            survey.Image.Acls.Count,
-            Array.ConvertAll(survey.Partitions, static item => new BackupPartition(
-                item.Topic.Name,
-                item.Topic.Id.ToKafkaString(),
-                item.Index,
-                item.Topic.ReplicationFactor,
-                item.Backup?.TimeMs,
-                item.Backup?.StartOffset.Value ?? 0,
-                item.Backup?.EndOffset.Value ?? 0,
-                item.Backup?.PendingRecords ?? 0,
-                item.Backup?.Bytes ?? 0,
-                item.Problems
-            )),
-            survey.Problems
         );
 
     /// <summary>Runs work on this broker's object store, and translates its failures.</summary>
@@ -108,7 +134,15 @@ internal sealed class BackupCalls
     }
 
     /// <exception cref="ApiException">The broker does not respond, or the step failed.</exception>
-    internal async Task<BackupStepResult> CallAsync(NodeId broker, BackupStep step, CancellationToken cancellationToken)
+    internal Task<BackupStepResult> CallAsync(NodeId broker, BackupStep step, CancellationToken cancellationToken) =>
+        SendAsync(broker, step, Timeout, cancellationToken);
+
+    private async Task<BackupStepResult> SendAsync(
+        NodeId broker,
+        BackupStep step,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         if (broker.IsNone)
             throw ApiException.Of(
@@ -119,7 +153,7 @@ internal sealed class BackupCalls
         var response = await _peerCall.SendAsync(
             broker,
             JsonSerializer.SerializeToUtf8Bytes(step, ApiJson.Default.BackupStep),
-            Timeout,
+            timeout,
             cancellationToken
         );
         var result = JsonSerializer.Deserialize(response.Span, ApiJson.Default.BackupStepResult)
@@ -146,52 +180,56 @@ internal sealed class BackupCalls
 
     private async Task<BackupStepResult> HandleAsync(ClusterBackup backup, BackupStep step)
     {
-        if (step is { RestoreFrom: { } id, Restore: { } restore })
+        switch (step)
         {
-            var survey = await new ClusterRestore(backup, _cluster, _auditTopic).RunAsync(
-                id,
-                restore.ExcludedTopics ?? [],
-                restore.TakeOver,
-                restore.DryRun,
-                CancellationToken.None
-            );
-            return new BackupStepResult(Restored: survey is null ? null : DetailOf(survey));
+            case { RestoreFrom: { } id, Restore: { } request }:
+                var order = new ClusterRestoreOrder(
+                    id,
+                    request.ExcludedTopics ?? [],
+                    request.Accept ?? [],
+                    request.TakeOver,
+                    request.KeepPositions,
+                    request.DryRun
+                );
+                return ResultOf(await new ClusterRestore(backup, _cluster, _target, _time).RunAsync(order));
+            case { TopicRestore: { } topic }:
+                return ResultOf(await new TopicRestore(backup, _cluster, _time).RunAsync(topic));
+            case { Detaches: true }:
+                return new BackupStepResult(Detach: await backup.DetachAsync(CancellationToken.None));
+            case { ReadsProgress: true }:
+                return new BackupStepResult(Progress: backup.Leaders.ReadProgress());
+            case { UploadsMetadata: true }:
+                var own = await backup.Publisher.PublishAsync(CancellationToken.None);
+                return new BackupStepResult(BackupId: own.Id, MetadataTimeMs: own.TimeMs, Revision: own.Revision);
+            default:
+                var published = new PublishedBackup(step.BackupId ?? "", step.MetadataTimeMs ?? 0, step.Revision);
+                return new BackupStepResult(Uploads: await backup.Leaders.UploadAsync(published, step.Upload ?? new()));
         }
 
-        if (step.UploadsMetadata)
-        {
-            var own = await backup.UploadMetadataAsync(CancellationToken.None);
-            return new BackupStepResult(BackupId: own, MetadataTimeMs: await backup.Metadata.FindTimeAsync(own));
-        }
-
-        if (
-            step is { BackupId: { } backupId, MetadataTimeMs: { } timeMs }
-            && (await backup.Metadata.FindTimeAsync(backupId) ?? 0) < timeMs
-        )
-            throw new BackupException(
-                ErrorCode.InvalidConfig,
-                $"The object store of broker {_cluster.SelfId} lacks the metadata that the controller has just uploaded. Check that all brokers have the same tiering.url and tiering.endpoint."
+        BackupStepResult ResultOf(RestoreReport? report) =>
+            new(
+                Revision: _cluster.Image.Backup?.Revision.Number ?? 0,
+                Restore: RestoreReceipt.Of(report, _cluster.Image.Brokers.Count)
             );
-        var uploads = await backup.BackUpPartitionsAsync(UploadTimeout);
-        return new BackupStepResult(
-            Uploads: Array.ConvertAll(uploads, static each => new PartitionUpload(
-                PartitionId.Of(each.Group),
-                each.Problem
-            ))
-        );
     }
 }
 
 /// <summary>
 /// The request of <see cref="PeerCallKind.Backup"/>. By default, the receiver uploads the partitions that it leads. It
-/// first checks that its store has the backup's metadata of the given time, and so is the controller's store.
+/// first checks that its store has the backup's metadata of the given time, and so is the controller's store. Release
+/// 0.2.0 knows the first five fields, and ignores the others.
 /// </summary>
 internal sealed record BackupStep(
     bool UploadsMetadata = false,
     string? RestoreFrom = null,
     RestoreRequest? Restore = null,
     string? BackupId = null,
-    long? MetadataTimeMs = null
+    long? MetadataTimeMs = null,
+    long Revision = 0,
+    UploadOrder? Upload = null,
+    bool ReadsProgress = false,
+    TopicRestoreOrder? TopicRestore = null,
+    bool Detaches = false
 );
 
 /// <summary>The response of <see cref="PeerCallKind.Backup"/>. Parts that were not requested are null.</summary>
@@ -199,12 +237,12 @@ internal sealed record BackupStepResult(
     BackupStepFailure? Failure = null,
     string? BackupId = null,
     IReadOnlyList<PartitionUpload>? Uploads = null,
-    BackupDetail? Restored = null,
-    long? MetadataTimeMs = null
+    long? MetadataTimeMs = null,
+    long Revision = 0,
+    BrokerProgress? Progress = null,
+    RestoreReceipt? Restore = null,
+    DetachState? Detach = null
 );
 
 /// <summary>An <see cref="ApiException"/> on another broker.</summary>
 internal sealed record BackupStepFailure(int Status, ErrorCode Code, string Message);
-
-/// <summary>The outcome of one partition's upload. The problem is null after a success.</summary>
-internal sealed record PartitionUpload(PartitionId Partition, string? Problem);

@@ -1,4 +1,7 @@
 using System.Text.Json.Serialization;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Server.Cluster.Backup;
 
 namespace RaftLog.Server.AdminApi.Models;
 
@@ -8,10 +11,27 @@ internal sealed record BackupList(IReadOnlyList<BackupSummary> Items);
 
 /// <summary>The folder of one cluster in the object store.</summary>
 /// <param name="Id">The backup id: the cluster id and a random part.</param>
-/// <param name="Time">The time in Unix milliseconds at which the cluster last uploaded its metadata.</param>
+/// <param name="Time">
+/// The time in Unix milliseconds at which the cluster last uploaded its metadata; 0 if none is left.
+/// </param>
 /// <param name="IsOwn">True for this cluster's backup.</param>
 /// <param name="IsSource">True if this cluster was restored from the backup.</param>
-internal sealed record BackupSummary(string Id, long Time, bool IsOwn, bool IsSource);
+/// <param name="Topics">The number of topics, without the internal ones.</param>
+/// <param name="NeededBy">The backups whose clusters read records from this folder. It must not be deleted.</param>
+/// <param name="ContinuedIn">The backup in which the cluster went on, after a rollback or a take-over.</param>
+/// <param name="TakenOverBy">The backup whose cluster has replaced this one.</param>
+/// <param name="Problem">The reason that the folder cannot be read.</param>
+internal sealed record BackupSummary(
+    string Id,
+    long Time,
+    bool IsOwn,
+    bool IsSource,
+    int? Topics = null,
+    IReadOnlyList<string>? NeededBy = null,
+    string? ContinuedIn = null,
+    string? TakenOverBy = null,
+    string? Problem = null
+);
 
 /// <summary>The contents of a backup, as read from the object store.</summary>
 /// <param name="Id">The backup id.</param>
@@ -27,7 +47,29 @@ internal sealed record BackupDetail(
     int Acls,
     IReadOnlyList<BackupPartition> Partitions,
     IReadOnlyList<string> Problems
-);
+)
+{
+    internal static BackupDetail Of(BackupSurvey survey) =>
+        new(
+            survey.Id,
+            survey.Metadata.TimeMs,
+            survey.Metadata.Image.Users.Count,
+            survey.Metadata.Image.Acls.Count,
+            Array.ConvertAll(survey.Partitions, static point => new BackupPartition(
+                point.Topic.Name,
+                point.Topic.Id.ToKafkaString(),
+                point.Index,
+                point.Topic.ReplicationFactor,
+                point.Backup?.TimeMs,
+                point.Backup?.StartOffset.Value ?? 0,
+                point.Backup?.EndOffset.Value ?? 0,
+                point.Backup?.PendingRecords ?? 0,
+                point.Backup?.Bytes ?? 0,
+                point.Problems
+            )),
+            survey.Problems
+        );
+}
 
 /// <summary>A partition in a backup.</summary>
 /// <param name="Topic">The topic.</param>
@@ -41,7 +83,7 @@ internal sealed record BackupDetail(
 /// The number of offsets that were committed at the restore point, but not uploaded.
 /// </param>
 /// <param name="Bytes">The size in the object store.</param>
-/// <param name="Problems">Missing objects and corrupt manifests.</param>
+/// <param name="Problems">Lost objects and manifests, and uploads that had stopped.</param>
 internal sealed record BackupPartition(
     string Topic,
     string TopicId,
@@ -57,26 +99,89 @@ internal sealed record BackupPartition(
 
 /// <summary>A request to upload all committed records and the metadata now.</summary>
 /// <param name="DryRun">True to only count the partitions.</param>
+/// <param name="VerifyChecksums">True to read every object. Otherwise, only its presence and size are checked.</param>
+/// <param name="Topics">The topics; null for all.</param>
+/// <param name="CheckId">The checkId of a response with running partitions, to wait for the same work again.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record BackupRequest(bool DryRun = false);
+internal sealed record BackupRequest(
+    bool DryRun = false,
+    bool VerifyChecksums = false,
+    IReadOnlyList<string>? Topics = null,
+    string? CheckId = null
+);
 
 /// <summary>The result of a backup.</summary>
 /// <param name="Id">The backup id; null after a dry run in a cluster that has none yet.</param>
 /// <param name="Partitions">The number of partitions whose topics are uploaded.</param>
 /// <param name="SkippedTopics">The topics whose configs disable uploads.</param>
 /// <param name="Incomplete">The partitions with records that are not in the backup.</param>
+/// <param name="CheckId">Identifies the work of the running partitions.</param>
 internal sealed record BackupReceipt(
     string? Id,
     int Partitions,
     IReadOnlyList<string> SkippedTopics,
-    IReadOnlyList<BackupProblem> Incomplete
+    IReadOnlyList<BackupProblem> Incomplete,
+    string? CheckId = null
 );
 
 /// <summary>A partition that is not backed up completely.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition index.</param>
 /// <param name="Problem">The reason.</param>
-internal sealed record BackupProblem(string Topic, int Partition, string Problem);
+/// <param name="IsRunning">True if the work continues, and can succeed without help.</param>
+/// <param name="Lost">The offsets whose objects are missing or corrupt, and cannot be uploaded again.</param>
+internal sealed record BackupProblem(
+    string Topic,
+    int Partition,
+    string Problem,
+    bool IsRunning = false,
+    IReadOnlyList<LostOffsets>? Lost = null
+)
+{
+    internal static List<BackupProblem> Of(IEnumerable<PartitionUpload> uploads, MetadataImage image) =>
+        [
+            .. from upload in uploads
+            let topic = image.TopicsById.GetValueOrDefault(upload.Partition.Topic)
+            where topic is not null
+            select new BackupProblem(
+                topic.Name,
+                upload.Partition.Partition,
+                upload.Problem ?? "",
+                upload.IsRunning,
+                [
+                    .. upload.Lost?.Select(each => new LostOffsets(each.Partition.Partition, each.Start, each.End - 1))
+                        ?? [],
+                ]
+            ),
+        ];
+}
+
+/// <summary>Consecutive offsets whose object is lost.</summary>
+/// <param name="Partition">The partition index.</param>
+/// <param name="First">The first offset.</param>
+/// <param name="Last">The last offset.</param>
+internal sealed record LostOffsets(int Partition, Int64Text First, Int64Text Last);
+
+/// <summary>A request to give up lost objects, so that consumers pass over their offsets.</summary>
+/// <param name="Offsets">The lost offsets, as a backup lists them. An object that is intact again is kept.</param>
+/// <param name="DryRun">True to only check the topic.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record SkipLostRequest(IReadOnlyList<LostOffsets> Offsets, bool DryRun = false);
+
+/// <summary>A request to copy all records that the cluster reads from other backups to its own folder.</summary>
+/// <param name="DryRun">True to only list those backups.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record DetachRequest(bool DryRun = false);
+
+/// <summary>The state of the copying. Repeat the request until no source is left.</summary>
+/// <param name="Sources">The backups that the cluster still depends on.</param>
+/// <param name="Copying">The number of partitions that have objects left to copy.</param>
+/// <param name="Incomplete">The partitions that cannot be copied or checked.</param>
+internal sealed record DetachReceipt(
+    IReadOnlyList<string> Sources,
+    int Copying,
+    IReadOnlyList<BackupProblem> Incomplete
+);
 
 /// <summary>A request to read one partition of a backup, and verify its checksums.</summary>
 /// <param name="TopicId">The topic id, as the backup lists it.</param>
@@ -90,22 +195,3 @@ internal sealed record VerifyRequest(string TopicId, int Partition, Int64Text? F
 /// <param name="NextOffset">The offset at which to continue; null at the end of the partition.</param>
 /// <param name="Problems">The missing and corrupt objects.</param>
 internal sealed record VerifyReceipt(long Bytes, Int64Text? NextOffset, IReadOnlyList<string> Problems);
-
-/// <summary>A request to fill an empty cluster from a backup.</summary>
-/// <param name="ExcludedTopics">The topics to leave out.</param>
-/// <param name="TakeOver">True to let this cluster delete the backup's objects when it no longer needs them.</param>
-/// <param name="DryRun">True to only report what would be restored.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record RestoreRequest(
-    IReadOnlyList<string>? ExcludedTopics = null,
-    bool TakeOver = false,
-    bool DryRun = false
-);
-
-/// <summary>A restore that has started, or would start. Each partition is available once it has a leader.</summary>
-/// <param name="IsApplied">False after a dry run.</param>
-/// <param name="Brokers">The number of brokers, which caps the replication factors.</param>
-/// <param name="Contents">
-/// The restored contents; null if the cluster had already been restored from this backup.
-/// </param>
-internal sealed record RestoreReceipt(bool IsApplied, int Brokers, BackupDetail? Contents);

@@ -1,8 +1,10 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Security.Authorization;
 
@@ -13,11 +15,6 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// </summary>
 internal static class BackupResource
 {
-    /// <summary>
-    /// A backup is repeated for this long, to outlast elections and transactions that are about to end.
-    /// </summary>
-    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan VerifyTime = TimeSpan.FromSeconds(20);
 
     internal static ApiRoute[] Routes(ApiJson json) =>
@@ -50,116 +47,204 @@ internal static class BackupResource
                 VerifyAsync
             ),
             ApiRoute.Post(
-                "backups/{backup}/restore",
-                "restoreBackup",
-                "Fills an empty cluster from a backup",
-                json.RestoreRequest,
-                json.RestoreReceipt,
-                RestoreAsync
+                "backup/detach",
+                "detachBackup",
+                "Copies the records that the cluster reads from other backups to its own folder",
+                json.DetachRequest,
+                json.DetachReceipt,
+                DetachAsync
             ),
+            ApiRoute.Post(
+                "topics/{topic}/skip-lost",
+                "skipLostObjects",
+                "Gives up lost objects, so that consumers pass over their offsets",
+                json.SkipLostRequest,
+                json.BackupReceipt,
+                SkipLostAsync
+            ),
+            .. RestoreResource.Routes(json),
         ];
+
+    internal static BackupCalls Authorize(ApiRequest request)
+    {
+        request.Caller.Require(
+            ApiKey.DescribeCluster,
+            AclOperation.Alter,
+            AclResource.Cluster,
+            IAuthorizer.ClusterName
+        );
+        return request.Services.Backups;
+    }
+
+    /// <summary>Runs a change, and writes its outcome to the audit log.</summary>
+    internal static async Task<T> AuditAsync<T>(
+        ApiRequest request,
+        ApiKey api,
+        string resource,
+        string? change,
+        Func<Task<T>> run
+    )
+    {
+        var outcome = ErrorCode.UnknownServerError;
+        try
+        {
+            var result = await run();
+            outcome = ErrorCode.None;
+            return result;
+        }
+        catch (ApiException e)
+        {
+            outcome = e.Code;
+            throw;
+        }
+        finally
+        {
+            if (change is not null)
+                request.Caller.Audit(api, resource, change, outcome);
+        }
+    }
 
     private static Task<BackupList> ListAsync(ApiRequest request) =>
         Authorize(request)
             .RunAsync(async backup =>
             {
-                var (found, own) = (await backup.Metadata.ListAsync(), request.Services.Image.Backup);
-                return new BackupList(
-                    found.ConvertAll(each => new BackupSummary(
+                var histories = await backup.ReadHistoriesAsync();
+                var all = histories.Others.ToList();
+                if (request.Image.Backup is { } own && await backup.Metadata.FindTimeAsync(own.Id) is { } timeMs)
+                    all.Add(histories.Own with { TimeMs = timeMs });
+
+                // A folder can be needed after its metadata is gone.
+                var needed = all.Where(each => !histories.IsRetired(each.Id)).SelectMany(static each => each.Sources);
+                all.AddRange([
+                    .. needed.Except(all.Select(static each => each.Id)).Select(static id => new BackupHistory(id)),
+                ]);
+                return new BackupList([
+                    .. from each in all
+                    orderby each.TimeMs descending
+                    select new BackupSummary(
                         each.Id,
                         each.TimeMs,
-                        each.Id == own?.Id,
-                        each.Id == own?.RestoredFrom
-                    ))
-                );
+                        each.Id == histories.Own.Id,
+                        each.Id == request.Image.Backup?.RestoredFrom,
+                        each is { Problem: null, TimeMs: > 0 } ? each.UserTopics : null,
+                        [.. histories.DependentsOf(each.Id).Select(static dependent => dependent.Id)],
+                        histories.FindSuccessor(each)?.Id,
+                        histories.FindTaker(each.Id)?.Id,
+                        each.Problem
+                    ),
+                ]);
             });
 
     private static Task<BackupDetail> GetAsync(ApiRequest request) =>
         Authorize(request)
             .RunAsync(async backup =>
-                BackupCalls.DetailOf(await BackupSurvey.ReadAsync(backup, request.Name, [], request.Aborted))
-            );
-
-    private static async Task<BackupReceipt> BackUpAsync(ApiRequest request, BackupRequest body)
-    {
-        var (calls, cluster, time) = (Authorize(request), request.Services.Cluster, request.Services.Time);
-        calls.RequireStore();
-        var metadata = body.DryRun
-            ? null
-            : await calls.CallAsync(cluster.Controller, new BackupStep(UploadsMetadata: true), request.Aborted);
-        var id = metadata?.BackupId ?? request.Image.Backup?.Id;
-        var step = new BackupStep(BackupId: id, MetadataTimeMs: metadata?.MetadataTimeMs);
-        var image = cluster.Image;
-        var topics = image
-            .TopicsByName.Values.Where(TieringConfigs.IsRestorable)
-            .ToLookup(topic => TieringConfigs.Of(cluster.Configs, image, topic).Uploads);
-        var pending = topics[true]
-            .SelectMany(static topic => topic.Partitions, static (topic, partition) => (Topic: topic, partition.Index))
-            .ToDictionary(
-                static each => each.Topic.GroupOf(each.Index),
-                static each => new BackupProblem(each.Topic.Name, each.Index, "The partition has no reachable leader.")
-            );
-        var receipt = new BackupReceipt(id, pending.Count, [.. topics[false].Select(static topic => topic.Name)], []);
-        if (body.DryRun)
-            return receipt;
-
-        await UploadAsync(request, step, pending);
-        for (var started = time.GetTimestamp(); pending.Count > 0 && time.GetElapsedTime(started) < RetryTime; )
-        {
-            await Task.Delay(RetryDelay, time, request.Aborted);
-            await UploadAsync(request, step, pending);
-        }
-
-        return receipt with
-        {
-            Incomplete = [.. pending.Values],
-        };
-    }
-
-    /// <summary>
-    /// Asks every broker to upload. Removes the complete partitions, and updates the problems of the others.
-    /// </summary>
-    private static async Task UploadAsync(
-        ApiRequest request,
-        BackupStep step,
-        Dictionary<RaftGroupId, BackupProblem> pending
-    )
-    {
-        var image = request.Services.Image;
-        var calls = image
-            .Brokers.Values.Where(static broker => !broker.IsFenced)
-            .ToDictionary(
-                static broker => broker.Id,
-                broker => request.Services.Backups.CallAsync(broker.Id, step, request.Aborted)
-            );
-        foreach (var (broker, call) in calls)
-        {
-            try
-            {
-                foreach (var upload in (await call).Uploads ?? [])
-                    Report(upload.Partition.Group, upload.Problem);
-            }
-            catch (ApiException e)
-            {
-                foreach (
-                    var group in pending
-                        .Keys.Where(group =>
-                            image.TryGetPartition(group, out var partition) && partition.Leader == broker
-                        )
-                        .ToList()
+                BackupDetail.Of(
+                    await BackupSurvey.ReadAsync(
+                        backup,
+                        request.Services.Cluster.Configs,
+                        request.Name,
+                        [],
+                        static () => false
+                    )
                 )
-                    Report(group, e.Message);
-            }
-        }
+            );
 
-        void Report(RaftGroupId group, string? problem)
-        {
-            if (problem is null)
-                pending.Remove(group);
-            else if (pending.TryGetValue(group, out var known))
-                pending[group] = known with { Problem = problem };
-        }
+    private static Task<BackupReceipt> BackUpAsync(ApiRequest request, BackupRequest body)
+    {
+        var (calls, checkId) = (Authorize(request), request.Services.Cluster.NewTopicId());
+        if (body.CheckId is { } text && !Guid.TryParse(text, out checkId))
+            throw ApiException.Invalid("The field checkId is invalid. Copy it from the previous response.");
+        return RunAsync(
+            request,
+            calls,
+            body.Topics,
+            body.DryRun ? null : new UploadOrder(checkId, body.VerifyChecksums)
+        );
     }
+
+    private static Task<BackupReceipt> SkipLostAsync(ApiRequest request, SkipLostRequest body)
+    {
+        var (calls, topic) = (Authorize(request), RequireTopic(request, request.Name));
+        if (body.Offsets.Any(static each => each is null))
+            throw ApiException.Invalid("The field offsets has an empty item.");
+        var skipped = body.Offsets.Select(each => new LostRange(
+            new(topic.Id, each.Partition),
+            each.First.Value,
+            each.Last.Value + 1
+        ));
+        var ranges = string.Join(
+            ", ",
+            body.Offsets.Select(static each => $"{each.Partition}: {each.First.Value}-{each.Last.Value}")
+        );
+        return AuditAsync(
+            request,
+            ApiKey.DeleteRecords,
+            topic.Name,
+            body.DryRun ? null : $"skip lost offsets {ranges}",
+            () => RunAsync(request, calls, [topic.Name], new UploadOrder(Skipped: body.DryRun ? null : [.. skipped]))
+        );
+    }
+
+    /// <summary>Without an order, only counts the partitions.</summary>
+    private static Task<BackupReceipt> RunAsync(
+        ApiRequest request,
+        BackupCalls calls,
+        IReadOnlyList<string>? names,
+        UploadOrder? order
+    ) =>
+        calls.RunAsync(async backup =>
+        {
+            var named = names?.Select(name => RequireTopic(request, name)).ToList();
+            var partitions = named?.SelectMany(
+                static topic => topic.Partitions,
+                static (topic, each) => new PartitionId(topic.Id, each.Index)
+            );
+            var verdict = order is null
+                ? null
+                : await backup.BackUpAsync(order with { Partitions = partitions?.ToList() }, request.Aborted);
+            var image = verdict?.Image ?? request.Image;
+            var topics = (named ?? image.TopicsByName.Values.Where(TieringConfigs.IsRestorable)).ToLookup(topic =>
+                TieringConfigs.Of(request.Services.Cluster.Configs, image, topic).Uploads
+            );
+            return new BackupReceipt(
+                verdict?.Id ?? image.Backup?.Id,
+                topics[true].Sum(static topic => topic.Partitions.Length),
+                [.. topics[false].Select(static topic => topic.Name)],
+                BackupProblem.Of(verdict?.Incomplete ?? [], image),
+                order?.CheckId.ToString()
+            );
+        });
+
+    private static async Task<DetachReceipt> DetachAsync(ApiRequest request, DetachRequest body)
+    {
+        var (calls, backup) = (Authorize(request), request.Image.Backup);
+        calls.RequireStore();
+        if (body.DryRun || backup is not { Sources.IsEmpty: false })
+            return new DetachReceipt([.. backup?.Sources ?? []], 0, []);
+        RestoreResource.RequireHistories(request);
+        var result = await AuditAsync(
+            request,
+            ApiKey.AlterConfigs,
+            $"backup {backup.Id}",
+            backup.IsDetaching ? null : "detach",
+            () =>
+                calls.CallAsync(
+                    request.Services.Cluster.Controller,
+                    new BackupStep(Detaches: true),
+                    CancellationToken.None
+                )
+        );
+        var state = result.Detach ?? throw new InvalidDataException("The response lacks the state.");
+        return new DetachReceipt(
+            state.Sources,
+            state.Copying,
+            BackupProblem.Of(state.Incomplete, request.Services.Image)
+        );
+    }
+
+    private static TopicImage RequireTopic(ApiRequest request, string? name) =>
+        request.Services.Image.TopicsByName.GetValueOrDefault(name ?? "")
+        ?? throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
 
     private static Task<VerifyReceipt> VerifyAsync(ApiRequest request, VerifyRequest body) =>
         Authorize(request)
@@ -173,14 +258,11 @@ internal static class BackupResource
                     throw ApiException.Invalid(
                         "The backup id, topicId or partition is invalid. Copy them from the contents of the backup."
                     );
-                var found = (
-                    await PartitionBackup.FindAsync(
-                        backup.Storage,
-                        request.Name,
-                        new RaftGroupId(topicId, body.Partition),
-                        []
-                    )
-                ).Backup
+                var found = await new RestorePoints(
+                    backup.Storage,
+                    request.Name,
+                    new RaftGroupId(topicId, body.Partition)
+                ).FindAsync([])
                     ?? throw ApiException.NotFound(
                         ErrorCode.ResourceNotFound,
                         $"Backup {request.Name} has no manifest for partition {body.Partition} of topic id {body.TopicId}."
@@ -194,52 +276,4 @@ internal static class BackupResource
                 );
                 return new VerifyReceipt(bytes, next?.Value, problems);
             });
-
-    private static async Task<RestoreReceipt> RestoreAsync(ApiRequest request, RestoreRequest body)
-    {
-        var (calls, outcome) = (Authorize(request), ErrorCode.UnknownServerError);
-        if (body.ExcludedTopics?.Any(string.IsNullOrEmpty) == true)
-            throw ApiException.Invalid("The field excludedTopics has an empty item. Each item must be a topic name.");
-        try
-        {
-            // Wait for the controller even if the caller disconnects, so that the audit log has the outcome.
-            var result = await calls.CallAsync(
-                request.Services.Cluster.Controller,
-                new BackupStep(RestoreFrom: request.Name, Restore: body),
-                CancellationToken.None
-            );
-            outcome = ErrorCode.None;
-
-            // The caller's next request to this broker must see the restored topics.
-            while (!body.DryRun && request.Services.Image.Backup?.RestoredFrom is null)
-                await Task.Delay(RetryDelay, request.Services.Time, request.Aborted);
-            return new RestoreReceipt(!body.DryRun, request.Image.Brokers.Count, result.Restored);
-        }
-        catch (ApiException e)
-        {
-            outcome = e.Code;
-            throw;
-        }
-        finally
-        {
-            if (!body.DryRun)
-                request.Caller.Audit(
-                    ApiKey.CreateTopics,
-                    $"backup {request.Name}",
-                    body.TakeOver ? "restore and take over" : "restore",
-                    outcome
-                );
-        }
-    }
-
-    private static BackupCalls Authorize(ApiRequest request)
-    {
-        request.Caller.Require(
-            ApiKey.DescribeCluster,
-            AclOperation.Alter,
-            AclResource.Cluster,
-            IAuthorizer.ClusterName
-        );
-        return request.Services.Backups;
-    }
 }

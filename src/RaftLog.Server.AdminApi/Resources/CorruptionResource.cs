@@ -6,6 +6,7 @@ using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi.Resources;

@@ -3,6 +3,7 @@ using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Explain;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
+using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

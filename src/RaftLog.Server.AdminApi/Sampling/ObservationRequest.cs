@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.AdminApi.Sampling;
 
@@ -19,11 +20,3 @@ internal sealed record ObservationRequest(
 /// <param name="IsRead">True to record the partition's fetches.</param>
 /// <param name="ReadFrom">The consumer group's committed offset.</param>
 internal sealed record ObservedPartition(PartitionId Id, bool IsRead = false, long? ReadFrom = null);
-
-/// <summary>A JSON-serializable partition id.</summary>
-internal readonly record struct PartitionId(Guid Topic, int Partition)
-{
-    internal RaftGroupId Group => new(Topic, Partition);
-
-    internal static PartitionId Of(RaftGroupId group) => new(group.TopicId, group.Partition);
-}

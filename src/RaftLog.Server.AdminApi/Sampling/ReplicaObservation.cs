@@ -1,4 +1,5 @@
 using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Taps;
 
 namespace RaftLog.Server.AdminApi.Sampling;

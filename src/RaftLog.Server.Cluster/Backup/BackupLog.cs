@@ -27,9 +27,19 @@ internal static partial class BackupLog
     internal static partial void RestoreFailed(ILogger logger, TopicPartition partition, string reason);
 
     [LoggerMessage(
-        6554,
+        6555,
         LogLevel.Warning,
-        "Backup {BackupId} was taken over, but its cluster wrote to it recently. Nothing is deleted there until that cluster has stopped"
+        "Backup continues in the new folder {BackupId}: {Reason}. The cluster still reads records from the old folder, so do not delete it. See docs/operating/backup.md"
     )]
-    internal static partial void SourceIsRunning(ILogger logger, string backupId);
+    internal static partial void HistoryRenewed(ILogger logger, string backupId, string reason);
+
+    [LoggerMessage(
+        6556,
+        LogLevel.Warning,
+        "Backup {BackupId} of another cluster is unreadable: {Reason} It may need this cluster's objects, so none is deleted until that folder is readable or removed"
+    )]
+    internal static partial void HistoryUnreadable(ILogger logger, string backupId, string reason);
+
+    [LoggerMessage(6557, LogLevel.Warning, "Backup work of the controller is blocked: {Reason} The controller retries")]
+    internal static partial void ControllerBlocked(ILogger logger, string reason);
 }

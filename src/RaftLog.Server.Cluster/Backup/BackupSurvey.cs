@@ -1,65 +1,106 @@
+using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;
 
 /// <summary>The contents of a backup, as read from the object store.</summary>
 /// <param name="Id">The backup id.</param>
-/// <param name="Image">The metadata.</param>
-/// <param name="TimeMs">The time at which the metadata was uploaded.</param>
+/// <param name="Metadata">The metadata.</param>
 /// <param name="Problems">The corrupt metadata copies that were skipped.</param>
 /// <param name="Partitions">The partitions, by topic name and index.</param>
 internal sealed record BackupSurvey(
     string Id,
-    MetadataImage Image,
-    long TimeMs,
-    List<string> Problems,
-    BackupSurvey.Item[] Partitions
+    BackedUpMetadata Metadata,
+    IReadOnlyList<string> Problems,
+    RestorePoint[] Partitions
 )
 {
-    private const int ConcurrentReads = 16;
+    private const int NamedPartitionsMax = 3;
 
-    /// <summary>Reads a backup's metadata and manifests, and checks that their objects exist.</summary>
+    /// <summary>Reads a backup's newest metadata and manifests, and checks that their objects exist.</summary>
+    /// <param name="backup">This broker's access to the store.</param>
+    /// <param name="configs">This broker's configs.</param>
+    /// <param name="id">The backup id.</param>
+    /// <param name="excludedTopics">The topics to leave out.</param>
+    /// <param name="mayVerify">See <see cref="RestorePointChoice.MayVerify"/>.</param>
     internal static async Task<BackupSurvey> ReadAsync(
         ClusterBackup backup,
+        ConfigLookup configs,
         string id,
         IReadOnlyCollection<string> excludedTopics,
-        CancellationToken cancellationToken
+        Func<bool> mayVerify
     )
     {
         List<string> problems = [];
-        var (image, timeMs) = await backup.Metadata.ReadAsync(id, problems);
-        Item[] items =
-        [
-            .. from topic in image.TopicsByName.Values
-            where TieringConfigs.IsRestorable(topic) && !excludedTopics.Contains(topic.Name)
-            from partition in topic.Partitions
-            select new Item(topic, partition.Index),
-        ];
-        var limits = new ParallelOptions
-        {
-            MaxDegreeOfParallelism = ConcurrentReads,
-            CancellationToken = cancellationToken,
-        };
-        await Parallel.ForEachAsync(items, limits, async (item, _) =>
-            (item.Backup, item.LacksObjects) = await PartitionBackup.FindAsync(
-                backup.Storage,
-                id,
-                item.Topic.GroupOf(item.Index),
-                item.Problems
-            )
+        var metadata = await backup.Metadata.ReadAsync(id, problems);
+        var topics = metadata.Image.TopicsByName.Values.Where(topic =>
+            TieringConfigs.IsRestorable(topic) && !excludedTopics.Contains(topic.Name)
         );
-        return new BackupSurvey(id, image, timeMs, problems, items);
+        var choice = new RestorePointChoice(backup.Storage, id, metadata) { MayVerify = mayVerify };
+        var points = await Concurrently.SelectAsync(PointsOf(metadata, configs, topics), choice.ChooseAsync);
+        return new BackupSurvey(id, metadata, problems, points);
     }
 
-    /// <summary>One partition of the backup.</summary>
-    internal sealed record Item(TopicImage Topic, int Index)
+    /// <summary>Returns the partitions of some topics, without their manifests.</summary>
+    internal static List<RestorePoint> PointsOf(
+        BackedUpMetadata metadata,
+        ConfigLookup configs,
+        IEnumerable<TopicImage> topics
+    ) =>
+        [
+            .. from topic in topics
+            let settings = metadata.SettingsOf(topic, configs)
+            let downloads = topic.IsInternal || settings.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+            from partition in topic.Partitions
+            select new RestorePoint(topic, partition.Index, TieringConfigs.Of(settings, topic).Uploads, downloads),
+        ];
+
+    /// <summary>Returns the partitions whose problems the operator has not accepted.</summary>
+    internal List<RestorePoint> FindUnaccepted(Acceptance acceptance) =>
+        [.. Partitions.Where(each => each.NeedsAcceptance && !acceptance.Covers(each.Topic.Name, each.Index))];
+
+    /// <exception cref="BackupException">A partition has a problem that the operator has not accepted.</exception>
+    internal void RequireAccepted(Acceptance acceptance)
     {
-        /// <summary>Null if the partition has no intact manifest.</summary>
-        internal PartitionBackup? Backup { get; set; }
-
-        internal bool LacksObjects { get; set; }
-
-        internal List<string> Problems { get; } = [];
+        if (FindUnaccepted(acceptance) is not [var first, ..] unaccepted)
+            return;
+        var named = unaccepted
+            .Take(NamedPartitionsMax)
+            .Select(static each => $"{each.Name}: {string.Join(' ', each.Problems)}");
+        var rest = unaccepted.Count > NamedPartitionsMax ? $" --dry-run lists all {unaccepted.Count} partitions." : "";
+        throw new BackupException(
+            ErrorCode.CorruptMessage,
+            $"The backup is incomplete, and nothing was restored. {string.Join(' ', named)}{rest} Put the objects back, or accept the loss with --accept {first.Name}."
+        );
     }
+
+    /// <summary>
+    /// Marks the partitions whose records this cluster's default retention would delete at once. That can happen only
+    /// if the backup lacks its cluster's defaults.
+    /// </summary>
+    internal BackupSurvey WithRetentionProblems(ConfigLookup configs, long nowMs) =>
+        Metadata.Defaults.Count > 0
+            ? this
+            : this with
+            {
+                Partitions = Array.ConvertAll(Partitions, point =>
+                    FindExpiringConfig(point, Metadata.SettingsOf(point.Topic, configs), nowMs) is { } name
+                    && !point.Topic.Configs.ContainsKey(name)
+                        ? point.WithProblem(
+                            $"The backup does not record its cluster's topic defaults, and this cluster's default {name} would delete restored records. Set it under topicDefaults."
+                        )
+                        : point
+                ),
+            };
+
+    /// <summary>
+    /// Returns the retention config that would delete restored records at once; null if there is none.
+    /// </summary>
+    private static string? FindExpiringConfig(RestorePoint point, TopicSettings settings, long nowMs) =>
+        point.Backup is not { } backup || !settings.CleanupPolicy.HasFlag(CleanupPolicy.Delete) ? null
+        : settings.RetentionMs >= 0 && nowMs - backup.OldestTimeMs > settings.RetentionMs ? TopicConfigs.RetentionMs
+        : settings.RetentionBytes >= 0 && backup.Bytes > settings.RetentionBytes ? TopicConfigs.RetentionBytes
+        : null;
 }

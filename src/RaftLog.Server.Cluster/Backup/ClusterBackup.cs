@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
@@ -11,188 +10,182 @@ using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
 
+/// <summary>The state of <see cref="ClusterBackup.DetachAsync"/>.</summary>
+/// <param name="Sources">The backups that the cluster still depends on.</param>
+/// <param name="Copying">The number of partitions that have objects left to copy.</param>
+/// <param name="Incomplete">The partitions that cannot be copied or checked.</param>
+internal sealed record DetachState(
+    IReadOnlyList<string> Sources,
+    int Copying,
+    IReadOnlyList<PartitionUpload> Incomplete
+);
+
 /// <summary>
-/// The cluster-wide part of tiered storage. While this broker is the controller, it chooses the backup id, uploads the
-/// metadata, and deletes the objects of deleted topics.
+/// The cluster-wide part of tiered storage (ADR 0035). Connects the parts of backup and restore, and runs the
+/// controller's background work.
 /// </summary>
-internal sealed class ClusterBackup(
-    RemoteStorage storage,
-    ReplicationHost host,
-    IClusterMetadata cluster,
-    IMetadataQuorum quorum,
-    TimeProvider time
-)
+internal sealed class ClusterBackup
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan UploadSpacingMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// A running controller uploads its metadata at least this often, which shows that its cluster is alive.
-    /// </summary>
-    private static readonly TimeSpan HeartbeatMax = TimeSpan.FromMinutes(5);
-
-    private readonly DeletedTopicSweeper _deletedTopics = new(storage, cluster, quorum);
-    private readonly AsyncSlots _upload = new(1);
-    private MetadataImage? _uploaded;
-    private long _uploadedAt;
+    private readonly ReplicationHost _host;
+    private readonly IClusterMetadata _cluster;
+    private readonly TimeProvider _time;
+    private readonly HistoryRecords _records;
+    private readonly BackupSweeper _sweeper;
+    private readonly SourceSurvey _sources;
     private long? _sweptAt;
+    private long? _surveyedAt;
 
-    internal RemoteStorage Storage => storage;
+    internal ClusterBackup(
+        RemoteStorage storage,
+        ReplicationHost host,
+        IClusterMetadata cluster,
+        IMetadataQuorum quorum,
+        RestoringReplicas restoring,
+        TimeProvider time
+    )
+    {
+        (Storage, _host, _cluster, _time) = (storage, host, cluster, time);
+        Metadata = new MetadataBackups(storage.Client, cluster.Configs, time);
+        _records = new HistoryRecords(storage.Client, Metadata);
+        storage.Folder = Folder = new BackupFolder(_records, cluster, storage.Options.DeleteDelay, time);
+        Progress = new ProgressCollector(cluster, () => Peers, storage.Options.UploadInterval, time);
+        Publisher = new BackupPublisher(storage, cluster, quorum, Folder, Metadata, _records, Progress, time);
+        Leaders = new LeaderBackups(storage, host, Folder, Metadata, restoring, time);
+        _sweeper = new BackupSweeper(storage, Folder, Metadata, _records, new(storage, cluster, quorum));
+        _sources = new SourceSurvey(storage, cluster);
+    }
 
-    internal MetadataBackups Metadata { get; } = new(storage.Client, cluster.Configs, time);
+    internal RemoteStorage Storage { get; }
+
+    internal MetadataBackups Metadata { get; }
+
+    internal BackupFolder Folder { get; }
+
+    internal ProgressCollector Progress { get; }
+
+    internal BackupPublisher Publisher { get; }
+
+    internal LeaderBackups Leaders { get; }
+
+    /// <summary>Null until the broker accepts requests.</summary>
+    internal IBackupPeers? Peers { get; set; }
 
     /// <summary>Lets the partitions upload once the metadata has a backup id.</summary>
     internal void ApplyMetadata(MetadataImage image)
     {
-        if (image.Backup?.Id is not { } id || id == storage.BackupId)
+        if (image.Backup?.Id is not { } id || id == Storage.BackupId)
             return;
-        (storage.ListTakenOverAsync, storage.BackupId) = (ListTakenOverAsync, id);
-        BackupLog.Enabled(storage.Logger, id);
+        Storage.BackupId = id;
+        BackupLog.Enabled(Storage.Logger, id);
     }
 
     /// <summary>Runs the controller's work until cancelled. A long deletion does not delay metadata uploads.</summary>
     internal Task RunAsync(CancellationToken stopping) =>
-        Task.WhenAll(RepeatAsync(() => UploadIfDueAsync(stopping), stopping), RepeatAsync(SweepIfDueAsync, stopping));
-
-    /// <summary>On the controller, returns the cluster's backup state, and creates it if there is none.</summary>
-    /// <exception cref="BackupException">A broker runs a release without tiered storage.</exception>
-    internal async Task<BackupImage> BeginAsync(CancellationToken cancellationToken)
-    {
-        var id = $"{cluster.ClusterId}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
-        if (cluster.Image.Backup is null)
-            await cluster.DecideAsync(machine => BackupDecisions.Begin(machine.Image, id), cancellationToken);
-        return cluster.Image.Backup
-            ?? throw new BackupException(
-                ErrorCode.UnsupportedVersion,
-                $"Tiered storage needs format level {ClusterFeatures.TieringLevel}, but the cluster is at level {cluster.Image.FormatLevel}. Upgrade every broker."
-            );
-    }
-
-    /// <summary>On the controller, uploads the committed metadata, and returns the backup id.</summary>
-    internal async Task<string> UploadMetadataAsync(CancellationToken cancellationToken)
-    {
-        var id = (await BeginAsync(cancellationToken)).Id;
-        using var slot = await _upload.TakeAsync();
-        var (status, image) = (quorum.Status, cluster.Image);
-        if (!status.CanServe)
-            throw new MetadataUnavailableException(ErrorCode.NotController);
-        await Metadata.WriteAsync(id, status.Term, status.CommitIndex, image);
-        (_uploaded, _uploadedAt) = (image, time.GetTimestamp());
-        return id;
-    }
-
-    /// <summary>
-    /// Uploads the partitions that this broker leads. Returns each with its problem, or null for none.
-    /// </summary>
-    internal Task<(RaftGroupId Group, string? Problem)[]> BackUpPartitionsAsync(TimeSpan timeout) =>
         Task.WhenAll(
-            host.Partitions.Where(static each => each.Status.IsLeader && each.Settings.Tiering.Uploads)
-                .Select(async partition =>
-                {
-                    try
-                    {
-                        // A deposed leader would report success without the records of its successor.
-                        return (
-                            partition.Id,
-                            await partition.ConfirmReadAsync().WaitAsync(timeout, time) is null
-                                ? "The leader cannot reach a majority of the replicas."
-                                : await partition.Tiering.BackUpAsync().WaitAsync(timeout, time)
-                        );
-                    }
-                    catch (TimeoutException)
-                    {
-                        return (partition.Id, storage.Client.Failure ?? "The upload is still running.");
-                    }
-                })
+            RepeatAsync(() => Publisher.PublishIfDueAsync(stopping), stopping),
+            RepeatAsync(() => SweepIfDueAsync(stopping), stopping)
         );
 
+    /// <summary>Uploads the metadata and the partitions now, and compares the store with them.</summary>
+    internal Task<BackupVerdict> BackUpAsync(UploadOrder order, CancellationToken cancellationToken) =>
+        new BackupRun(
+            _cluster,
+            Folder,
+            Peers ?? throw new BackupException(ErrorCode.BrokerNotAvailable, "The broker is starting."),
+            _time
+        ).RunAsync(order, cancellationToken);
+
+    /// <summary>Reads all histories in the store now.</summary>
+    internal Task<BackupHistories> ReadHistoriesAsync()
+    {
+        Folder.EndLease();
+        return Folder.ReadHistoriesAsync(_cluster.Image.Backup?.Id ?? "none");
+    }
+
     /// <summary>
-    /// Reports the store's outage, or one partition's problem. Readiness does not depend on the result.
+    /// On the controller, makes the leaders copy the objects of other backups, and releases those backups afterwards.
+    /// The caller repeats the call until no source is left.
     /// </summary>
-    internal HealthCheck CheckHealth()
+    internal async Task<DetachState> DetachAsync(CancellationToken cancellationToken)
     {
-        var ofPartitions =
-            from partition in host.Partitions
-            let status = partition.Tiering.Status
-            where status.Problem is not null || status.IsOverdue
-            select $"{partition.Name}: {status.Problem ?? "Uploads are overdue."}";
-        var problem = storage.Client.Failure ?? ofPartitions.FirstOrDefault();
-        return new HealthCheck("tiering", problem is null, problem ?? "uploads are on time", IsRequired: false);
+        await PublishHistoryAsync(cancellationToken);
+        await _cluster.DecideAsync(static machine => BackupDecisions.Detach(machine.Image), cancellationToken);
+        var copying = (await Progress.AskAsync(cancellationToken)).Sum(static broker =>
+            broker.Leaders.Count(static leader => leader.IsDetaching)
+        );
+        IReadOnlyList<PartitionUpload> incomplete = [];
+        if (copying == 0)
+        {
+            incomplete = (await BackUpAsync(new UploadOrder(), cancellationToken)).Incomplete;
+            await _sources.RunAsync(cancellationToken);
+            await Publisher.PublishAsync(cancellationToken);
+        }
+
+        return new DetachState([.. _cluster.Image.Backup?.Sources ?? []], copying, incomplete);
     }
 
-    private async Task UploadIfDueAsync(CancellationToken stopping)
-    {
-        var (age, options) = (time.GetElapsedTime(_uploadedAt), storage.Options);
-        var isChanged = !ReferenceEquals(_uploaded, cluster.Image);
-        if (
-            _uploaded is null
-            || age >= HeartbeatMax
-            || age >= options.DeleteDelay / 4
-            || (isChanged && (age >= UploadSpacingMax || age >= options.UploadInterval / 2))
-        )
-            await UploadMetadataAsync(stopping);
-    }
+    /// <summary>On the controller, uploads the metadata before an operation that records dependencies.</summary>
+    /// <exception cref="BackupException">A broker runs a release that does not know histories.</exception>
+    internal Task<PublishedBackup> PublishHistoryAsync(CancellationToken cancellationToken) =>
+        _cluster.Image.FormatLevel is var level && level >= ClusterFeatures.HistoryLevel
+            ? Publisher.PublishAsync(cancellationToken)
+            : throw new BackupException(
+                ErrorCode.UnsupportedVersion,
+                $"This operation needs format level {ClusterFeatures.HistoryLevel}, but the cluster is at level {level}. Upgrade every broker."
+            );
 
-    private async Task SweepIfDueAsync()
+    private async Task SweepIfDueAsync(CancellationToken stopping)
     {
-        var delay = storage.Options.DeleteDelay;
         if (
-            _uploaded?.Backup is not { } backup
-            || !host.IsClockTrusted
-            || storage.Client.Failure is not null
-            || (_sweptAt is { } last && time.GetElapsedTime(last) < delay)
+            _cluster.Image.Backup is not { } backup
+            || !Publisher.HasPublished
+            || !_host.IsClockTrusted
+            || Storage.Client.Failure is not null
+            || !IsDue(_sweptAt, Storage.Options.DeleteDelay)
         )
             return;
-        _sweptAt = time.GetTimestamp();
-        foreach (var id in (await ListTakenOverAsync()).Append(backup.Id))
+        _sweptAt = _time.GetTimestamp();
+        if (backup.IsDetaching || !backup.TopicOrigins.IsEmpty || IsDue(_surveyedAt, Storage.Options.LongDelay))
         {
-            await Metadata.DeleteOldAsync(
-                id,
-                id == backup.Id ? delay : storage.Options.LongDelay,
-                keepsNewest: id == backup.Id
-            );
-            await _deletedTopics.SweepAsync(id, Metadata.NowMs);
-        }
-    }
-
-    /// <summary>Leaves out a backup whose cluster still runs, so that a mistaken take-over deletes nothing.</summary>
-    private async Task<IReadOnlyList<string>> ListTakenOverAsync()
-    {
-        List<string> stopped = [];
-        foreach (var id in cluster.Image.Backup?.TakenOver ?? [])
-        {
-            var silenceMin = TimeSpan.FromTicks(Math.Max(storage.Options.DeleteDelay.Ticks, (HeartbeatMax * 3).Ticks));
-            if (
-                Metadata.NowMs - await Metadata.FindTimeAsync(id) is not { } silenceMs
-                || silenceMs >= silenceMin.TotalMilliseconds
-            )
-                stopped.Add(id);
-            else if (cluster.IsController)
-                BackupLog.SourceIsRunning(storage.Logger, id);
+            await _sources.RunAsync(stopping);
+            _surveyedAt = _sweptAt;
         }
 
-        return stopped;
+        await _sweeper.SweepAsync(backup.Id);
+
+        bool IsDue(long? lastAt, TimeSpan interval) => lastAt is not { } at || _time.GetElapsedTime(at) >= interval;
     }
 
     private async Task RepeatAsync(Func<Task> work, CancellationToken stopping)
     {
+        await Task.Yield();
         for (var failures = 0; !stopping.IsCancellationRequested; )
         {
             try
             {
-                if (cluster.IsController && cluster.Image.FormatLevel >= ClusterFeatures.TieringLevel)
-                    await Task.Run(work, stopping).WaitAsync(stopping);
+                if (_cluster.IsController && _cluster.Image.FormatLevel >= ClusterFeatures.TieringLevel)
+                    await work().WaitAsync(stopping);
                 failures = 0;
+            }
+            catch (Exception e) when (e is BackupException or UploadBlockedException)
+            {
+                if (failures++ == 0)
+                    BackupLog.ControllerBlocked(Storage.Logger, e.Message);
             }
             catch (Exception e)
             {
                 failures++;
                 if (e is not (ObjectStoreException or MetadataUnavailableException or OperationCanceledException))
-                    BackgroundWorkLog.EscapedException(storage.Logger, nameof(ClusterBackup), e);
+                    BackgroundWorkLog.EscapedException(Storage.Logger, nameof(ClusterBackup), e);
             }
 
-            await Task.Delay(ExponentialBackoff.Delay(CheckInterval, UploadSpacingMax, failures), time, stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(ExponentialBackoff.Delay(CheckInterval, RetryDelayMax, failures), _time, stopping)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
         }
     }
 }

@@ -1,105 +1,144 @@
-using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;
 
-/// <summary>Starts a restore on the controller: stores its plan, and commits the backup's metadata.</summary>
-internal sealed class ClusterRestore(ClusterBackup backup, IClusterMetadata cluster, string? auditTopic)
+/// <summary>The choices of <see cref="ClusterRestore"/>.</summary>
+/// <param name="From">The backup id.</param>
+/// <param name="ExcludedTopics">The topics to leave out.</param>
+/// <param name="Accepted">The names for an <see cref="Acceptance"/>.</param>
+/// <param name="TakesOver">True to fence the backup's cluster, and to delete there later.</param>
+/// <param name="KeepsPositions">True to rewind no group for the sake of transactions or dead letters.</param>
+/// <param name="IsDryRun">True to change nothing.</param>
+internal sealed record ClusterRestoreOrder(
+    string From,
+    IReadOnlyList<string> ExcludedTopics,
+    IReadOnlyList<string> Accepted,
+    bool TakesOver = false,
+    bool KeepsPositions = false,
+    bool IsDryRun = false
+);
+
+/// <summary>
+/// On the controller, fills an empty cluster from a backup, or takes over a backup that it depends on.
+/// </summary>
+internal sealed class ClusterRestore(
+    ClusterBackup backup,
+    IClusterMetadata cluster,
+    RestoreTarget target,
+    TimeProvider time
+)
 {
-    /// <summary>Returns what is restored; null if the cluster was already restored from this backup.</summary>
-    /// <exception cref="BackupException">The restore is rejected, and nothing has changed.</exception>
-    internal async Task<BackupSurvey?> RunAsync(
-        string id,
-        IReadOnlyCollection<string> excludedTopics,
-        bool takesOver,
-        bool isDryRun,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Returns what is restored; null if the cluster already descends from the backup.</summary>
+    /// <exception cref="BackupException">The restore is rejected, and no topic has changed.</exception>
+    internal async Task<RestoreReport?> RunAsync(ClusterRestoreOrder order)
     {
-        var own = await backup.BeginAsync(cancellationToken);
-        if (own.RestoredFrom == id)
+        var (id, start) = (order.From, new RestoreStart(backup, cluster, time));
+        if ((await backup.PublishHistoryAsync(CancellationToken.None)).Id == id)
+            throw new BackupException(
+                ErrorCode.InvalidRequest,
+                $"Backup {id} is this cluster's own. To list the others: raftlog cluster backups. To restore one topic: raftlog topic restore"
+            );
+        var histories = await backup.ReadHistoriesAsync();
+        var source = histories.Others.FirstOrDefault(each => each.Id == id);
+        string[] takenOver = order.TakesOver ? [id, .. source?.TakenOver.Remove(histories.Own.Id) ?? []] : [];
+        if (
+            cluster.Image.Backup?.RestoredFrom == id
+            || (order.TakesOver && histories.Own.PreviousId == id)
+            || (order.TakesOver && histories.Own.Needs(id))
+        )
         {
-            var sources = (await RestorePlan.ReadAsync(backup.Storage.Client, own)).Sources;
-            if (takesOver && !isDryRun)
+            if (order is { TakesOver: true, IsDryRun: false })
+            {
                 await cluster.DecideAsync(
-                    machine => BackupDecisions.TakeOver(machine.Image, sources),
-                    cancellationToken
+                    machine => BackupDecisions.TakeOver(machine.Image, takenOver),
+                    CancellationToken.None
                 );
+                await backup.Publisher.PublishAsync(CancellationToken.None);
+            }
+
             return null;
         }
 
-        if (BackupDecisions.CheckEmpty(cluster.Image, auditTopic) is { } problem)
+        if (RestoreDecisions.CheckEmpty(cluster.Image, target) is { } problem)
             throw new BackupException(ErrorCode.TopicAlreadyExists, problem);
-        if (own.Id == id)
-            throw new BackupException(
-                ErrorCode.InvalidRequest,
-                $"Backup {id} is this cluster's own. To list the others: raftlog cluster backups"
-            );
-
-        var survey = await BackupSurvey.ReadAsync(backup, id, excludedTopics, cancellationToken);
-        Check(survey, excludedTopics);
-        var plan = PlanOf(survey);
-        var restored = own with
-        {
-            RestoredFrom = id,
-            Plan = $"{Guid.NewGuid():N}.plan",
-            RestoredTopics = [.. survey.Partitions.Select(static item => item.Topic.Id)],
-            TakenOver = takesOver ? [.. plan.Sources] : [],
-        };
-        if (!isDryRun)
-            await plan.WriteAsync(backup.Storage.Client, restored);
-        var result = await cluster.DecideAsync(Decide, cancellationToken);
-        if (!result.Succeeded)
-            throw new BackupException(result.Error, result.Message ?? result.Error.DefaultMessage());
-        if (!isDryRun)
-            BackupLog.RestoreStarted(backup.Storage.Logger, id, restored.RestoredTopics.Count);
-        return survey;
-
-        Decision<MetadataResult> Decide(MetadataMachine machine)
-        {
-            var decision = BackupDecisions.Restore(machine, cluster.Configs, survey.Image, restored, auditTopic);
-            return isDryRun ? decision with { Records = [] } : decision;
-        }
-    }
-
-    private void Check(BackupSurvey survey, IReadOnlyCollection<string> excludedTopics)
-    {
-        if (survey.Image.FormatLevel > cluster.Image.FormatLevel)
-            throw new BackupException(
-                ErrorCode.UnsupportedVersion,
-                $"The backup has format level {survey.Image.FormatLevel}, but this cluster has level {cluster.Image.FormatLevel}. Upgrade every broker."
-            );
-        if (excludedTopics.FirstOrDefault(name => !survey.Image.TopicsByName.ContainsKey(name)) is { } unknown)
+        var survey = await BackupSurvey.ReadAsync(backup, cluster.Configs, id, order.ExcludedTopics, start.MayVerify);
+        var image = survey.Metadata.Image;
+        if (order.ExcludedTopics.FirstOrDefault(name => !image.TopicsByName.ContainsKey(name)) is { } unknown)
             throw new BackupException(ErrorCode.InvalidRequest, $"The backup has no topic '{unknown}' to exclude.");
-        if (Array.Find(survey.Partitions, item => item.LacksObjects && Downloads(survey, item.Topic)) is { } broken)
-            throw new BackupException(
-                ErrorCode.CorruptMessage,
-                $"{broken.Topic.Name}/{broken.Index} is compacted, and cannot be restored in part: {broken.Problems[^1]} Put the objects back, or add --exclude {broken.Topic.Name}."
-            );
-    }
 
-    private RestorePlan PlanOf(BackupSurvey survey)
-    {
-        var items =
-            from item in survey.Partitions
-            let found = item.Backup
-            where found is not null
-            select new RestorePlan.Item(
-                found.Group,
-                item.Topic.Name,
-                found.Stored,
-                found.EndOffset.Value,
-                Downloads(survey, item.Topic)
-            );
-        return new RestorePlan(
-            items.ToDictionary(static item => item.Group),
-            [survey.Id, .. survey.Image.Backup?.TakenOver ?? []]
+        survey = survey.WithRetentionProblems(cluster.Configs, backup.Metadata.NowMs);
+        (survey, var safeMs, var rewinds) = await RewindAsync(survey, order.KeepsPositions);
+        var topics = survey.Partitions.Select(static point => point.Topic).DistinctBy(static topic => topic.Id);
+        var report = await start.RunAsync(
+            survey,
+            new(topics.Select(static topic => KeyValuePair.Create(topic.Id, RestoreStart.NewTopicOf(topic)))),
+            safeMs,
+            new Acceptance(order.Accepted),
+            order.IsDryRun,
+            (machine, restore) =>
+                RestoreDecisions.RestoreCluster(machine, cluster.Configs, id, image, restore, target, takenOver)
         );
+        return report with { Rewinds = rewinds, Warnings = [.. WarningsOf(source, histories)] };
     }
 
-    private bool Downloads(BackupSurvey survey, TopicImage topic) =>
-        topic.IsInternal
-        || cluster.Configs.TopicSettings(survey.Image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact);
+    private static IEnumerable<string> WarningsOf(BackupHistory? source, BackupHistories histories)
+    {
+        if (source is not null && histories.FindSuccessor(source) is { } successor)
+            yield return $"The cluster left backup {source.Id}, and continued in {successor.Id}, which has its later records.";
+        else if (source is not null && histories.FindTaker(source.Id) is { } taker)
+            yield return $"Backup {source.Id} was taken over by {taker.Id}, which has the later records.";
+    }
+
+    /// <summary>Finds the groups that would skip work, because partitions end at different moments.</summary>
+    private async Task<(BackupSurvey Survey, long SafeMs, List<GroupRewind> Rewinds)> RewindAsync(
+        BackupSurvey survey,
+        bool keepsPositions
+    )
+    {
+        var (safeMs, rewinds) = (long.MaxValue, new List<GroupRewind>());
+        if (!keepsPositions)
+        {
+            var queues = await Concurrently.SelectAsync(
+                survey.Partitions,
+                new QueueRewind(backup.Storage, cluster.Configs, survey).ApplyAsync
+            );
+            survey = survey with { Partitions = Array.ConvertAll(queues, static each => each.Point) };
+            rewinds.AddRange(queues.SelectMany(static each => each.Changes));
+
+            // A transaction may have written to any partition, also of a topic that is newer than the metadata.
+            safeMs = survey
+                .Partitions.Where(static each =>
+                    each is { IsUploaded: true, Backup: not null, Topic.IsInternal: false }
+                )
+                .Select(static each => each.CompleteMs)
+                .Append(survey.Metadata.TimeMs)
+                .Min();
+        }
+
+        var items =
+            from point in survey.Partitions
+            let found = point.Backup
+            where found is not null
+            select RestorePlan.Item.Of(point, found);
+        var plan = new RestorePlan([.. items], survey.Id, safeMs);
+        var offsets = await Concurrently.SelectAsync(
+            [
+                .. survey
+                    .Partitions.Where(static each => each.Topic.Name == TopicNames.ConsumerOffsets)
+                    .Select(static each => each.Backup)
+                    .OfType<PartitionBackup>(),
+            ],
+            async each =>
+                (await GroupOffsetRewind.ReadAsync(plan, each))
+                    .ListChanges()
+                    .Select(static each => each.Change)
+                    .ToList()
+        );
+        rewinds.AddRange(offsets.SelectMany(static each => each));
+        return (survey, safeMs, rewinds);
+    }
 }

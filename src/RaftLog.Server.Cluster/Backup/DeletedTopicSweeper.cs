@@ -4,7 +4,10 @@ using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;
 
-/// <summary>Deletes the objects of topics that the cluster no longer has. Runs on the controller.</summary>
+/// <summary>
+/// Deletes the objects of topics that the cluster no longer has, unless another history or a restored topic lists them.
+/// Runs on the controller.
+/// </summary>
 /// <remarks>
 /// A marker object records when a topic was first found missing, so the delay survives a controller change.
 /// </remarks>
@@ -12,62 +15,71 @@ internal sealed class DeletedTopicSweeper(RemoteStorage storage, IClusterMetadat
 {
     private readonly ObjectStoreClient _store = storage.Client;
 
-    internal async Task SweepAsync(string backupId, long nowMs)
+    /// <param name="backupId">The folder to sweep.</param>
+    /// <param name="readHistories">Returns the current histories, because a sweep can outlast a lease.</param>
+    /// <param name="nowMs">The time.</param>
+    internal async Task SweepAsync(string backupId, Func<Task<BackupHistories>> readHistories, long nowMs)
     {
-        var (topics, markers) = (RemoteKeys.TopicsFolder(backupId), $"{backupId}/deleted/");
-        var (folders, marked) = (await _store.ListAsync(topics), await _store.ListAsync(markers));
+        var markers = $"{backupId}/deleted/";
+        var (stored, marked) = (await StoredTopics.ListAsync(_store, backupId), await _store.ListAsync(markers));
 
         // Confirm leadership after the listing. A deposed controller would take a new topic for a deleted topic.
         if ((await quorum.DescribeMembersAsync()).Count == 0)
             return;
         var image = cluster.Image;
-        var deleted = folders
-            .Where(static folder => folder.IsFolder)
-            .Select(static folder => folder.Name[..^1])
-            .Where(name => KafkaUuid.TryParse(name, out var id) && !image.TopicsById.ContainsKey(id))
-            .ToHashSet();
+        var deleted = stored.FindAll(topic => !image.TopicsById.ContainsKey(topic));
         foreach (var marker in marked)
         {
-            if (
-                marker.Name.Split('.') is [var topic, var text]
+            var isKept =
+                marker.Name.Split('.') is [var name, var text]
+                && KafkaUuid.TryParse(name, out var topic)
                 && long.TryParse(text, CultureInfo.InvariantCulture, out var sinceMs)
                 && deleted.Remove(topic)
-            )
-            {
-                if (nowMs - sinceMs < storage.Options.LongDelay.TotalMilliseconds)
-                    continue;
-                await DeleteFolderAsync($"{topics}{topic}/");
-            }
-
-            await _store.DeleteAsync(markers + marker.Name);
+                && (nowMs - sinceMs < storage.Options.LongDelay.TotalMilliseconds || !await DeleteAsync(topic));
+            if (!isKept)
+                await _store.DeleteAsync(markers + marker.Name);
         }
 
         var delay = DisplayFormat.Duration(storage.Options.LongDelay);
         foreach (var topic in deleted)
         {
-            var folder = $"{topics}{topic}/";
-            if (!await HasObjectsAsync(folder))
+            if (!await HasObjectsAsync(backupId, topic))
                 continue;
-            await _store.PutAsync($"{markers}{topic}.{nowMs}", new byte[1]);
-            BackupLog.TopicMarked(storage.Logger, folder, delay);
+            await _store.PutAsync($"{markers}{topic.ToKafkaString()}.{nowMs}", new byte[1]);
+            BackupLog.TopicMarked(
+                storage.Logger,
+                $"{RemoteKeys.TopicsFolder(backupId)}{topic.ToKafkaString()}/",
+                delay
+            );
+        }
+
+        // Returns false if objects are left.
+        async Task<bool> DeleteAsync(Guid topic)
+        {
+            var isEmpty = true;
+            foreach (var group in await StoredTopics.ListPartitionsAsync(_store, backupId, topic))
+            {
+                var folder = RemoteKeys.Folder(backupId, group);
+                var keys = (await _store.ListAsync(folder)).ConvertAll(each => folder + each.Name);
+                var free = await HeldObjects.ExceptHeldAsync(storage, await readHistories(), backupId, group, keys);
+                isEmpty &= free.Count == keys.Count;
+                foreach (var key in free)
+                    await _store.DeleteAsync(key);
+            }
+
+            return isEmpty;
         }
     }
 
     /// <summary>Some stores keep listing a folder after its last object was deleted.</summary>
-    private async Task<bool> HasObjectsAsync(string folder)
+    private async Task<bool> HasObjectsAsync(string backupId, Guid topic)
     {
-        foreach (var child in await _store.ListAsync(folder))
+        foreach (var group in await StoredTopics.ListPartitionsAsync(_store, backupId, topic))
         {
-            if (!child.IsFolder || await HasObjectsAsync(folder + child.Name))
+            if ((await _store.ListAsync(RemoteKeys.Folder(backupId, group))).Count > 0)
                 return true;
         }
 
         return false;
-    }
-
-    private async Task DeleteFolderAsync(string folder)
-    {
-        foreach (var child in await _store.ListAsync(folder))
-            await (child.IsFolder ? DeleteFolderAsync(folder + child.Name) : _store.DeleteAsync(folder + child.Name));
     }
 }

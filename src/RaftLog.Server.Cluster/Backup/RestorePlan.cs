@@ -1,56 +1,84 @@
-using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
 
-/// <summary>
-/// Fixes the manifest of each restored partition, so that all its replicas start with the same log even if the source
-/// cluster is still uploading. Stored in the new cluster's folder.
-/// </summary>
+/// <summary>Fixes the manifest of each restored partition, so that all its replicas start with the same log.</summary>
 /// <param name="Partitions">The partitions that have a manifest.</param>
-/// <param name="Sources">The source, and the backups that the source had taken over.</param>
-internal sealed record RestorePlan(
-    IReadOnlyDictionary<RaftGroupId, RestorePlan.Item> Partitions,
-    IReadOnlyList<string> Sources
-)
+/// <param name="BackupId">The folder that has the manifests.</param>
+/// <param name="SafeMs">Offsets that transactions committed after this time are rewound, in Unix ms.</param>
+internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, string BackupId, long SafeMs)
 {
+    internal static string NewKey(string backupId, Guid random) => $"{backupId}/restore/{random:N}.plan";
+
     /// <exception cref="ObjectStoreException">The plan cannot be read.</exception>
-    internal static async Task<RestorePlan> ReadAsync(ObjectStoreClient store, BackupImage backup)
+    internal static async Task<RestorePlan> ReadAsync(ObjectStoreClient store, string key)
     {
-        var stored = (await store.ListAsync(FolderOf(backup))).Find(each => each.Name == backup.Plan);
+        var folder = key[..(key.LastIndexOf('/') + 1)];
+        var stored = (await store.ListAsync(folder)).Find(each => folder + each.Name == key);
         if (stored == default)
-            throw ObjectStoreException.Missing(FolderOf(backup) + backup.Plan);
+            throw ObjectStoreException.Missing(key);
         return RemoteFormat.Decode(
             RemoteKind.RestorePlan,
-            await store.ReadEnvelopeAsync(FolderOf(backup), stored),
-            static reader => new RestorePlan(
-                reader.ReadList(() => Item.Read(reader)).ToDictionary(static item => item.Group),
-                reader.ReadList(reader.ReadString)
-            )
+            await store.ReadEnvelopeAsync(folder, stored),
+            static reader =>
+            {
+                var (items, backupId) = (
+                    reader.ReadList(() => Item.Read(reader)),
+                    reader.ReadList(reader.ReadString)[0]
+                );
+
+                // A plan of release 0.2.0 ends here.
+                if (!reader.HasMore())
+                    return new RestorePlan(items, backupId, long.MaxValue);
+                var starts = reader.ReadList(reader.ReadNumber);
+                return new RestorePlan(
+                    [.. items.Zip(starts, static (item, start) => item with { StartOffset = start })],
+                    backupId,
+                    reader.ReadNumber()
+                );
+            }
         );
     }
 
-    internal Task WriteAsync(ObjectStoreClient store, BackupImage backup) =>
-        store.PutAsync(FolderOf(backup) + backup.Plan, RemoteFormat.Encode(RemoteKind.RestorePlan, writer =>
+    internal Task WriteAsync(ObjectStoreClient store, string key) =>
+        store.PutAsync(key, RemoteFormat.Encode(RemoteKind.RestorePlan, writer =>
             {
-                writer.WriteList(Partitions, item => item.Value.Write(writer));
-                writer.WriteList(Sources, writer.Write);
+                writer.WriteList(Partitions, item => item.Write(writer));
+                writer.WriteList([BackupId], writer.Write);
+                writer.WriteList(Partitions, item => writer.WriteNumbers(item.StartOffset));
+                writer.WriteNumbers(SafeMs);
             }));
-
-    private static string FolderOf(BackupImage backup) => $"{backup.Id}/restore/";
 
     /// <param name="Group">The partition.</param>
     /// <param name="Topic">The topic's name in the backup.</param>
-    /// <param name="Manifest">The manifest in the source's folder.</param>
+    /// <param name="Manifest">The manifest.</param>
     /// <param name="EndOffset">The exclusive end of the restored records.</param>
     /// <param name="Downloads">True if the replicas copy the records to their disks.</param>
-    internal sealed record Item(RaftGroupId Group, string Topic, StoredObject Manifest, long EndOffset, bool Downloads)
+    /// <param name="StartOffset">The first offset of the restored records.</param>
+    internal sealed record Item(
+        RaftGroupId Group,
+        string Topic,
+        StoredObject Manifest,
+        long EndOffset,
+        bool Downloads,
+        long StartOffset = 0
+    )
     {
+        internal static Item Of(RestorePoint point, PartitionBackup backup) =>
+            new(
+                backup.Group,
+                point.Topic.Name,
+                backup.Stored,
+                backup.EndOffset.Value,
+                point.Downloads,
+                backup.StartOffset.Value
+            );
+
         internal static Item Read(BinaryReader reader) =>
             new(
-                new RaftGroupId(new Guid(reader.ReadBytes(16), bigEndian: true), (int)reader.ReadNumber()),
+                reader.ReadGroup(),
                 reader.ReadString(),
                 new StoredObject(reader.ReadString(), reader.ReadNumber()),
                 reader.ReadNumber(),
@@ -59,8 +87,7 @@ internal sealed record RestorePlan(
 
         internal void Write(BinaryWriter writer)
         {
-            writer.Write(Group.TopicId.ToByteArray(bigEndian: true));
-            writer.WriteNumbers(Group.Partition);
+            writer.WriteGroup(Group);
             writer.Write(Topic);
             writer.Write(Manifest.Name);
             writer.WriteNumbers(Manifest.Bytes, EndOffset);

@@ -34,7 +34,13 @@ internal sealed class RestoringReplicas(
     private readonly ReplicaRestorer _restorer = new(host);
     private readonly AsyncSlots _slots = new(ConcurrentRestores);
     private readonly ConcurrentDictionary<RaftGroupId, Task> _running = [];
-    private RestorePlan? _plan;
+    private readonly ConcurrentDictionary<RaftGroupId, PartitionUpload> _failures = [];
+    private readonly Lock _lock = new();
+    private (string Key, Task<RestorePlan> Plan)? _plan;
+
+    /// <summary>The replicas whose last attempt has failed. One that is running may succeed without help.</summary>
+    internal IEnumerable<PartitionUpload> Failures =>
+        _failures.Values.OrderBy(static each => each.Problem, StringComparer.Ordinal);
 
     /// <summary>Raised when <see cref="TakeFinished"/> has a replica.</summary>
     internal event Action? Finished;
@@ -50,14 +56,14 @@ internal sealed class RestoringReplicas(
     )
     {
         var group = topic.GroupOf(partition.Index);
-        if (image.Backup is not { } backup || !backup.RestoredTopics.Contains(topic.Id))
+        if (image.Backup?.PlanOf(topic.Id, partition.Index) is not { } planKey)
             return false;
         if (_running.ContainsKey(group))
             return true;
         if (_restorer.Exists(group))
             return false;
         var restore = _running[group] = RestoreAsync(
-            backup,
+            planKey,
             group,
             new TopicPartition(topic.Name, partition.Index),
             settings()
@@ -81,12 +87,7 @@ internal sealed class RestoringReplicas(
     internal async Task StoppedAsync() =>
         await Task.WhenAll(_running.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private async Task RestoreAsync(
-        BackupImage backup,
-        RaftGroupId group,
-        TopicPartition name,
-        PartitionSettings settings
-    )
+    private async Task RestoreAsync(string planKey, RaftGroupId group, TopicPartition name, PartitionSettings settings)
     {
         await Task.Yield();
         for (var failures = 1; !_restorer.Exists(group); failures++)
@@ -100,37 +101,46 @@ internal sealed class RestoringReplicas(
                     && !partition.State.IsReported
                     && partition.InitialVoters.Contains(self)
                 )
-                    await CreateAsync(backup, group, name, settings);
+                    await CreateAsync(planKey, group, name, settings);
                 else
                     _restorer.DiscardPartial(group, name);
                 break;
             }
             catch (Exception e) when (!stopping.IsCancellationRequested)
             {
-                BackupLog.RestoreFailed(logger, name, e.Message.TrimEnd('.') + ".");
+                var reason = e.Message.TrimEnd('.') + ".";
+                var isPermanent = e is ObjectStoreException { IsBadObject: true } or InvalidDataException;
+                _failures[group] = new(PartitionId.Of(group), $"Restore of {name} failed: {reason}", !isPermanent);
+                BackupLog.RestoreFailed(logger, name, reason);
             }
 
             await Task.Delay(ExponentialBackoff.Delay(RetryDelayMin, RetryDelayMax, failures), time, stopping);
         }
 
+        _failures.TryRemove(group, out _);
         if (!currentImage().TopicsById.ContainsKey(group.TopicId))
             host.DeletePartitions([(group, name)]);
     }
 
-    private async Task CreateAsync(
-        BackupImage backup,
-        RaftGroupId group,
-        TopicPartition name,
-        PartitionSettings settings
-    )
+    private async Task CreateAsync(string planKey, RaftGroupId group, TopicPartition name, PartitionSettings settings)
     {
         if (storage is null)
             throw new ObjectStoreException("This broker has no tiering.url.");
-        var plan = _plan ??= await RestorePlan.ReadAsync(storage.Client, backup);
-        if (!plan.Partitions.TryGetValue(group, out var item))
+        var plan = await ReadPlanAsync(storage.Client, planKey);
+        if (plan.Partitions.FirstOrDefault(each => each.Group == group) is not { } item)
             return;
-        var source = await PartitionBackup.ReadAsync(storage, plan.Sources[0], group, item.Manifest);
-        var amendment = name.Topic == TopicNames.ConsumerOffsets ? new GroupOffsetLowering(plan, source.TimeMs) : null;
-        await _restorer.RestoreAsync(source, name, settings, item.Downloads, amendment);
+        var source = await PartitionBackup.ReadAsync(storage, plan.BackupId, group, item.Manifest);
+        var rewind = name.Topic == TopicNames.ConsumerOffsets ? await GroupOffsetRewind.ReadAsync(plan, source) : null;
+        await _restorer.RestoreAsync(source, name, settings, item.Downloads, rewind?.BuildBatches() ?? []);
+    }
+
+    private Task<RestorePlan> ReadPlanAsync(ObjectStoreClient store, string key)
+    {
+        lock (_lock)
+        {
+            if (_plan is not var (known, plan) || known != key || plan.IsFaulted)
+                _plan = (key, plan = RestorePlan.ReadAsync(store, key));
+            return plan;
+        }
     }
 }

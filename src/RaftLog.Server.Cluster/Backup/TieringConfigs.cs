@@ -34,10 +34,12 @@ internal static class TieringConfigs
         };
     }
 
-    internal static TieringSettings Of(ConfigLookup configs, MetadataImage image, TopicImage topic)
+    internal static TieringSettings Of(ConfigLookup configs, MetadataImage image, TopicImage topic) =>
+        Of(configs.TopicSettings(image, topic), topic);
+
+    internal static TieringSettings Of(TopicSettings settings, TopicImage topic)
     {
         // Internal topics ignore the broker's default, because a restore without group offsets would be of little use.
-        var settings = configs.TopicSettings(image, topic);
         var isEnabled =
             IsRestorable(topic)
             && (

@@ -58,7 +58,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             ),
             IsolationCheck.Run(node, member),
             DiskLatency(node.Host.Disk.Report),
-            .. member.Backup is { } backup ? (HealthCheck[])[backup.CheckHealth()] : [],
+            .. member.Backup is { } backup ? (HealthCheck[])[backup.Leaders.CheckHealth()] : [],
             // These checks do not affect readiness: one failed partition must not take the others out of service, or
             // block an orchestrator forever.
             .. OptionalChecks(replicaHealth),

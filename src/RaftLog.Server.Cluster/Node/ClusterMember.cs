@@ -154,7 +154,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         Balancer.Register(node.Calls);
         if (node.Remote is { } remote)
         {
-            Backup = new ClusterBackup(remote, node.Host, Metadata, Metadata, node.Time);
+            Backup = new ClusterBackup(remote, node.Host, Metadata, Metadata, _restoring, node.Time);
             _applier.Applying += Backup.ApplyMetadata;
         }
     }

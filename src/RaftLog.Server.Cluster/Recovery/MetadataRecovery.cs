@@ -4,6 +4,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Replication;
+using RaftLog.Server.Cluster.Backup;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Inspection;
 using RaftLog.Storage.Log;
@@ -133,7 +134,8 @@ internal static class MetadataRecovery
 
     /// <summary>
     /// Advances counters past any value that the lost entries could have used. Producer ids restart at the current time
-    /// in microseconds, so that two recoveries from the same backup do not share ids either.
+    /// in microseconds, so that two recoveries from the same backup do not share ids either. The backup moves to a
+    /// new folder, because the lost entries may have created topics and partitions in the old one.
     /// </summary>
     private static ReadOnlySpan<byte> SkipCounters(MetadataImage image, DateTimeOffset now)
     {
@@ -148,8 +150,19 @@ internal static class MetadataRecovery
                     feature.Value,
                     image.FeaturesEpoch + FeaturesEpochStep
                 )),
+                .. image is { FormatLevel: >= ClusterFeatures.HistoryLevel, Backup: { } backup }
+                    ?
+                    [
+                        new BackupRecord(
+                            backup.ContinueIn(RenewedId(backup), Guid.NewGuid(), now.ToUnixTimeMilliseconds())
+                        ),
+                    ]
+                    : Array.Empty<MetadataRecord>(),
             ]
         );
         return output.WrittenSpan;
     }
+
+    private static string RenewedId(BackupImage backup) =>
+        BackupPublisher.NewId(backup.Id.Split('.')[0], Guid.NewGuid());
 }

@@ -339,7 +339,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Backups = new BackupCalls(
                 member.Backup,
                 member.Metadata,
-                node.Options.Security.Audit.Topic,
+                new(node.Options.Security.Audit.Topic, node.Administrator?.Name),
                 node.PeerCalls,
                 node.Calls,
                 node.Time

@@ -34,14 +34,11 @@ internal sealed class BucketAudit(IObjectStore store) : IObjectStore
         {
             if (
                 KafkaUuid.TryParse(partition.GetProperty("topicId").GetString(), out var topic)
-                && (
-                    await PartitionBackup.FindAsync(
-                        storage,
-                        id,
-                        new(topic, partition.GetProperty("partition").GetInt32()),
-                        findings
-                    )
-                ).Backup
+                && await new RestorePoints(
+                    storage,
+                    id,
+                    new(topic, partition.GetProperty("partition").GetInt32())
+                ).FindAsync(findings)
                     is { } found
             )
                 await found.VerifyAsync(Offset.Zero, static () => true, findings);

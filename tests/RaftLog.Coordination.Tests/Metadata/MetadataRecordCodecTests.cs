@@ -92,11 +92,17 @@ public class MetadataRecordCodecTests
             new("b")
             {
                 RestoredFrom = "a",
-                Plan = "plan",
-                RestoredTopics = [Topic],
+                Revision = new(7, Topic),
+                PreviousId = "c",
+                StartedMs = 8,
+                RestoredTopics = new BackupImage("b").RestoredTopics.Add(Topic, new("c/restore/plan", 3)),
+                Sources = ["a", "c"],
+                TopicOrigins = [(Topic, Guid.AllBitsSet)],
                 TakenOver = ["a"],
+                IsDetaching = true,
             }
         ),
+        new BackupRevisionRecord(new(8, Topic)),
     ];
 
     private static ReportedState State(int leader, int epoch) =>
@@ -136,6 +142,22 @@ public class MetadataRecordCodecTests
         );
         Assert.Equal(0xE3069283u, Crc("123456789"u8));
         Assert.Equal(Crc(bytes.AsSpan(..^4)), BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(^4..)));
+    }
+
+    [Fact]
+    public void A_restored_backup_without_a_revision_keeps_the_layout_of_format_level_6()
+    {
+        var restored = new BackupImage("b").RestoredTopics.Add(Topic, new("b/restore/p", int.MaxValue));
+        var bytes = Write([new BackupRecord(new("b") { RestoredFrom = "a", RestoredTopics = restored })]);
+
+        var read = Assert.IsType<BackupRecord>(Assert.Single(MetadataRecordCodec.Read(bytes))).Backup;
+
+        Assert.Equal(
+            "010138001902620261027002112233445566778899AABBCCDDEEFF000100",
+            Convert.ToHexString(bytes.AsSpan(..^4))
+        );
+        Assert.Equal(["a"], read.Sources);
+        Assert.Equal("b/restore/p", read.PlanOf(Topic, 5));
     }
 
     [Fact]

@@ -81,6 +81,7 @@ public class RestoredPartitionTests
             var puts = 0;
             source.FailStore(operation => operation == ObjectOperation.Put && ++puts > allowed);
             isComplete = source.Finish(source.Partition.Tiering.BackUpAsync()) is null;
+            source.FailStore(static _ => false);
 
             using var restored = new TieredBroker(source.Store, "b").Restore(Compacted);
             Assert.Equal(isComplete ? Enumerable.Range(21, 39) : Enumerable.Range(0, 20), restored.ReadAll());
@@ -120,7 +121,7 @@ public class RestoredPartitionTests
         restored.Pass(60);
         Assert.Subset(store.Objects.Keys.ToHashSet(), original);
 
-        restored.Storage.ListTakenOverAsync = static () => Task.FromResult<IReadOnlyList<string>>(["a"]);
+        restored.Folder.Own = new("b") { Sources = ["a"], TakenOver = ["a"] };
         restored.Pass(300);
         Assert.InRange(original.Count(store.Objects.ContainsKey), 1, original.Count / 2);
         Assert.Equal(Enumerable.Range(60, 90), restored.ReadAll());

@@ -24,6 +24,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
     )
     {
         SetSynchronizationContext(this);
+        Folder = new TestFolder(backupId);
         (Store, Disk) = (store ?? new(), disk ?? new(1));
         Broker = new Broker(
             Disk,
@@ -37,6 +38,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             time => new RemoteStorage(Store, options ?? Small, new NodeId(1), time, NullLogger.Instance)
             {
                 BackupId = backupId,
+                Folder = Folder,
             }
         );
     }
@@ -61,6 +63,8 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
         };
 
     internal MemoryObjectStore Store { get; }
+
+    internal TestFolder Folder { get; }
 
     internal SimulatedDisk Disk { get; }
 
@@ -94,13 +98,14 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
     /// <summary>Restores and opens the partition from backup "a".</summary>
     internal TieredBroker Restore(PartitionSettings settings)
     {
-        var backup = Finish(PartitionBackup.FindAsync(Storage, "a", Broker.Group, [])).Backup!;
+        var backup = Finish(new RestorePoints(Storage, "a", Broker.Group).FindAsync([]))!;
+        backup = Finish(backup.CopyToAsync(Folder.Own.Id, Broker.Group.TopicId, nowMs: 1, nonce: 1));
         var restore = new ReplicaRestorer(Broker.Host).RestoreAsync(
             backup,
             new("orders", 0),
             settings,
             downloads: settings.Compaction is not null,
-            amendment: null
+            appended: []
         );
         Settle();
         Assert.True(restore.IsCompletedSuccessfully, $"{restore.Exception}");

@@ -142,7 +142,7 @@ public class TieredPartitionTests
         );
         broker.Produce(1, isTombstone: true);
         broker.Pass(5);
-        var backup = broker.Finish(PartitionBackup.FindAsync(broker.Storage, "a", Broker.Group, [])).Backup!;
+        var backup = broker.Finish(new RestorePoints(broker.Storage, "a", Broker.Group).FindAsync([]))!;
         var (content, problems) = (broker.Store.Objects[broker.DataKeys[0]], new List<string>());
 
         for (var i = 0; i < content.Length; i++)

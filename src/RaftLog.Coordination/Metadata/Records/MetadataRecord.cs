@@ -85,6 +85,9 @@ public enum MetadataRecordType
 
     /// <summary><see cref="BackupRecord"/></summary>
     Backup = 56,
+
+    /// <summary><see cref="BackupRevisionRecord"/></summary>
+    BackupRevision = 57,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

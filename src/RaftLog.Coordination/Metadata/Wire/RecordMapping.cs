@@ -101,6 +101,8 @@ internal static class RecordMapping
                 return AclRecordMapping.ToLayout(r);
             case BackupRecord r:
                 return BackupMapping.ToLayout(r.Backup);
+            case BackupRevisionRecord r:
+                return BackupMapping.ToLayout(r.Revision);
             case SetQuotasRecord r:
                 return QuotaMapping.ToLayout(r);
             default:
@@ -167,6 +169,8 @@ internal static class RecordMapping
                 return AclRecordMapping.FromLayout(Keep(DeleteAclLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.Backup:
                 return BackupMapping.FromLayout(Keep(BackupLayout.Read(ref reader, version), out layout));
+            case MetadataRecordType.BackupRevision:
+                return BackupMapping.FromLayout(Keep(BackupRevisionLayout.Read(ref reader, version), out layout));
             case MetadataRecordType.SetQuotas:
                 return QuotaMapping.FromLayout(Keep(SetQuotasLayout.Read(ref reader, version), out layout));
             default:

@@ -10,7 +10,7 @@ namespace RaftLog.Replication.Partitions.Remote;
 /// </remarks>
 internal sealed class CatalogEditor(LeaderTerm leader)
 {
-    private readonly RemoteObjects _objects = new(leader.Storage, leader.Partition.Id, usesCache: true);
+    internal RemoteObjects Objects { get; } = new(leader.Storage, leader.Partition.Id, usesCache: true);
 
     /// <summary>
     /// The committed catalog. Each upload cycle sets it first, because a failed command may still commit.
@@ -32,26 +32,6 @@ internal sealed class CatalogEditor(LeaderTerm leader)
     }
 
     /// <summary>
-    /// Replaces pages by their rows, until the first row that ends after <paramref name="index"/> has at most the given
-    /// level. Commits nothing.
-    /// </summary>
-    /// <returns>The catalog and that row's position, which is the number of rows if there is no such row.</returns>
-    internal async Task<(RemoteCatalog Catalog, int Position)> ExpandAsync(
-        RemoteCatalog catalog,
-        LogIndex index,
-        int level = 0
-    )
-    {
-        while (true)
-        {
-            var position = catalog.Rows.Count(row => row.End.Index <= index);
-            if (position == catalog.Rows.Length || catalog.Rows[position].Level <= level)
-                return (catalog, position);
-            catalog = catalog.Replace(position, 1, await _objects.ReadPageAsync(catalog.Rows[position]));
-        }
-    }
-
-    /// <summary>
     /// Drops the rows below the log start. The first row becomes an object, so that retention can judge it.
     /// </summary>
     internal async Task ExpireAsync()
@@ -60,7 +40,7 @@ internal sealed class CatalogEditor(LeaderTerm leader)
         try
         {
             while (next.Rows is [{ IsPage: true }, ..])
-                next = (await ExpandAsync(next, LogIndex.Zero)).Catalog.TrimmedTo(leader.LogStart);
+                next = (await Objects.ExpandAsync(next, LogIndex.Zero)).Catalog.TrimmedTo(leader.LogStart);
         }
         catch (ObjectStoreException e) when (e.IsBadObject)
         {

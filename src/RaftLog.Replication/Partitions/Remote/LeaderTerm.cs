@@ -23,6 +23,9 @@ internal sealed record LeaderTerm(
 
     internal TieringSettings Settings => Partition.Settings.Tiering;
 
+    /// <summary>The partition's folder in the cluster's backup.</summary>
+    internal string Folder => RemoteKeys.Folder(BackupId, Partition.Id);
+
     internal Offset LogStart => Partition.Status.LogStartOffset;
 
     internal bool IsCurrent => Partition.Status is { CanServe: true } status && status.LeaderEpoch == Term;
@@ -32,7 +35,7 @@ internal sealed record LeaderTerm(
     /// <summary>Uploads an object under a new name, and returns its row.</summary>
     internal async Task<RemoteObject> PutAsync(RemoteObject unnamed, ReadOnlyMemory<byte> content)
     {
-        var row = unnamed with { Owner = BackupId, Term = Term, Nonce = NewNonce() };
+        var row = unnamed with { Owner = BackupId, Topic = Guid.Empty, Term = Term, Nonce = NewNonce() };
         await Storage.Client.PutAsync(row.KeyIn(Partition.Id), content);
         return row;
     }

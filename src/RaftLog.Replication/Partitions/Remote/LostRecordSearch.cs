@@ -63,7 +63,7 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
     /// <summary>Returns an object's end offset; null if its last bytes contain no intact footer.</summary>
     private async Task<Offset?> ReadEndAsync(StoredObject stored, int tailBytes)
     {
-        var key = RemoteKeys.Folder(leader.BackupId, leader.Partition.Id) + stored.Name;
+        var key = leader.Folder + stored.Name;
         var tail = new byte[Math.Min(stored.Bytes, tailBytes)];
         ObjectFooter? footer = null;
         try

@@ -4,8 +4,8 @@ using RaftLog.Replication.Tiering;
 namespace RaftLog.Replication.Partitions.Remote;
 
 /// <summary>
-/// Compares a partition's folder with its catalog. Uploads missing objects again, and deletes the objects that the
-/// catalog does not list. This is the only code that deletes objects of an existing topic.
+/// Deletes the objects of a partition that neither its catalog nor another history lists. This is the only code that
+/// deletes objects of an existing topic.
 /// </summary>
 /// <remarks>
 /// An object is deleted by the second sweep that finds it unlisted, and only if a manifest without it has existed for
@@ -13,7 +13,7 @@ namespace RaftLog.Replication.Partitions.Remote;
 /// term or an earlier term that the committed catalog lacks can never be listed later. If the log has lost
 /// committed records, the earlier terms' objects stay (<see cref="LostRecordSearch"/>).
 /// </remarks>
-internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, ObjectUploader uploader)
+internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
 {
     private const int DeletesPerCycle = 64;
 
@@ -23,9 +23,6 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, Obj
     private Term? _keptTerm;
     private bool _awaitsManifest;
     private bool _mayHaveGarbage;
-
-    /// <summary>A sentence about the missing objects that could not be replaced; null if there are none.</summary>
-    internal string? Loss { get; private set; }
 
     internal bool HasDeletes => _deletable.Count > 0;
 
@@ -44,27 +41,47 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, Obj
             (_awaitsManifest, _sweptAt) = (false, leader.Services.Time.GetTimestamp());
     }
 
-    /// <summary>Lists the folder, and returns true if <paramref name="manifestKey"/> exists.</summary>
-    internal async Task<bool> SweepAsync(string? manifestKey)
+    /// <summary>Finds the objects to delete.</summary>
+    /// <param name="inventory">The inventory of the catalog.</param>
+    /// <param name="histories">The histories in the store.</param>
+    /// <param name="manifestKey">The leader's newest manifest; null if the store lacks it.</param>
+    /// <param name="lacksObjects">True if some of the catalog's objects are lost.</param>
+    internal async Task SweepAsync(
+        ObjectInventory inventory,
+        BackupHistories histories,
+        string? manifestKey,
+        bool lacksObjects
+    )
     {
-        var inventory = new ObjectInventory(leader.Storage, leader.Partition.Id);
-        await inventory.CheckAsync(editor.Current.Rows);
+        // An unreadable page may list any object.
         List<string> unlisted = [];
-        foreach (var backupId in (await leader.Storage.ListTakenOverAsync()).Append(leader.BackupId))
-            unlisted.AddRange(await inventory.ListUnreferencedAsync(backupId, leader.Term));
-        var hasManifest = manifestKey is not null && unlisted.Remove(manifestKey);
-        await RepairAsync(inventory);
+        foreach (var backupId in inventory.LacksPage ? [] : histories.SweptFolders)
+        {
+            // Objects of a later term may belong to a later leader.
+            var folder = RemoteKeys.Folder(backupId, leader.Partition.Id);
+            var keys =
+                from stored in await inventory.ListAsync(folder)
+                let key = folder + stored.Name
+                where
+                    RemoteKeys.TermOf(stored.Name) <= leader.Term
+                    && key != manifestKey
+                    && !inventory.Listed.Contains(key)
+                select key;
+            unlisted.AddRange(
+                await HeldObjects.ExceptHeldAsync(leader.Storage, histories, backupId, leader.Partition.Id, keys)
+            );
+        }
+
         if (!leader.Settings.DeletesObjects)
-            await KeepLostRecordsAsync(inventory, unlisted);
+            await KeepLostRecordsAsync(inventory, unlisted, lacksObjects);
 
         _deletable.Clear();
-        if (!_awaitsManifest && (hasManifest || leader.Settings.DeletesObjects))
+        if (!_awaitsManifest && (manifestKey is not null || leader.Settings.DeletesObjects))
             unlisted.FindAll(_unlisted.Contains).ForEach(_deletable.Enqueue);
 
         // The first sweep is always repeated, because a request of the previous leader may still arrive.
-        _mayHaveGarbage = _sweptAt is null || unlisted.Count > 0 || Loss is not null;
+        _mayHaveGarbage = _sweptAt is null || unlisted.Count > 0 || lacksObjects;
         (_unlisted, _awaitsManifest, _sweptAt) = ([.. unlisted], true, leader.Services.Time.GetTimestamp());
-        return hasManifest;
     }
 
     /// <summary>Deletes some of the due objects. After a failure, a later sweep finds the object again.</summary>
@@ -77,37 +94,14 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor, Obj
     /// <summary>
     /// Keeps whole terms, because a restore of lost records also needs their manifest and all that it lists.
     /// </summary>
-    private async Task KeepLostRecordsAsync(ObjectInventory inventory, List<string> unlisted)
+    private async Task KeepLostRecordsAsync(ObjectInventory inventory, List<string> unlisted, bool lacksObjects)
     {
-        var (folder, keys) = (RemoteKeys.Folder(leader.BackupId, leader.Partition.Id), unlisted.ToHashSet());
-        var own = (await inventory.ListAsync(leader.BackupId)).Where(each => keys.Contains(folder + each.Name));
-        var last = await new LostRecordSearch(leader, editor.Current).FindLastTermAsync(
-            own,
-            lacksObjects: Loss is not null
-        );
+        var (folder, keys) = (leader.Folder, unlisted.ToHashSet());
+        var own = (await inventory.ListAsync(folder)).Where(each => keys.Contains(folder + each.Name));
+        var last = await new LostRecordSearch(leader, editor.Current).FindLastTermAsync(own, lacksObjects);
         var count = unlisted.RemoveAll(key => RemoteKeys.TermOf(Path.GetFileName(key)) <= last);
         if (last is { } term && term != _keptTerm)
             TieringLog.UnlistedObjectsKept(leader.Storage.Logger, leader.Partition.Name, count, term, folder);
         _keptTerm = last;
-    }
-
-    private async Task RepairAsync(ObjectInventory inventory)
-    {
-        var missing = inventory.Missing.ToList();
-        foreach (var row in missing)
-        {
-            if (await uploader.TryUploadAgainAsync(row))
-                inventory.Missing.Remove(row);
-        }
-
-        if (missing.Count > inventory.Missing.Count)
-            TieringLog.ObjectsUploadedAgain(
-                leader.Storage.Logger,
-                leader.Partition.Name,
-                missing.Count - inventory.Missing.Count
-            );
-        Loss = inventory.DescribeMissing();
-        if (Loss is not null)
-            TieringLog.ObjectsLost(leader.Storage.Logger, leader.Partition.Name, Loss);
     }
 }

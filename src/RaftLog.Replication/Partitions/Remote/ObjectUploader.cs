@@ -65,14 +65,18 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
     internal async Task<bool> TryUploadAgainAsync(RemoteObject missing)
     {
         // A leader with the wrong store still has such entries, and must not replace the objects that the others read.
-        if (
-            Offset.Max(missing.Start.Offset, leader.LogStart)
-            < Offset.Max(leader.Log.FirstOffset, editor.Current.LocalStart)
-        )
-            return false;
-        var (catalog, position) = await editor.ExpandAsync(editor.Current, missing.Start.Index, missing.Level);
-        await RewriteAsync(catalog, position, 1, keepsEqual: false);
-        return true;
+        return Offset.Max(missing.Start.Offset, leader.LogStart) >= editor.Current.LocalStart
+            && await TryCopyFromLogAsync(missing);
+    }
+
+    /// <summary>Gives up a lost object or page, unless the leader's log still has its entries.</summary>
+    internal async Task SkipAsync(LostObject lost)
+    {
+        if (await TryCopyFromLogAsync(lost.Row))
+            return;
+        await editor.CommitAsync(await editor.Objects.WithGapAsync(editor.Current, lost.Row, leader.PutAsync));
+        var (first, last) = (lost.Row.Start.Offset, lost.Row.End.Offset - 1);
+        TieringLog.OffsetsSkipped(leader.Storage.Logger, leader.Partition.Name, first, last, lost.Key);
     }
 
     /// <summary>Advances the local start, after replacing the unreadable objects below it.</summary>
@@ -120,7 +124,7 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
             return;
         }
 
-        var (catalog, position) = await editor.ExpandAsync(editor.Current, next);
+        var (catalog, position) = await editor.Objects.ExpandAsync(editor.Current, next);
         var bytes = 0L;
         var count = catalog
             .Rows.Skip(position)
@@ -140,6 +144,15 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
 
         await editor.CommitAsync(editor.Current with { CleanedEnd = end, CleanedHorizon = horizon });
         _cleaning = null;
+    }
+
+    private async Task<bool> TryCopyFromLogAsync(RemoteObject row)
+    {
+        if (Offset.Max(row.Start.Offset, leader.LogStart) < leader.Log.FirstOffset)
+            return false;
+        var (catalog, position) = await editor.Objects.ExpandAsync(editor.Current, row.Start.Index, row.Level);
+        await RewriteAsync(catalog, position, 1, keepsEqual: false);
+        return true;
     }
 
     private int CountToMerge(RemoteCatalog catalog)

@@ -63,6 +63,13 @@ public sealed class PartitionTiering
         }
     }
 
+    /// <summary>The state of the uploads; null unless this replica leads, and the partition uses the store.</summary>
+    public UploadProgress? Progress => CurrentUploads()?.Progress;
+
+    /// <summary>On the leader, the offsets whose objects are lost. The ends are exclusive.</summary>
+    public IEnumerable<(Offset Start, Offset End)> LostOffsets =>
+        CurrentUploads()?.Audit.Lost.Select(static each => (each.Row.Start.Offset, each.Row.End.Offset)) ?? [];
+
     internal RemoteCatalog Catalog => _state.Remote.Catalog;
 
     /// <summary>The offset below which this replica deletes its segments.</summary>
@@ -90,6 +97,9 @@ public sealed class PartitionTiering
         }
         catch (ObjectStoreException e)
         {
+            if (e.IsBadObject)
+                CurrentUploads()?.Audit.Suspect(from);
+
             // The store's client has already logged an outage.
             if (status.IsLeader && _storage?.Client.Failure is null && from >= _partition.Status.LogStartOffset)
                 TieringLog.ReadFailed(_storage?.Logger ?? _services.Logger, _partition.Name, from, e.Message);
@@ -125,10 +135,14 @@ public sealed class PartitionTiering
         Describe(await Reader.FindMaxAsync(localMaxMs, _partition.Status.LogStartOffset, Store.FirstOffset));
 
     /// <summary>
-    /// Uploads all committed records and a manifest now. Returns null, or the reason that some are left.
+    /// Uploads all committed records and a manifest now, and compares the object store with them. Returns null, or the
+    /// reason that a restore would lack records.
     /// </summary>
-    public Task<string?> BackUpAsync() =>
-        CurrentUploads()?.BackUpAsync() ?? Task.FromResult<string?>("The partition's leader is not ready to upload.");
+    public Task<string?> BackUpAsync(BackupCheck? check = null) =>
+        CurrentUploads() is { } uploads ? uploads.Checks.RunAsync(check ?? new BackupCheck())
+        : _partition.Settings.Tiering.Uploads
+            ? Task.FromResult<string?>("The partition's leader is not ready to upload.")
+        : Task.FromResult<string?>(null);
 
     /// <summary>Starts due work. Called by maintenance.</summary>
     internal void Tick(bool isDiskLow)

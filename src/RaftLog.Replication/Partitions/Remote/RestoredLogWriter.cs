@@ -24,7 +24,6 @@ internal sealed class RestoredLogWriter
     private readonly PartitionLog _log;
     private readonly PartitionManifest _manifest;
     private readonly PayloadPool _payloads;
-    private readonly IRestoreAmendment? _amendment;
     private readonly long _nowMs;
     private readonly byte[] _state;
 
@@ -35,12 +34,11 @@ internal sealed class RestoredLogWriter
         PartitionLog log,
         PartitionManifest manifest,
         bool downloads,
-        IRestoreAmendment? amendment,
         PayloadPool payloads,
         long nowMs
     )
     {
-        (_log, _manifest, _amendment, _payloads, _nowMs) = (log, manifest, amendment, payloads, nowMs);
+        (_log, _manifest, _payloads, _nowMs) = (log, manifest, payloads, nowMs);
         var source = manifest.Catalog.TrimmedTo(manifest.LogStart);
         var catalog = downloads
             ? RemoteCatalog.Empty
@@ -84,7 +82,7 @@ internal sealed class RestoredLogWriter
         {
             if (entry.RecordSpan == 0 || entry.EndOffset <= _log.EndOffset)
                 continue;
-            if (entry.Kind != EntryKind.Data || IsAborted(batch.Span, aborted))
+            if (entry.Kind != EntryKind.Data || PartitionBackup.IsAborted(batch.Span, aborted))
             {
                 AppendGap(entry.EndOffset, entry.Term);
                 continue;
@@ -93,11 +91,7 @@ internal sealed class RestoredLogWriter
             AppendGap(entry.BaseOffset, entry.Term);
             var payload = _payloads.Copy(batch.Span);
             if (!new RecordBatchHeader(batch.Span).IsControl)
-            {
                 RecordBatch.ClearTransactional(payload.Span);
-                _amendment?.Observe(payload.Span);
-            }
-
             Append(EntryKind.Data, entry.Term, entry.RecordSpan, entry.AppendTimeMs, payload);
         }
 
@@ -107,12 +101,12 @@ internal sealed class RestoredLogWriter
             throw _log.Failure ?? new StorageFailedException(_log.Directory, "the disk is full");
     }
 
-    /// <summary>Ends the log with a snapshot and an entry of the new term, and closes it.</summary>
+    /// <summary>Ends the log with further batches, a snapshot and an entry of the new term, and closes it.</summary>
     /// <exception cref="StorageFailedException">The log is not durable.</exception>
-    internal void Finish()
+    internal void Finish(IEnumerable<byte[]> appended)
     {
         AppendGap(_manifest.NextOffset, Term);
-        foreach (var batch in _amendment?.BuildBatches() ?? [])
+        foreach (var batch in appended)
         {
             RecordBatch.StampBaseOffset(batch, _log.EndOffset);
             RecordBatch.StampLeaderEpoch(batch, Term);
@@ -132,10 +126,6 @@ internal sealed class RestoredLogWriter
         if (!_log.IsClosedDurably)
             throw new StorageFailedException(_log.Directory, "the restored log could not be made durable");
     }
-
-    private static bool IsAborted(ReadOnlySpan<byte> batch, AbortedTransactions aborted) =>
-        new RecordBatchHeader(batch) is { IsTransactional: true } header
-        && aborted.Contains(header.ProducerId, header.BaseOffset);
 
     private void AppendGap(Offset end, Term term)
     {

@@ -5,8 +5,8 @@ using RaftLog.Replication.Tiering;
 namespace RaftLog.Replication.Partitions.Remote;
 
 /// <summary>
-/// One bounded round of a leader's work on the object store: expire, sweep, upload, evict, follow compaction, write the
-/// manifest, delete. A cycle may fail at any step; the next cycle starts from the committed catalog.
+/// One bounded round of a leader's work on the object store: expire, audit, sweep, upload, evict, follow compaction,
+/// detach, write the manifest. A cycle may fail at any step; the next cycle starts from the committed catalog.
 /// </summary>
 internal sealed class UploadCycle
 {
@@ -18,20 +18,32 @@ internal sealed class UploadCycle
     private readonly LeaderTerm _leader;
     private readonly CatalogEditor _editor;
     private readonly ObjectUploader _uploader;
-    private (string Key, PartitionManifest Content)? _manifest;
-    private long _manifests;
+    private readonly ManifestWriter _manifests;
+    private readonly ObjectDetacher _detacher;
 
     internal UploadCycle(LeaderTerm leader)
     {
-        (_leader, _editor) = (leader, new CatalogEditor(leader));
+        (_leader, _editor, _manifests) = (leader, new CatalogEditor(leader), new ManifestWriter(leader));
         _uploader = new ObjectUploader(leader, _editor);
-        Sweeper = new ObjectSweeper(leader, _editor, _uploader);
+        Audit = new ObjectAudit(leader, _editor, _uploader);
+        _detacher = new ObjectDetacher(leader, _editor, Audit);
+        Sweeper = new ObjectSweeper(leader, _editor);
     }
+
+    internal string BackupId => _leader.BackupId;
+
+    internal ObjectAudit Audit { get; }
 
     internal ObjectSweeper Sweeper { get; }
 
-    /// <summary>The end of the records in the newest manifest of this term.</summary>
-    internal Offset BackupEnd { get; private set; }
+    /// <summary>The end of the records in the newest manifest of this term; null without a valid manifest.</summary>
+    internal Offset? BackupEnd => _manifests.End;
+
+    /// <summary>True while objects in other folders remain to be copied.</summary>
+    internal bool IsDetaching => _detacher.HasWork;
+
+    /// <summary>True if a backup should not wait for the upload interval.</summary>
+    internal bool IsBackupDue => Sweeper.IsDue || Audit.IsDue || IsDetaching;
 
     /// <summary>True if there is work that should not wait for the upload interval.</summary>
     internal bool HasUrgentWork(bool isDiskLow) =>
@@ -48,14 +60,50 @@ internal sealed class UploadCycle
     /// <returns>True if the backup now has everything that was stable when the cycle began.</returns>
     internal async Task<bool> RunAsync(bool isBackup, bool isDiskLow)
     {
+        var histories = await _leader.Storage.Folder.ConfirmAsync(BackupId);
         var state = await CaptureAsync(withSections: isBackup);
         await DropUnwantedAsync();
         await _editor.ExpireAsync();
-        if (isBackup && Sweeper.IsDue && !await Sweeper.SweepAsync(_manifest?.Key))
-            _manifest = null;
+        if (isBackup && Sweeper.IsDue)
+            await Sweeper.SweepAsync(await AuditAsync(), histories, _manifests.Key, Audit.Lost.Count > 0);
+        else if (isBackup && Audit.IsDue)
+            await AuditAsync();
 
         var isUploaded = !_leader.Settings.Uploads || await UploadAsync(isBackup, isDiskLow);
-        return isBackup && (await TryWriteManifestAsync(state) || !_leader.Settings.Uploads) && isUploaded;
+        if (!isBackup)
+            return false;
+        var isDetached = await _detacher.CopySomeAsync(ObjectsMax);
+        return (await TryWriteManifestAsync(state, isUploaded) || !_leader.Settings.Uploads)
+            && isUploaded
+            && isDetached;
+    }
+
+    /// <summary>
+    /// Compares the store with the catalog and with the last manifest. Returns false if another backup must follow.
+    /// </summary>
+    /// <param name="skips">Selects the lost objects to give up.</param>
+    internal async Task<bool> CheckAsync(Func<RemoteObject, bool> skips)
+    {
+        await CaptureAsync(withSections: false);
+        await _manifests.CheckObjectsAsync(await AuditAsync(), Audit.Lost);
+        foreach (var lost in Audit.Lost.Where(each => skips(each.Row)))
+        {
+            _manifests.Invalidate();
+            await _uploader.SkipAsync(lost);
+        }
+
+        return BackupEnd is not null || !_editor.Current.IsRestorable(_leader.LogStart);
+    }
+
+    private async Task<ObjectInventory> AuditAsync()
+    {
+        var inventory = new ObjectInventory(_leader.Storage, _leader.Partition.Id);
+        await _manifests.CheckAsync(inventory);
+        if (await Audit.RunAsync(inventory))
+            _manifests.Invalidate();
+        if (Audit.Lost.Count > 0)
+            Sweeper.ExpectGarbage();
+        return inventory;
     }
 
     /// <summary>Reads the state on the pump, and waits until that state is committed.</summary>
@@ -94,8 +142,6 @@ internal sealed class UploadCycle
     private async Task DropUnwantedAsync()
     {
         var (catalog, isDeleted) = (_editor.Current, _leader.Settings.DeletesObjects);
-        if (isDeleted)
-            _manifest = null;
         if (catalog.Rows.IsEmpty)
             return;
         var isLocal = catalog.LocalStart <= _leader.LogStart;
@@ -140,33 +186,16 @@ internal sealed class UploadCycle
             : null;
     }
 
-    /// <summary>
-    /// Returns false if the objects have to catch up with compaction first. The previous manifest then stays.
-    /// </summary>
-    private async Task<bool> TryWriteManifestAsync(PartitionManifest state)
+    /// <summary>Returns false if the previous manifest stays, because the objects have to catch up first.</summary>
+    private async Task<bool> TryWriteManifestAsync(PartitionManifest state, bool isUploaded)
     {
+        // A restored compacted topic uploads everything again, and meanwhile has less than the manifest of its restore.
         var next = state with { LogStart = _leader.LogStart, Catalog = _editor.Current };
-        if (!next.Catalog.IsRestorable(next.LogStart))
+        if (!next.Catalog.IsRestorable(next.LogStart) || (!isUploaded && next.EndOffset < _manifests.InheritedEnd))
             return false;
-        if (!_leader.Settings.DeletesObjects && (_manifest is not var (_, last) || !RestoreAlike(last, next)))
-        {
-            var key =
-                RemoteKeys.Folder(_leader.BackupId, _leader.Partition.Id)
-                + RemoteKeys.Name(_leader.Term, ++_manifests, _leader.NewNonce(), RemoteKeys.ManifestSuffix);
-            Sweeper.ExpectGarbage();
-            await _leader.Storage.Client.PutAsync(key, next.ToBytes());
-            _manifest = (key, next);
-        }
-
-        if (state.Catalog.Rows != next.Catalog.Rows)
+        if (await _manifests.WriteAsync(next) || state.Catalog.Rows != next.Catalog.Rows)
             Sweeper.ExpectGarbage();
         Sweeper.ManifestIsCurrent();
-        BackupEnd = next.EndOffset;
         return true;
     }
-
-    private static bool RestoreAlike(PartitionManifest a, PartitionManifest b) =>
-        (a.LogStart, a.HighWatermark) == (b.LogStart, b.HighWatermark)
-        && a.Catalog.Rows.SequenceEqual(b.Catalog.Rows)
-        && a.Sections.SequenceEqual(b.Sections);
 }

@@ -17,12 +17,16 @@ internal sealed class UploadScheduler(LeaderTerm leader)
     /// </summary>
     private const double DueShare = 0.8;
 
+    /// <summary>A check may find objects to replace, and then has to check the new manifest.</summary>
+    private const int ChecksMax = 3;
+
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
     private readonly TimeProvider _time = leader.Services.Time;
-    private readonly UploadCycle _cycle = new(leader);
-    private TaskCompletionSource<string?>? _request;
+    private readonly Queue<Request> _requests = new();
+    private readonly BackupCompletion _completion = new(leader.Services.Time, leader.Options.UploadInterval);
+    private volatile UploadCycle _cycle = new(leader);
     private Changes? _backedUp;
     private long? _changedAt;
     private long? _unstableSince;
@@ -56,13 +60,33 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         }
     }
 
-    internal string? Problem => leader.Storage.Client.Failure ?? _failures.Reason ?? _cycle.Sweeper.Loss;
+    internal string? Problem => leader.Storage.Client.Failure ?? _failures.Reason ?? _cycle.Audit.Loss;
+
+    internal ObjectAudit Audit => _cycle.Audit;
+
+    internal RequestedBackups Checks
+    {
+        get
+        {
+            lock (_lock)
+                return field ??= new RequestedBackups(leader, this);
+        }
+    }
+
+    internal UploadProgress Progress
+    {
+        get
+        {
+            lock (_lock)
+                return new UploadProgress(Term, _cycle.BackupEnd, ObserveCompletion(), _cycle.IsDetaching);
+        }
+    }
 
     private bool IsBackupDue =>
-        _request is not null
-        || _isBackupUnfinished
+        _isBackupUnfinished
         || _backedUp?.Settings != leader.Settings
-        || _cycle.Sweeper.IsDue
+        || _cycle.BackupId != leader.Storage.BackupId
+        || _cycle.IsBackupDue
         || (_changedAt is not null && leader.Settings.UploadsAtOnce)
         || (_changedAt is { } since && _time.GetElapsedTime(since) >= leader.Options.UploadInterval * DueShare);
 
@@ -80,27 +104,35 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         StartIfDue();
     }
 
-    /// <summary>See <see cref="PartitionTiering.BackUpAsync"/>. Concurrent callers share the next cycle.</summary>
-    internal Task<string?> BackUpAsync()
+    /// <summary>
+    /// Uploads the records below an offset, and checks that the store has the manifest and its objects. Returns null,
+    /// or the reason that a restore would lack records.
+    /// </summary>
+    /// <param name="end">The high watermark when the backup was requested.</param>
+    /// <param name="skips">Selects the lost objects to give up.</param>
+    internal async Task<string?> BackUpAsync(Offset end, Func<RemoteObject, bool> skips)
     {
+        var request = new Request(end, skips, new(TaskCreationOptions.RunContinuationsAsynchronously));
         lock (_lock)
         {
-            var request = _request ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _requests.Enqueue(request);
             StartIfDue();
-            return request.Task;
         }
+
+        return await request.Result.Task;
     }
 
     private void StartIfDue()
     {
         lock (_lock)
         {
+            ObserveCompletion();
             if (_backedUp != CurrentChanges())
                 _changedAt ??= _time.GetTimestamp();
             if (
                 _isRunning
                 || (
-                    _request is null
+                    _requests.Count == 0
                     && !(leader.IsCurrent && MayRetry && (IsBackupDue || _cycle.HasUrgentWork(_isDiskLow)))
                 )
             )
@@ -110,27 +142,29 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         }
     }
 
+    private TimeSpan? ObserveCompletion() =>
+        _completion.Observe(() => leader.Partition.Status.HighWatermark, _cycle.BackupEnd);
+
     private async Task RunAsync()
     {
         await Task.Yield();
-        TaskCompletionSource<string?>? request;
+        Request? request;
         bool isBackup;
         lock (_lock)
-            (isBackup, request, _request) = (IsBackupDue, _request, null);
-
-        var before = (leader.State.Remote.Catalog, leader.Partition.Status.HighWatermark);
-        var failure = await TryRunAsync(isBackup);
-        while (request is not null && failure is null && _isBackupUnfinished && _cycle.BackupEnd < before.HighWatermark)
         {
-            await Task.Delay(RetryDelayMin, _time);
-            failure = await TryRunAsync(isBackup: true);
+            if (leader.Storage.BackupId is { } id && id != _cycle.BackupId)
+                (_cycle, _backedUp) = (new UploadCycle(leader with { BackupId = id }), null);
+            _requests.TryDequeue(out request);
+            isBackup = IsBackupDue;
         }
 
-        request?.SetResult(
+        var before = leader.State.Remote.Catalog;
+        var failure = await (request is null ? TryCycleAsync(isBackup) : TryServeAsync(request));
+        request?.Result.SetResult(
             failure
-                ?? _cycle.Sweeper.Loss
+                ?? _cycle.Audit.Loss
                 ?? (
-                    _cycle.BackupEnd < before.HighWatermark
+                    _cycle.BackupEnd < request.End
                         ? $"A transaction is open at offset {_cycle.BackupEnd}, so the later records cannot be uploaded yet."
                         : null
                 )
@@ -142,25 +176,51 @@ internal sealed class UploadScheduler(LeaderTerm leader)
 
             // Without progress, wait for the next tick instead of spinning.
             if (
-                _request is not null
+                _requests.Count > 0
                 || _cycle.Sweeper.HasDeletes
-                || !ReferenceEquals(before.Catalog, leader.State.Remote.Catalog)
+                || !ReferenceEquals(before, leader.State.Remote.Catalog)
             )
                 StartIfDue();
         }
     }
 
-    /// <summary>Runs a cycle. Returns null, or the reason for its failure.</summary>
-    private async Task<string?> TryRunAsync(bool isBackup)
+    private async Task<string?> TryServeAsync(Request request)
     {
-        using var slot = await leader.Storage.Cycles.TakeAsync();
-        var (changes, startedAt, backupEnd) = (CurrentChanges(), _time.GetTimestamp(), _cycle.BackupEnd);
-        try
+        for (var checks = 0; checks < ChecksMax; checks++)
         {
+            var (failure, isConfirmed) = (await TryCycleAsync(isBackup: true), false);
+            while (failure is null && _isBackupUnfinished && !(_cycle.BackupEnd >= request.End))
+            {
+                await Task.Delay(RetryDelayMin, _time);
+                failure = await TryCycleAsync(isBackup: true);
+            }
+
+            failure ??= await TryAsync(async () => isConfirmed = await _cycle.CheckAsync(request.Skips));
+            if (failure is not null || (isConfirmed && (_cycle.BackupEnd is not null || !leader.Settings.Uploads)))
+                return failure;
+            _isBackupUnfinished = true;
+        }
+
+        return "The object store accepts uploads, but does not return them. Check the bucket's lifecycle rules.";
+    }
+
+    private Task<string?> TryCycleAsync(bool isBackup) =>
+        TryAsync(async () =>
+        {
+            var (changes, startedAt, backupEnd) = (CurrentChanges(), _time.GetTimestamp(), _cycle.BackupEnd);
             _isBackupUnfinished = isBackup;
             if (await _cycle.RunAsync(isBackup, _isDiskLow))
-                BackedUp(changes, startedAt, hasAdvanced: _cycle.BackupEnd > backupEnd);
+                BackedUp(changes, startedAt, hasAdvanced: _cycle.BackupEnd > (backupEnd ?? Offset.Zero));
             await _cycle.Sweeper.DeleteSomeAsync();
+        });
+
+    /// <summary>Returns null, or the reason that the work has failed.</summary>
+    private async Task<string?> TryAsync(Func<Task> work)
+    {
+        using var slot = await leader.Storage.Cycles.TakeAsync();
+        try
+        {
+            await work();
             return null;
         }
         catch (Exception e)
@@ -177,7 +237,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         {
             // Records behind an open transaction keep their age until the backup gets past them.
             _unstableSince =
-                _cycle.BackupEnd >= changes.HighWatermark ? null
+                (_cycle.BackupEnd ?? Offset.Zero) >= changes.HighWatermark ? null
                 : hasAdvanced ? startedAt
                 : _unstableSince ?? _changedAt;
             (_backedUp, _isBackupUnfinished) = (changes, false);
@@ -216,6 +276,8 @@ internal sealed class UploadScheduler(LeaderTerm leader)
             )
             : new Changes(settings, status.LogStartOffset);
     }
+
+    private sealed record Request(Offset End, Func<RemoteObject, bool> Skips, TaskCompletionSource<string?> Result);
 
     /// <summary>The values that differ whenever the partition needs a new backup.</summary>
     private readonly record struct Changes(

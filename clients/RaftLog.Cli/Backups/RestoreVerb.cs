@@ -1,0 +1,92 @@
+using RaftLog.Server.AdminApi.Models;
+
+namespace RaftLog.Cli.Backups;
+
+/// <summary>Base class of <c>cluster restore</c> and <c>topic restore</c>.</summary>
+internal abstract class RestoreVerb : Verb
+{
+    private readonly Option<bool> _quick = BackupApi.QuickOption();
+    private readonly Option<string[]> _accept = BackupApi.AcceptOption();
+
+    protected RestoreVerb(string name, string description, params string[] examples)
+        : base(name, $"{description}\n{BackupApi.RaftLogOnly}", examples)
+    {
+        Add(_accept);
+        Add(_quick);
+    }
+
+    /// <summary>Adds what is restored to the result, and prints the warnings.</summary>
+    protected static void Describe(Invocation run, RestoreReceipt receipt, BackupDetail contents, Row row)
+    {
+        row.Add("partitions", BackupApi.TableOf(contents.Partitions));
+        if (receipt.Rewinds is [_, ..] rewinds)
+        {
+            row.Add(
+                "rewinds",
+                Cell.Table(
+                    rewinds.Select(static each => new Row
+                    {
+                        { "group", each.Group },
+                        { "topic", each.Topic },
+                        { "partition", each.Partition },
+                        { "from", each.From.Value },
+                        { "to", each.To.Value },
+                        { "reason", each.Reason },
+                    })
+                )
+            );
+            var groups = DisplayFormat.Count(rewinds.DistinctBy(static each => each.Group).Count(), "group");
+            run.Terminal.WriteLines($"Warning: the restore rewinds {groups}, so some records may be processed twice.");
+        }
+
+        if (receipt.KeptDefaults is { Count: > 0 } kept)
+            run.Terminal.WriteLines(
+                $"The backup's cluster had other topic defaults. Topics that used them keep them as configs: {string.Join(", ", kept.Select(static each => $"{each.Key}={each.Value}"))}"
+            );
+        foreach (
+            var warning in contents
+                .Problems.Select(static each => $"{each} An older copy of the metadata is used.")
+                .Concat(receipt.Warnings ?? [])
+        )
+            run.Terminal.WriteLines($"Warning: {warning}");
+        if (contents.Partitions.Count(static each => each.Problems.Count > 0) is > 0 and var faulty)
+            run.Terminal.WriteLines($"Warning: the backup has problems in {DisplayFormat.Count(faulty, "partition")}.");
+        if (
+            contents
+                .Partitions.DistinctBy(static each => each.Topic)
+                .Count(each => each.ReplicationFactor > receipt.Brokers)
+            is > 0
+                and var lowered
+        )
+            run.Terminal.WriteLines(
+                $"Warning: the replication factor of {DisplayFormat.Count(lowered, "topic")} is lowered to {receipt.Brokers}, the number of brokers."
+            );
+    }
+
+    /// <summary>Fails a dry run as the restore would fail.</summary>
+    protected static void RequireAccepted(RestoreReceipt receipt)
+    {
+        if (receipt.Unaccepted is [_, ..] unaccepted)
+            throw BackupApi.FailureOf(
+                $"The restore would be rejected, because of {DisplayFormat.Count(unaccepted.Count, "partition")}.",
+                unaccepted
+            );
+    }
+
+    protected string[] AcceptedOf(Invocation run) => run.Get(_accept);
+
+    /// <summary>Compares the store with the restored partitions of one topic, or of all topics.</summary>
+    protected async Task CheckAsync(BackupApi api, string? topic)
+    {
+        var run = api.Run;
+        run.Terminal.WriteInfo("The restored partitions are available. Checking their objects; clients can start now.");
+        var receipt = await api.BackUpAsync(
+            new BackupRequest(VerifyChecksums: !run.Get(_quick), Topics: topic is null ? null : [topic])
+        );
+        if (api.ExceptAccepted(receipt.Incomplete, AcceptedOf(run)) is [_, ..] unaccepted)
+            throw BackupApi.FailureOf(
+                $"The restore has ended, but its check failed for {DisplayFormat.Count(unaccepted.Count, "partition")}.",
+                unaccepted
+            );
+    }
+}

@@ -1,0 +1,214 @@
+using System.Collections.Immutable;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata.Records;
+using RaftLog.Protocol;
+
+namespace RaftLog.Coordination.Metadata.Decisions;
+
+/// <summary>The topics that a restore creates, and where their records are.</summary>
+/// <param name="Topics">The topics, with the ids, names and configs that they get.</param>
+/// <param name="Defaults">The source's topic defaults, by config name; empty if the backup lacks them.</param>
+/// <param name="Plan">The key of the object that lists the manifests.</param>
+/// <param name="Origins">For each restored topic, the backups and topic ids whose objects it lists.</param>
+public sealed record RestoreOrder(
+    IReadOnlyList<NewTopic> Topics,
+    IReadOnlyDictionary<string, string> Defaults,
+    string Plan,
+    IReadOnlyCollection<(Guid Topic, string BackupId, Guid Origin)> Origins
+);
+
+/// <summary>What an empty cluster has before a restore, and keeps.</summary>
+/// <param name="AuditTopic">The audit topic. The backup's topic of that name is renamed.</param>
+/// <param name="Administrator">The bootstrap administrator, whom a restored user of that name would override.</param>
+public sealed record RestoreTarget(string? AuditTopic, string? Administrator);
+
+/// <summary>The outcome of a restore's decision.</summary>
+/// <param name="Result">The error, if any.</param>
+/// <param name="KeptDefaults">The source's defaults that differ here, and so become configs of the topics.</param>
+public sealed record RestoreResult(MetadataResult Result, ImmutableSortedDictionary<string, string> KeptDefaults);
+
+/// <summary>The controller's decisions that create topics from a backup (ADR 0035).</summary>
+public static class RestoreDecisions
+{
+    /// <summary>Skips the producer ids that the source may have allocated after it uploaded its metadata.</summary>
+    private const long SkippedProducerIds = 1_000_000_000;
+
+    private const string RegistryConflict =
+        "A client has written to this cluster's schema registry, whose ids may have other meanings in the backup."
+        + " Stop the clients, and start the brokers with empty data directories."
+        + $" To keep this cluster's schemas instead of the backup's, add --exclude {TopicNames.Schemas}.";
+
+    /// <summary>Returns the values of the configs that a topic inherits from its brokers.</summary>
+    public static ImmutableSortedDictionary<string, string> DefaultsOf(ConfigLookup lookup, MetadataImage image) =>
+        (
+            from definition in TopicConfigs.Registry.Definitions
+            let value = lookup.TopicConfig(image, topic: null, definition).Value
+            where !definition.Synonyms.IsEmpty && value is not null
+            select KeyValuePair.Create(definition.Name, value)
+        ).ToImmutableSortedDictionary(StringComparer.Ordinal);
+
+    /// <summary>Atomically adds a backup's topics, and everything else that does not describe its brokers.</summary>
+    /// <param name="machine">The controller's state.</param>
+    /// <param name="lookup">The controller's configs.</param>
+    /// <param name="sourceId">The backup id.</param>
+    /// <param name="source">The metadata in the backup.</param>
+    /// <param name="order">The topics.</param>
+    /// <param name="target">What the cluster keeps.</param>
+    /// <param name="takenOver">The backups that the cluster takes over.</param>
+    public static Decision<RestoreResult> RestoreCluster(
+        MetadataMachine machine,
+        ConfigLookup lookup,
+        string sourceId,
+        MetadataImage source,
+        RestoreOrder order,
+        RestoreTarget target,
+        IEnumerable<string> takenOver
+    )
+    {
+        var image = machine.Image;
+        if (CheckEmpty(image, target) is { } problem)
+            return Reject(ErrorCode.TopicAlreadyExists, problem);
+        if (
+            image.TopicsByName.ContainsKey(TopicNames.Schemas)
+            && order.Topics.Any(static each => each.Name == TopicNames.Schemas)
+        )
+            return Reject(ErrorCode.TopicAlreadyExists, RegistryConflict);
+
+        var renamed = order.Topics.Select(topic =>
+            image.TopicsByName.ContainsKey(topic.Name) ? topic with { Name = topic.Name + ".restored" } : topic
+        );
+        return Create(
+            machine,
+            lookup,
+            [.. MetadataSnapshot.RecordsOf(SettingsOf(source, image, target))],
+            order with
+            {
+                Topics = [.. renamed],
+            },
+            backup => backup with { RestoredFrom = sourceId, TakenOver = [.. backup.TakenOver.Union(takenOver)] }
+        );
+    }
+
+    /// <summary>Adds topics to a running cluster, and atomically deletes the topic that they replace, if any.</summary>
+    public static Decision<RestoreResult> RestoreTopics(
+        MetadataMachine machine,
+        ConfigLookup lookup,
+        RestoreOrder order,
+        Guid? replaced
+    )
+    {
+        List<MetadataRecord> records = [];
+        if (replaced is { } id)
+        {
+            var (deleted, results) = machine.DecideDeleteTopics([new TopicToDelete(null, id)]);
+            if (results[0] is { Error: not ErrorCode.None } failed)
+                return Reject(failed.Error, $"The existing topic cannot be replaced: {failed.Message}");
+            records.AddRange(deleted);
+        }
+
+        return Create(machine, lookup, records, order, static backup => backup);
+    }
+
+    /// <summary>Returns the reason that a cluster cannot be restored into, or null.</summary>
+    public static string? CheckEmpty(MetadataImage image, RestoreTarget target)
+    {
+        const string Advice =
+            "A restore needs a new cluster: stop the clients, and start the brokers with empty data directories."
+            + " To add one topic to this cluster: raftlog topic restore";
+        if (image.Backup?.RestoredFrom is { } earlier)
+            return $"This cluster was already restored from backup {earlier}. {Advice}";
+        return
+            image.TopicsByName.Keys.FirstOrDefault(name =>
+                name != target.AuditTopic && name is not (TopicNames.TransactionState or TopicNames.Schemas)
+            )
+                is { } existing
+            ? $"This cluster already has topic '{existing}'. {Advice}"
+            : null;
+    }
+
+    private static Decision<RestoreResult> Create(
+        MetadataMachine machine,
+        ConfigLookup lookup,
+        List<MetadataRecord> records,
+        RestoreOrder order,
+        Func<BackupImage, BackupImage> amend
+    )
+    {
+        var image = MetadataReplay.Apply(machine.Image, records);
+        if (image.Backup is not { Revision.Number: > 0 } backup)
+            return Reject(
+                ErrorCode.UnsupportedVersion,
+                $"A restore needs format level {ClusterFeatures.HistoryLevel}, but the cluster is at level {image.FormatLevel}. Upgrade every broker."
+            );
+        records.Add(new BackupRecord(amend(WithTopics(BackupDecisions.WithCounts(backup, image), order))));
+
+        var own = DefaultsOf(lookup, image);
+        var kept = order
+            .Defaults.Where(each => own.TryGetValue(each.Key, out var value) && value != each.Value)
+            .ToImmutableSortedDictionary(StringComparer.Ordinal);
+        var limit = new ReplicaLimit(image, machine.ReplicasPerBrokerMax);
+        foreach (var topic in order.Topics)
+        {
+            var inherited = kept.Where(each =>
+                !TopicNames.IsInternal(topic.Name) && !topic.Configs.Any(config => config.Key == each.Key)
+            );
+            var wanted = topic with
+            {
+                ReplicationFactor = (short)Math.Min(topic.ReplicationFactor, image.Brokers.Count),
+                Configs =
+                [
+                    .. topic.Configs,
+                    .. inherited.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value)),
+                ],
+            };
+            var (created, results) = new TopicCreation(image, lookup, limit).Decide([wanted], validateOnly: false);
+            if (results[0] is { Error: not ErrorCode.None } failed)
+                return Reject(failed.Error, $"Topic '{topic.Name}' cannot be created: {failed.Message}");
+            records.AddRange(created);
+            image = MetadataReplay.Apply(image, created);
+        }
+
+        return new([.. records], new RestoreResult(MetadataResult.Done, kept));
+    }
+
+    private static BackupImage WithTopics(BackupImage backup, RestoreOrder order) =>
+        backup with
+        {
+            RestoredTopics = backup.RestoredTopics.SetItems(
+                order.Topics.Select(topic =>
+                    KeyValuePair.Create(topic.Id, new RestoredTopic(order.Plan, topic.Partitions))
+                )
+            ),
+            Sources = backup.Sources.Union(order.Origins.Select(static each => each.BackupId)).Remove(backup.Id),
+            TopicOrigins = backup.TopicOrigins.Union(
+                from each in order.Origins
+                where each.Topic != each.Origin
+                select (each.Topic, each.Origin)
+            ),
+        };
+
+    /// <summary>
+    /// Removes what belongs to the source's brokers, and what the new cluster already has. New kinds of metadata are
+    /// therefore restored unless they are listed here.
+    /// </summary>
+    private static MetadataImage SettingsOf(MetadataImage source, MetadataImage image, RestoreTarget target) =>
+        source with
+        {
+            FormatLevel = 0,
+            Features = source.Features.Clear(),
+            FeaturesEpoch = -1,
+            MetadataVoters = [],
+            Brokers = source.Brokers.Clear(),
+            BrokerConfigs = source.BrokerConfigs.Clear(),
+            TopicsByName = source.TopicsByName.Clear(),
+            TopicsById = source.TopicsById.Clear(),
+            DeletedTopics = source.DeletedTopics.Clear(),
+            Backup = null,
+            Users = source.Users.RemoveRange(image.Users.Keys.Append(target.Administrator).OfType<string>()),
+            Acls = source.Acls.Except(image.Acls),
+            NextProducerId = Math.Max(source.NextProducerId, image.NextProducerId) + SkippedProducerIds,
+        };
+
+    private static Decision<RestoreResult> Reject(ErrorCode error, string message) =>
+        new([], new RestoreResult(new MetadataResult(error, message), ImmutableSortedDictionary<string, string>.Empty));
+}

@@ -1,0 +1,53 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Tiering;
+
+namespace RaftLog.Server.Cluster.Backup;
+
+/// <summary>Finds a topic in the copies of a backup's metadata, also if it was deleted or created again.</summary>
+internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
+{
+    /// <summary>Returns the topic, and the copy that describes it best at the given time.</summary>
+    /// <exception cref="BackupException">No topic matches, or several do.</exception>
+    internal async Task<(BackedUpMetadata Metadata, TopicImage Topic)> FindAsync(
+        string name,
+        Guid? topicId,
+        long? beforeMs
+    )
+    {
+        // For each id, newest first: its newest copy, or the newest copy before the time, or else its oldest copy.
+        OrderedDictionary<Guid, (BackedUpMetadata Metadata, TopicImage Topic)> found = [];
+        await foreach (var copy in backup.Metadata.ReadAllAsync(backupId, []))
+        {
+            if (
+                copy.Image.TopicsByName.TryGetValue(name, out var topic)
+                && topic.Id == (topicId ?? topic.Id)
+                && (!found.TryGetValue(topic.Id, out var later) || later.Metadata.TimeMs > beforeMs)
+            )
+                found[topic.Id] = (copy, topic);
+        }
+
+        if (found.Count == 1)
+            return found.GetAt(0).Value;
+        if (found.Count == 0)
+            throw new BackupException(
+                ErrorCode.ResourceNotFound,
+                $"Backup {backupId} has no topic '{name}'{(topicId is { } id ? $" with id {id.ToKafkaString()}" : "")}. A deleted topic stays in its backup for {DisplayFormat.Duration(backup.Storage.Options.LongDelay)}."
+            );
+        foreach (var each in beforeMs is null ? [] : found.Values.ToList())
+        {
+            var manifests = new RestorePoints(backup.Storage, backupId, each.Topic.GroupOf(0)).ReadAsync([]);
+            if (await manifests.AnyAsync(manifest => manifest.TimeMs <= beforeMs))
+                return each;
+        }
+
+        var choices = found.Values.Select(static each =>
+            $"{each.Topic.Id.ToKafkaString()} (seen at {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(each.Metadata.TimeMs))})"
+        );
+        throw new BackupException(
+            ErrorCode.InvalidRequest,
+            $"Backup {backupId} has {found.Count} topics that were named '{name}'. Select one with --id. They are, newest first: {string.Join(", ", choices)}."
+        );
+    }
+}

@@ -1,0 +1,49 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Replication.Partitions.Remote;
+using RaftLog.Replication.Tiering;
+
+namespace RaftLog.Server.Cluster.Backup;
+
+/// <summary>
+/// Moves a share group back if its partition was uploaded later than its dead-letter topic. A record would otherwise be
+/// restored as finished, without its dead letter.
+/// </summary>
+internal sealed class QueueRewind(RemoteStorage storage, ConfigLookup configs, BackupSurvey survey)
+{
+    private const string Reason = "The dead letters of its last records may be missing.";
+
+    private readonly ILookup<string, RestorePoint> _topics = survey.Partitions.ToLookup(static each => each.Topic.Name);
+
+    internal async Task<(RestorePoint Point, List<GroupRewind> Changes)> ApplyAsync(RestorePoint point)
+    {
+        List<GroupRewind> changes = [];
+        if (point.Backup is not { } backup)
+            return (point, changes);
+        foreach (var group in ShareRewind.GroupsOf(backup))
+        {
+            if (FindLettersCompleteMs(group) is not { } completeMs || backup.TimeMs <= completeMs)
+                continue;
+            var earlier = await new RestorePoints(storage, survey.Id, backup.Group)
+                .ReadAsync([])
+                .FirstOrDefaultAsync(each => each.TimeMs <= completeMs);
+            if (ShareRewind.Apply(backup, group, earlier) is not var (rewound, from, to))
+                continue;
+            backup = rewound;
+            changes.Add(new GroupRewind(group, point.Topic.Name, point.Index, from, to, Reason));
+        }
+
+        return (point with { Backup = backup }, changes);
+    }
+
+    /// <summary>Returns null if the group has no dead letters, or if the operator does without them.</summary>
+    private long? FindLettersCompleteMs(string group)
+    {
+        var (image, timeMs) = (survey.Metadata.Image, survey.Metadata.TimeMs);
+        var topic = configs.GroupSettings(image, group).DeadLetterTopic;
+
+        // The first dead letter may have created the topic after the metadata was uploaded.
+        return topic.Length > 0 && !image.TopicsByName.ContainsKey(topic)
+            ? timeMs
+            : _topics[topic].Where(static each => each.IsUploaded).Min(static each => (long?)each.CompleteMs);
+    }
+}

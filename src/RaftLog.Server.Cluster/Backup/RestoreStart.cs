@@ -1,0 +1,125 @@
+using System.Collections.Immutable;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Protocol;
+
+namespace RaftLog.Server.Cluster.Backup;
+
+/// <summary>What a restore does, or would do.</summary>
+/// <param name="Survey">The restored partitions.</param>
+/// <param name="Unaccepted">After a dry run, the partitions whose problems would reject the restore.</param>
+/// <param name="KeptDefaults">The source's topic defaults that become configs of the restored topics.</param>
+internal sealed record RestoreReport(
+    BackupSurvey Survey,
+    IReadOnlyList<RestorePoint> Unaccepted,
+    ImmutableSortedDictionary<string, string> KeptDefaults
+)
+{
+    internal IReadOnlyList<GroupRewind> Rewinds { get; init; } = [];
+
+    internal IReadOnlyList<string> Warnings { get; init; } = [];
+}
+
+/// <summary>
+/// The steps that the restores of a cluster and of a topic share: copy the manifests, store the plan, commit the
+/// topics, and publish the new dependencies. Runs on the controller.
+/// </summary>
+internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluster, TimeProvider time)
+{
+    private const long NonceMask = (1L << 60) - 1;
+
+    /// <summary>
+    /// A corrupt object that is not found within this time is reported by the replica that downloads it.
+    /// </summary>
+    private static readonly TimeSpan VerifyTime = TimeSpan.FromMinutes(2);
+
+    private readonly long _startedAt = time.GetTimestamp();
+
+    internal bool MayVerify() => time.GetElapsedTime(_startedAt) < VerifyTime;
+
+    internal static NewTopic NewTopicOf(TopicImage topic) =>
+        new()
+        {
+            Name = topic.Name,
+            Id = topic.Id,
+            Partitions = topic.Partitions.Length,
+            ReplicationFactor = (short)topic.ReplicationFactor,
+            Configs = [.. topic.Configs.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value))],
+        };
+
+    /// <param name="survey">The partitions.</param>
+    /// <param name="topics">The new topics, by their ids in the backup.</param>
+    /// <param name="safeMs">See <see cref="RestorePlan.SafeMs"/>.</param>
+    /// <param name="acceptance">The accepted problems.</param>
+    /// <param name="isDryRun">True to change nothing.</param>
+    /// <param name="decide">Creates the topics.</param>
+    /// <exception cref="BackupException">The restore is rejected, and no topic has changed.</exception>
+    internal async Task<RestoreReport> RunAsync(
+        BackupSurvey survey,
+        OrderedDictionary<Guid, NewTopic> topics,
+        long safeMs,
+        Acceptance acceptance,
+        bool isDryRun,
+        Func<MetadataMachine, RestoreOrder, Decision<RestoreResult>> decide
+    )
+    {
+        if (survey.Metadata.Image.FormatLevel is var level && level > cluster.Image.FormatLevel)
+            throw new BackupException(
+                ErrorCode.UnsupportedVersion,
+                $"The backup has format level {level}, but this cluster has level {cluster.Image.FormatLevel}. Upgrade every broker."
+            );
+        var ownId = cluster.Image.Backup?.Id ?? throw new MetadataUnavailableException(ErrorCode.NotController);
+        var order = new RestoreOrder(
+            [.. topics.Values],
+            survey.Metadata.Defaults,
+            RestorePlan.NewKey(ownId, cluster.NewTopicId()),
+            [
+                .. from point in survey.Partitions
+                let topic = topics[point.Topic.Id].Id
+                from origin in point.Origins
+                select (topic, origin.BackupId, origin.Topic),
+            ]
+        );
+        var planned = await DecideAsync(machine => decide(machine, order) with { Records = [] });
+        var report = new RestoreReport(survey, survey.FindUnaccepted(acceptance), planned.KeptDefaults);
+        if (isDryRun)
+            return report;
+
+        survey.RequireAccepted(acceptance);
+        var (nowMs, nonce) = (
+            backup.Metadata.NowMs,
+            BitConverter.ToInt64(cluster.NewTopicId().ToByteArray()) & NonceMask
+        );
+        var items = await Concurrently.SelectAsync(survey.Partitions, async point =>
+            point.Backup is { } source
+                ? RestorePlan.Item.Of(point, await source.CopyToAsync(ownId, topics[point.Topic.Id].Id, nowMs, nonce))
+                : null
+        );
+        await new RestorePlan([.. items.OfType<RestorePlan.Item>()], ownId, safeMs).WriteAsync(
+            backup.Storage.Client,
+            order.Plan
+        );
+        await DecideAsync(machine =>
+            machine.Image.Backup?.Id == ownId
+                ? decide(machine, order)
+                : new(
+                    [],
+                    planned with
+                    {
+                        Result = new(ErrorCode.NotController, "The cluster's backup has moved to a new folder. Retry."),
+                    }
+                )
+        );
+        BackupLog.RestoreStarted(backup.Storage.Logger, survey.Id, topics.Count);
+        await backup.Publisher.PublishAsync(CancellationToken.None);
+        return report;
+    }
+
+    private async Task<RestoreResult> DecideAsync(Func<MetadataMachine, Decision<RestoreResult>> decide)
+    {
+        var decided = await cluster.DecideAsync(decide, CancellationToken.None);
+        return decided.Result is { Succeeded: false } failure
+            ? throw new BackupException(failure.Error, failure.Message ?? failure.Error.DefaultMessage())
+            : decided;
+    }
+}

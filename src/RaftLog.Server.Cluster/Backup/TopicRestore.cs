@@ -1,0 +1,171 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Tiering;
+
+namespace RaftLog.Server.Cluster.Backup;
+
+/// <summary>The choices of <see cref="TopicRestore"/>.</summary>
+/// <param name="From">The backup id.</param>
+/// <param name="Topic">The topic's name in the backup.</param>
+/// <param name="NewName">The name that the topic gets.</param>
+/// <param name="Configs">Configs that replace those in the backup.</param>
+/// <param name="Accepted">The names for an <see cref="Acceptance"/>.</param>
+/// <param name="TopicId">Selects one of several topics that had the name.</param>
+/// <param name="BeforeMs">Restores the last state before this time, in Unix ms.</param>
+/// <param name="Replaces">True to delete an existing topic of the new name.</param>
+/// <param name="IsDryRun">True to change no topic.</param>
+internal sealed record TopicRestoreOrder(
+    string From,
+    string Topic,
+    string NewName,
+    IReadOnlyDictionary<string, string> Configs,
+    IReadOnlyList<string> Accepted,
+    Guid? TopicId = null,
+    long? BeforeMs = null,
+    bool Replaces = false,
+    bool IsDryRun = false
+);
+
+/// <summary>
+/// On the controller, adds one topic of a backup to the running cluster. The topic gets a new id. It lists the objects
+/// of the old id at first, and its leaders copy them in the background.
+/// </summary>
+internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluster, TimeProvider time)
+{
+    /// <exception cref="BackupException">The restore is rejected, and no topic has changed.</exception>
+    internal async Task<RestoreReport> RunAsync(TopicRestoreOrder order)
+    {
+        if (TopicNames.IsInternal(order.Topic) || TopicNames.IsInternal(order.NewName))
+            throw new BackupException(
+                ErrorCode.InvalidTopicException,
+                "An internal topic can be restored only with its cluster."
+            );
+        var isOwn = (await backup.PublishHistoryAsync(CancellationToken.None)).Id == order.From;
+        var (metadata, topic) = await new BackedUpTopics(backup, order.From).FindAsync(
+            order.Topic,
+            order.TopicId,
+            order.BeforeMs
+        );
+        var existing = cluster.Image.TopicsByName.GetValueOrDefault(order.NewName);
+        if (existing is not null && !order.Replaces)
+            throw new BackupException(
+                ErrorCode.TopicAlreadyExists,
+                $"Topic '{order.NewName}' exists. Choose another name with --as, or add --replace to delete it."
+            );
+
+        // What the running partitions have not uploaded yet would be missing, and with a replacement also lost.
+        var isLive = isOwn && cluster.Image.TopicsById.ContainsKey(topic.Id);
+        var uploads = await UploadAsync(isLive ? topic : null, existing);
+        if (isLive && order.BeforeMs is null)
+            (metadata, topic) = await new BackedUpTopics(backup, order.From).FindAsync(
+                order.Topic,
+                topic.Id,
+                beforeMs: null
+            );
+
+        var start = new RestoreStart(backup, cluster, time);
+        var choice = new RestorePointChoice(backup.Storage, order.From, metadata)
+        {
+            BeforeMs = order.BeforeMs,
+            MayVerify = start.MayVerify,
+        };
+        var points = await Concurrently.SelectAsync(
+            BackupSurvey.PointsOf(metadata, cluster.Configs, [topic]),
+            choice.ChooseAsync
+        );
+        if (isLive && order.BeforeMs is null)
+            points = await JudgeLiveAsync(points, uploads, isReplaced: existing?.Id == topic.Id);
+        if (Array.TrueForAll(points, static each => !(each.Backup?.EndOffset > each.Backup?.StartOffset)))
+            points = Array.ConvertAll(points, static each =>
+                each.WithProblem("The backup has no records of the topic.")
+            );
+        if (!order.Configs.ContainsKey(TopicConfigs.RetentionMs))
+            points = JudgeRetention(points, metadata.SettingsOf(topic, cluster.Configs));
+
+        var wanted = RestoreStart.NewTopicOf(topic) with { Name = order.NewName, Id = cluster.NewTopicId() };
+        wanted = wanted with
+        {
+            Configs =
+            [
+                .. wanted.Configs.Where(each => !order.Configs.ContainsKey(each.Key)),
+                .. order.Configs.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value)),
+            ],
+        };
+        var report = await start.RunAsync(
+            new BackupSurvey(order.From, metadata, [], points),
+            new() { [topic.Id] = wanted },
+            long.MaxValue,
+            new Acceptance(order.Accepted),
+            order.IsDryRun,
+            (machine, restore) => RestoreDecisions.RestoreTopics(machine, cluster.Configs, restore, existing?.Id)
+        );
+        var completeMs = points.Min(static each => each.CompleteMs);
+        return isLive || order.BeforeMs is not null || completeMs == 0
+            ? report
+            : report with
+            {
+                Warnings =
+                [
+                    $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.",
+                ],
+            };
+    }
+
+    /// <summary>Backs up the partitions that have a leader, and returns those that remain incomplete.</summary>
+    private async Task<IReadOnlyList<PartitionUpload>> UploadAsync(params TopicImage?[] topics)
+    {
+        var reporting = await ReadLeadersAsync();
+        List<PartitionId> led =
+        [
+            .. reporting
+                .Select(static each => each.Partition)
+                .Where(id => topics.Any(topic => topic?.Id == id.Topic))
+                .Distinct(),
+        ];
+        return led.Count == 0
+            ? []
+            : (await backup.BackUpAsync(new UploadOrder(Partitions: led), CancellationToken.None)).Incomplete;
+    }
+
+    private async Task<RestorePoint[]> JudgeLiveAsync(
+        RestorePoint[] points,
+        IReadOnlyList<PartitionUpload> uploads,
+        bool isReplaced
+    )
+    {
+        var leaders = (await ReadLeadersAsync()).ToLookup(static each => each.Partition);
+        return Array.ConvertAll(points, point =>
+        {
+            var id = PartitionId.Of(point.Topic.GroupOf(point.Index));
+            if (uploads.FirstOrDefault(each => each.Partition == id) is { Problem: { } problem, Lost: null or [] })
+                return point.WithProblem(problem);
+            if (!point.IsUploaded)
+                return point.WithProblem(
+                    "The topic's configs disable uploads, so its newest records are not in the backup."
+                );
+            return isReplaced && leaders[id].Any(each => each.AgeMs != 0 || each.End > point.Backup?.EndOffset.Value)
+                ? point.WithProblem(
+                    "Producers still write to the partition, and the replacement would lose their records. Stop them."
+                )
+                : point;
+        });
+    }
+
+    /// <summary>The retention that deleted the records by mistake would delete them again.</summary>
+    private RestorePoint[] JudgeRetention(RestorePoint[] points, TopicSettings settings) =>
+        settings.CleanupPolicy.HasFlag(CleanupPolicy.Delete)
+        && settings.RetentionMs >= 0
+        && backup.Metadata.NowMs - points.Max(static each => each.Backup?.NewestTimeMs) > settings.RetentionMs
+            ? Array.ConvertAll(points, static point =>
+                point.WithProblem(
+                    $"Retention would delete all restored records at once. Add --config {TopicConfigs.RetentionMs}=VALUE."
+                )
+            )
+            : points;
+
+    private async Task<IEnumerable<LeaderProgress>> ReadLeadersAsync() =>
+        (await backup.Progress.AskAsync(CancellationToken.None)).SelectMany(static broker => broker.Leaders);
+}

@@ -1,0 +1,150 @@
+using RaftLog.Replication.Partitions.Remote;
+using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Replication.Tests.Tiering;
+
+public class BackupCheckTests
+{
+    private static readonly Partitions.PartitionSettings Local = TieredBroker.Evicting with
+    {
+        Tiering = new() { Uploads = true },
+    };
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData(".log", false)]
+    [InlineData(".log", true)]
+    [InlineData(".page", true)]
+    [InlineData(".manifest", false)]
+    [InlineData(".manifest", true)]
+    public void A_requested_backup_replaces_what_an_idle_partition_has_lost(string suffix, bool corrupts)
+    {
+        using var source = new TieredBroker().Open(Local);
+        source.Produce(100);
+        Assert.Null(BackUp(source));
+        foreach (
+            var (key, content) in source.Store.Objects.Where(each =>
+                each.Key.EndsWith(suffix, StringComparison.Ordinal)
+            )
+        )
+        {
+            if (corrupts)
+                content[content.Length / 2] ^= 1;
+            else
+                source.Store.Objects.TryRemove(key, out _);
+        }
+
+        Assert.Null(BackUp(source));
+
+        using var restored = new TieredBroker(source.Store, "b").Restore(Local);
+        Assert.Equal(Enumerable.Range(0, 100), restored.ReadAll());
+    }
+
+    [Fact]
+    public void A_store_that_discards_uploads_fails_the_backup()
+    {
+        using var source = new TieredBroker().Open(Local);
+        source.Store.Intercept = static (operation, effect, _) =>
+        {
+            if (operation != ObjectOperation.Put)
+                effect();
+            return Task.CompletedTask;
+        };
+        source.Produce(3);
+
+        Assert.Contains("does not return them", BackUp(source), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_corrupt_evicted_object_fails_backup_and_health_until_only_its_offsets_are_skipped()
+    {
+        using var broker = Evicted();
+        broker.Store.Objects[broker.DataKeys[3]][100] ^= 1;
+
+        Assert.Contains("1 object is corrupt", BackUp(broker), StringComparison.Ordinal);
+        Assert.Contains("1 object is corrupt", broker.Partition.Tiering.Status.Problem, StringComparison.Ordinal);
+        var lost = Assert.Single(broker.Partition.Tiering.LostOffsets);
+        Assert.Null(broker.Finish(broker.Partition.Tiering.BackUpAsync(new BackupCheck { Skipped = [lost] })));
+
+        Assert.InRange(lost.End - lost.Start, 1, 15);
+        Assert.Equal(
+            Enumerable.Range(0, 100).Where(each => each < lost.Start.Value || each >= lost.End.Value),
+            broker.ReadAll()
+        );
+        Assert.Null(broker.Partition.Tiering.Status.Problem);
+    }
+
+    [Fact]
+    public void A_consumer_that_hits_a_corrupt_object_makes_health_report_it_until_it_is_put_back()
+    {
+        using var broker = Evicted();
+        var content = broker.Store.Objects[broker.DataKeys[0]];
+        content[100] ^= 1;
+
+        Assert.Equal(Partitions.ReadStatus.StorageError, broker.Read(0).Status);
+        broker.Pass(2);
+        Assert.Contains("corrupt", broker.Partition.Tiering.Status.Problem, StringComparison.Ordinal);
+
+        content[100] ^= 1;
+        broker.Pass(15);
+        Assert.Null(broker.Partition.Tiering.Status.Problem);
+    }
+
+    [Fact]
+    public void A_later_manifest_of_another_history_fails_the_backup_until_the_cluster_has_a_new_folder()
+    {
+        using var broker = Evicted();
+        var folder = RemoteKeys.Folder("a", Broker.Group);
+        broker.Store.Objects[folder + RemoteKeys.Name(new(99), 1, 1, RemoteKeys.ManifestSuffix)] = [1];
+
+        Assert.Contains("Another history", BackUp(broker), StringComparison.Ordinal);
+        Assert.Contains("a", broker.Folder.Conflicts);
+
+        broker.Storage.BackupId = "b";
+        Assert.Null(BackUp(broker));
+        Assert.Equal(
+            100,
+            broker.Finish(new RestorePoints(broker.Storage, "b", Broker.Group).FindAsync([]))?.EndOffset.Value
+        );
+    }
+
+    [Fact]
+    public void A_source_keeps_exactly_the_objects_that_a_restored_cluster_lists_until_that_has_copied_them()
+    {
+        using var source = Evicted();
+        var restoredKeys = source.DataKeys;
+        source.Folder.Others.Add(new("b") { Sources = ["a"], Topics = [Broker.Group.TopicId] });
+        var restoredDisk = new Simulation.SimulatedDisk(2);
+        new TieredBroker(source.Store, "b", disk: restoredDisk).Restore(TieredBroker.Evicting).Dispose();
+
+        source.Produce(50);
+        source.Pass(10);
+        source.Finish(source.Partition.TrimAsync(new Offset(150)));
+        source.Pass(60);
+        Assert.Equal(restoredKeys, source.DataKeys);
+
+        using (var restored = new TieredBroker(source.Store, "b", disk: restoredDisk).Open())
+        {
+            restored.Folder.IsDetaching = true;
+            restored.Pass(10);
+            Assert.False(restored.Partition.Tiering.Progress?.IsDetaching);
+        }
+
+        source.Pass(600);
+        Assert.DoesNotContain(source.DataKeys, static key => key.StartsWith("a/", StringComparison.Ordinal));
+        using var detached = new TieredBroker(source.Store, "b", disk: restoredDisk).Open();
+        Assert.Equal(Enumerable.Range(0, 100), detached.ReadAll());
+    }
+
+    private static TieredBroker Evicted()
+    {
+        var broker = new TieredBroker().Open();
+        broker.Produce(100);
+        broker.Pass(40);
+        return broker;
+    }
+
+    private static string? BackUp(TieredBroker broker) =>
+        broker.Finish(broker.Partition.Tiering.BackUpAsync(new BackupCheck { VerifiesChecksums = true }));
+}
