@@ -1,4 +1,5 @@
 using RaftLog.Cli.Acls;
+using RaftLog.Cli.Backups;
 using RaftLog.Cli.Benchmarks;
 using RaftLog.Cli.Brokers;
 using RaftLog.Cli.Clusters;
@@ -64,6 +65,8 @@ internal sealed class CommandTree : CliRootCommand
                 new TopicPartitions(),
                 new TopicTrim(),
                 new TopicTiering(),
+                new RestoreTopic(),
+                new SkipLostObjects(),
                 new TopicDiscardCorrupt(),
                 new TopicCopy(),
                 new TopicDelete(),

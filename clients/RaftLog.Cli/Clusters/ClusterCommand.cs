@@ -62,6 +62,7 @@ internal sealed class ClusterCommand : Command
         Add(new ListBackups());
         Add(new VerifyBackup());
         Add(new RestoreBackup());
+        Add(new DetachBackup());
         Add(
             new Command("features", "List or upgrade cluster-wide feature levels.")
             {

@@ -48,6 +48,24 @@ internal sealed record VerbTraits
             HasObjectStore = true,
             Prepare = Operating.BackupTests.LoseClusterAsync,
         },
+        ["cluster detach"] = new()
+        {
+            OwnBrokers = 1,
+            HasObjectStore = true,
+            Prepare = Operating.BackupTests.BackUpAsync,
+        },
+        ["topic restore"] = new()
+        {
+            OwnBrokers = 1,
+            HasObjectStore = true,
+            Prepare = Operating.BackupTests.BackUpAsync,
+        },
+        ["topic skip-lost"] = new()
+        {
+            OwnBrokers = 1,
+            HasObjectStore = true,
+            Prepare = Operating.BackupTests.BackUpAsync,
+        },
         ["topic list"] = new() { HidesWhatIsForbidden = true },
         ["topic copy"] = new() { Prepare = Samples.PaymentsAsync },
         ["schema list"] = new() { Prepare = SchemaTests.RegisterOrderAsync },

@@ -1,0 +1,125 @@
+using RaftLog.Cli.Topics;
+using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Cli.Backups;
+
+/// <summary><c>raftlog topic restore</c></summary>
+internal sealed class RestoreTopic : RestoreVerb
+{
+    private const string Kind = "TopicRestore";
+
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic's name in the backup.");
+    private readonly Option<string?> _as = Values.Text("--as", "NAME", "The new name. The default is the same name.");
+    private readonly Option<string?> _from = Values.Text("--from", "ID", "The backup. The default is this cluster's.");
+    private readonly Option<string?> _id = Values.Text("--id", "TOPIC_ID", "The topic, if several had the name.");
+    private readonly Option<long?> _before = Values.Of<long?>(
+        "--before",
+        "TIME",
+        "Restore the last state before this time: -30m, or a timestamp such as 2026-01-31T10:00Z.",
+        static text => ParseTime(text)
+    );
+    private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Repeatable(
+        "--config",
+        "NAME=VALUE",
+        "A config that replaces the one in the backup.",
+        Values.ParsePair,
+        "-c"
+    );
+    private readonly Option<bool> _replace = new("--replace")
+    {
+        Description =
+            "Delete the existing topic of the new name, and keep its groups' offsets. Stop its clients first.",
+    };
+
+    public RestoreTopic()
+        : base(
+            "restore",
+            "Bring one topic back from a backup, also after it was deleted, trimmed or lost.",
+            "raftlog topic restore orders --as payments"
+        )
+    {
+        Add(_topic, NameKind.Topic);
+        Add(_as);
+        Add(_before);
+        Add(_replace);
+        Add(_from);
+        Add(_id);
+        Add(_configs);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var api = await BackupApi.OpenAsync(run);
+        var (id, topic) = (api.Choose(run.Get(_from), static backup => backup.IsOwn), run.Get(_topic));
+        var (name, replaces) = (run.Get(_as) ?? topic, run.Get(_replace));
+        var configs = run.Get(_configs).Reverse().DistinctBy(static each => each.Key).ToDictionary();
+        var request = new TopicRestoreRequest(
+            topic,
+            name,
+            run.Get(_id),
+            run.Get(_before),
+            replaces,
+            configs,
+            AcceptedOf(run)
+        );
+        var row = new Row
+        {
+            { "id", id },
+            { "topic", topic },
+            { "name", name },
+        };
+
+        // A replacement is previewed, because it deletes a topic.
+        var planned =
+            run.IsDryRun || replaces ? await SendAsync(request with { DryRun = true }, describes: true) : null;
+        if (planned is not null && !run.IsDryRun)
+            RequireAccepted(planned);
+        var change = new Change(
+            $"restore topic {topic} of backup {id} as {name}{(replaces ? $", and delete the existing topic {name}" : "")}",
+            $"Restored topic {name} from backup {id}.",
+            row,
+            RestoreAsync
+        );
+        await (replaces ? run.ConfirmAndApplyAtAsync(api.Url.ToString(), Kind, change) : run.ApplyAsync(Kind, change));
+        if (planned is not null)
+            RequireAccepted(planned);
+
+        async Task RestoreAsync()
+        {
+            var offsets = replaces ? await ReplacedOffsets.ReadAsync(run, name) : null;
+            var receipt = await SendAsync(request, describes: planned is null);
+            if (offsets is null)
+                run.Terminal.WriteInfo(
+                    $"Consumer groups have no offsets in {name}. Set them with 'raftlog group seek'."
+                );
+            else
+                await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
+            await api.WaitForRestoreAsync(name);
+            await CheckAsync(api, name);
+        }
+
+        async Task<RestoreReceipt> SendAsync(TopicRestoreRequest body, bool describes)
+        {
+            var receipt = await api.PostAsync(
+                $"backups/{id}/restore-topic",
+                body,
+                ApiJson.Default.TopicRestoreRequest,
+                ApiJson.Default.RestoreReceipt
+            );
+            if (describes && receipt.Contents is { } contents)
+                Describe(run, receipt, contents, row);
+            return receipt;
+        }
+    }
+
+    private static long ParseTime(string text) =>
+        text is ['-', .. var span]
+        && span is [.., var unit]
+        && char.IsAsciiLetter(unit)
+        && Units.TryParseMilliseconds(span, out var ageMs)
+            ? Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - ageMs)
+        : PositionSpec.TryParseTime(text, out var time) ? time.ToUnixTimeMilliseconds()
+        : throw new FormatException("a relative time (-30m), or a timestamp with a time zone (2026-01-31T10:00Z)");
+}

@@ -1,0 +1,245 @@
+using RaftLog.Primitives;
+using RaftLog.Testing;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>Restores topics and clusters from backups that are old, damaged or shared.</summary>
+public class RestoreTests
+{
+    private const string FirstPartition = "order 0\norder 3\n";
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_deleted_topic_comes_back_although_a_producer_has_created_it_again()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var id = (await scene.DoAsync("cluster verify -o json")).Item.GetProperty("id").GetString();
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.DoAsync("topic create orders");
+
+        (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "2 topics", topicId);
+        (await scene.RunAsync($"topic restore orders --id={topicId}")).Fails(ExitCode.Conflict, "--replace");
+        await scene.DoAsync($"topic restore orders --id={topicId} --as payments --from={id}");
+
+        await scene.DoAsync("produce payments --partition 0", "new\n");
+        Assert.Equal(FirstPartition + "new\n", (await scene.DoAsync("consume payments -p 0 --until end")).Out);
+    }
+
+    [Fact]
+    public async Task A_trim_is_undone_in_place_and_the_groups_keep_their_offsets()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var before = DateTime.UtcNow.ToString("O", System.Globalization.CultureInfo.InvariantCulture);
+        await scene.DoAsync("topic trim orders --before end --yes");
+        await BackupTests.BackUpAsync(scene);
+
+        (await scene.RunAsync("topic restore orders --replace --yes")).Fails(ExitCode.Failed, "no records");
+        await scene.DoAsync($"topic restore orders --replace --before {before} --yes");
+
+        Assert.Equal(FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+        Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values);
+    }
+
+    [Fact]
+    public async Task A_lost_object_rejects_the_restore_until_it_is_accepted_and_then_costs_only_its_records()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("produce orders --partition 0", "later\n");
+            await BackupTests.BackUpAsync(scene);
+        });
+        store.Store.Objects.TryRemove(KeysWith(store, "order 0").Single(), out _);
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+
+        (await shell.RunAsync("cluster restore --dry-run")).Fails(ExitCode.Failed, "1 object is missing");
+        (await shell.RunAsync("cluster restore")).Fails(ExitCode.Conflict, $"--accept {lost.Orders}-0");
+        await shell.DoAsync(lost.Own("cluster restore --accept orders-0"));
+
+        Assert.Equal("later\n", (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+    }
+
+    [Fact]
+    public async Task A_lost_newest_manifest_is_noticed_although_an_older_one_is_intact()
+    {
+        var (store, _) = await LoseAsync();
+        var folder = Path.GetDirectoryName(KeysWith(store, "order 0").Single())!;
+        var manifests = store.Store.Objects.Keys.Where(key =>
+            Path.GetDirectoryName(key) == folder && Path.GetExtension(key) == ".manifest"
+        );
+        store.Store.Objects.TryRemove(manifests.Max(StringComparer.Ordinal)!, out _);
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        (await live.Administrator().RunAsync("cluster restore")).Fails(ExitCode.Conflict, "manifest");
+    }
+
+    [Fact]
+    public async Task A_detached_cluster_reads_everything_without_the_folder_of_its_source()
+    {
+        var (store, lost) = await LoseAsync();
+        var source = store.Store.Objects.Keys.First().Split('/')[0];
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+        await shell.DoAsync("cluster restore");
+        Assert.Single(await NeededByAsync());
+
+        await shell.DoAsync("cluster detach");
+
+        Assert.Empty(await NeededByAsync());
+        foreach (var key in store.Store.Objects.Keys.Where(key => key.StartsWith(source, StringComparison.Ordinal)))
+            store.Store.Objects.TryRemove(key, out _);
+        Assert.Equal(FirstPartition, (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+        await shell.DoAsync("cluster verify");
+
+        async Task<IEnumerable<System.Text.Json.JsonElement>> NeededByAsync() =>
+            (await shell.DoAsync("cluster backups -o json"))
+                .Items.Single(each => each.GetProperty("id").GetString() == source)
+                .GetProperty("neededBy")
+                .EnumerateArray();
+    }
+
+    [Fact]
+    public async Task A_running_cluster_that_is_taken_over_continues_in_a_new_folder()
+    {
+        var store = new TestObjectStore();
+        await using var production = await LiveCluster.StartAsync(1, store: store);
+        var scene = await BackedUpAsync(production);
+        var before = await IdAsync();
+        await using (var scratch = await LiveCluster.StartAsync(1, store: store))
+            await scratch.Administrator().DoAsync("cluster restore --take-over --yes");
+
+        Assert.NotEqual(before, await IdAsync());
+        await scene.DoAsync("cluster verify");
+
+        async Task<string?> IdAsync() =>
+            (await scene.DoAsync("cluster backup -o json")).Items.Single().GetProperty("id").GetString();
+    }
+
+    [Theory]
+    [InlineData("", 3)]
+    [InlineData("--keep-positions", 4)]
+    public async Task A_group_is_rewound_to_the_last_transaction_whose_output_is_restored(string option, long expected)
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.CreateAsync(scene.Payments);
+            await scene.DoAsync("group delete billing --yes");
+            await scene.DoAsync("topic trim orders --before end --yes");
+            await using var producer = scene.Live.Client.CreateProducer<string, string>(
+                new() { TransactionalId = scene.Payments }
+            );
+            await using var consumer = scene.Live.Client.CreateConsumer<string, string>(
+                new()
+                {
+                    GroupId = scene.Billing,
+                    Topics = [scene.Orders],
+                    AckMode = AckMode.Transactional,
+                }
+            );
+            await using var batches = consumer.ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+            await TransformAsync();
+            await BackupTests.BackUpAsync(scene);
+
+            // Of the second transaction, only the input and the offsets are uploaded.
+            await TransformAsync();
+            await UploadAsync(scene, scene.Orders);
+            await UploadAsync(scene, "__consumer_offsets");
+
+            async Task TransformAsync()
+            {
+                await scene.DoAsync("produce orders --partition 0", "order\n");
+                Assert.True(await batches.MoveNextAsync());
+                await using var transaction = await producer.BeginTransactionAsync(Ct);
+                await transaction.SendAsync(scene.Payments, "key", "paid", ct: Ct);
+                await transaction.SendOffsetsAsync(batches.Current, Ct);
+                await transaction.CommitAsync(Ct);
+
+                // This call waits for the transaction's marker.
+                await scene.Live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct);
+            }
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var outcome = await live.Administrator().DoAsync($"cluster restore {option}");
+
+        Assert.Equal(expected, (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct))[new(lost.Orders, 0)]);
+        Assert.Equal(expected == 3, outcome.Error.Contains("rewinds 1 group", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_rejected_record_is_delivered_again_if_its_dead_letter_was_not_uploaded()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("queue create mailers orders");
+            await BackupTests.BackUpAsync(scene);
+            await TakeAsync(scene.Live, scene, static job => job.RejectAsync());
+            await scene.Shell.UntilAsync(scene.Own("consume dlq.mailers --until end"), static outcome =>
+                outcome.Lines.Length == 6
+            );
+            await UploadAsync(scene, scene.Orders);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.Administrator().DoAsync("cluster restore");
+
+        await TakeAsync(live, lost, static job => job.AcceptAsync());
+
+        static async Task TakeAsync(
+            LiveCluster live,
+            CliScenario scene,
+            Func<ShareDelivery<string, string>, Task> finish
+        )
+        {
+            await using var consumer = live.Client.CreateShareConsumer<string, string>(
+                new() { GroupId = scene.Own("mailers"), Topics = [scene.Orders] }
+            );
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+            deadline.CancelAfter(RunningCommand.WaitTimeout);
+            HashSet<string?> keys = [];
+            await foreach (var job in consumer.ReadAsync(deadline.Token))
+            {
+                await finish(job);
+                if (keys.Add(job.Record.Key) && keys.Count == 6)
+                    break;
+            }
+
+            Assert.Equal(6, keys.Count);
+        }
+    }
+
+    private static async Task<CliScenario> BackedUpAsync(LiveCluster live)
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await BackupTests.BackUpAsync(scene);
+        return scene;
+    }
+
+    private static async Task<(TestObjectStore Store, CliScenario Scene)> LoseAsync(
+        Func<CliScenario, Task>? more = null
+    )
+    {
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var scene = await BackedUpAsync(live);
+        await (more?.Invoke(scene) ?? Task.CompletedTask);
+        return (store, scene);
+    }
+
+    private static async Task UploadAsync(CliScenario scene, string topic)
+    {
+        var member = scene.Live.Cluster[1].Server!.Member;
+        var image = member.Metadata.Image.TopicsByName[topic];
+        var partitions = image.Partitions.Select(each => new Server.Cluster.PartitionId(image.Id, each.Index));
+        Assert.Empty((await member.Backup!.BackUpAsync(new(Partitions: [.. partitions]), Ct)).Incomplete);
+    }
+
+    private static IEnumerable<string> KeysWith(TestObjectStore store, string value) =>
+        from each in store.Store.Objects
+        where each.Value.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(value)) >= 0
+        select each.Key;
+}
