@@ -13,6 +13,7 @@ internal sealed class RetryDeadline(string operation, TimeSpan limit, RaftLogCli
 
     private readonly long _start = options.TimeProvider.GetTimestamp();
     private readonly Backoff _backoff = new(options.RetryBackoff, options.RetryBackoffMax);
+    private (Problem Problem, TimeSpan At)? _previous;
 
     internal TimeSpan Elapsed => options.TimeProvider.GetElapsedTime(_start);
 
@@ -39,7 +40,19 @@ internal sealed class RetryDeadline(string operation, TimeSpan limit, RaftLogCli
     {
         var backoff = _backoff.Next();
         if (problem.Remedy is not null || Elapsed + backoff > limit)
-            throw Failure(problem);
+            throw Failure(CauseOf(problem));
+        _previous = (problem, Elapsed);
         await Task.Delay(backoff, options.TimeProvider, ct).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// A last attempt that the deadline cut short proves nothing about its broker, so the error before it is reported.
+    /// </summary>
+    private Problem CauseOf(Problem last) =>
+        last is { Code: ErrorCode.RequestTimedOut or ErrorCode.NetworkException, Remedy: null }
+        && !HasTime
+        && _previous is var (previous, at)
+        && at > limit / 2
+            ? previous
+            : last;
 }

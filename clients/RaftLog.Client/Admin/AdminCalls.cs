@@ -231,6 +231,29 @@ internal sealed class AdminCalls(RaftLogClient client)
         }
     }
 
+    /// <summary>Like <see cref="ReadAnyAsync"/>, for a group or transaction coordinator.</summary>
+    internal async Task<TResponse> ReadCoordinatorAsync<TRequest, TResponse>(
+        RetryDeadline retryDeadline,
+        Coordinator coordinator,
+        TRequest request,
+        Func<TResponse, Problem?> findProblem,
+        CancellationToken ct
+    )
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        TResponse? last = null;
+        await RequestCoordinatorAsync<TRequest, TResponse>(
+                retryDeadline,
+                coordinator,
+                request,
+                (response, _) => findProblem(last = response),
+                ct
+            )
+            .ConfigureAwait(false);
+        return last!; // The result is not null: the successful attempt has set it.
+    }
+
     /// <summary>Lists the groups or transactions of every broker, sorted by id.</summary>
     internal async Task<List<TRow>> ListAsync<TRequest, TResponse, TRow>(
         RetryDeadline retryDeadline,

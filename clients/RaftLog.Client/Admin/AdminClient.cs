@@ -32,6 +32,13 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <summary>The owning client, for the CLI's RaftLog-specific requests.</summary>
     internal RaftLogClient Client => _client;
 
+    /// <summary>Has operations that only the CLI uses, like <see cref="Configs"/> and <see cref="Topics"/>.</summary>
+    internal ShareAdmin Shares => _shares;
+
+    internal ConfigAdmin Configs => _configs;
+
+    internal TopicAdmin Topics => _topics;
+
     /// <inheritdoc/>
     public async IAsyncEnumerable<TopicListing> ListTopicsAsync([EnumeratorCancellation] CancellationToken ct = default)
     {

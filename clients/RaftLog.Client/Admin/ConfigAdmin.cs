@@ -38,6 +38,20 @@ internal sealed class ConfigAdmin(AdminCalls calls)
     internal Task AlterGroupAsync(string groupId, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         AlterAsync($"group {groupId}", RequestFor(GroupResource, groupId, changes), ct);
 
+    /// <summary>Fails as <see cref="AlterTopicAsync"/> would, but changes nothing.</summary>
+    internal Task ValidateTopicAsync(
+        string topic,
+        IReadOnlyDictionary<string, string?> changes,
+        CancellationToken ct
+    ) => ValidateAsync($"topic {topic}", RequestFor(TopicResource, topic, changes), ct);
+
+    /// <summary>Fails as <see cref="AlterGroupAsync"/> would, but changes nothing.</summary>
+    internal Task ValidateGroupAsync(
+        string groupId,
+        IReadOnlyDictionary<string, string?> changes,
+        CancellationToken ct
+    ) => ValidateAsync($"group {groupId}", RequestFor(GroupResource, groupId, changes), ct);
+
     /// <summary>Sends a per-broker change to that broker, because Apache Kafka validates it there.</summary>
     internal Task AlterBrokerAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
     {
@@ -69,6 +83,12 @@ internal sealed class ConfigAdmin(AdminCalls calls)
             )
             .ConfigureAwait(false);
         return ValuesOf(response, own);
+    }
+
+    private Task ValidateAsync(string subject, IncrementalAlterConfigsRequest request, CancellationToken ct)
+    {
+        request.ValidateOnly = true;
+        return AlterAsync(subject, request, ct);
     }
 
     private Task AlterAsync(string subject, IncrementalAlterConfigsRequest request, CancellationToken ct) =>

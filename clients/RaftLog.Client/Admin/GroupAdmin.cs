@@ -1,3 +1,4 @@
+using RaftLog.Client.Consuming;
 using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Admin;
@@ -108,49 +109,65 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
             ct
         );
 
-    internal async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(string groupId, CancellationToken ct)
+    internal async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(string groupId, CancellationToken ct) =>
+        (await ListCommitsAsync(groupId, ct).ConfigureAwait(false)).ToDictionary(
+            static p => p.Key,
+            static p => p.Value.Offset
+        );
+
+    internal async Task<Dictionary<TopicPartition, (long Offset, string? Metadata)>> ListCommitsAsync(
+        string groupId,
+        CancellationToken ct
+    )
     {
-        var found = new Dictionary<TopicPartition, long>();
-        await calls
-            .RequestCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
+        var response = await calls
+            .ReadCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
                 calls.NewDeadline($"Reading the offsets of group {groupId}"),
                 new Coordinator(client, groupId),
                 new OffsetFetchRequest { GroupId = groupId, Topics = null },
-                (response, _) =>
-                {
-                    found.Clear();
-                    var problem = AdminCalls.ProblemOf(response.ErrorCode);
-                    foreach (var topic in response.Topics)
-                    {
-                        foreach (var partition in topic.Partitions)
-                        {
-                            problem ??= AdminCalls.ProblemOf(partition.ErrorCode);
-                            if (partition.CommittedOffset >= 0)
-                                found[new TopicPartition(topic.Name, partition.PartitionIndex)] =
-                                    partition.CommittedOffset;
-                        }
-                    }
-
-                    return problem;
-                },
+                static r =>
+                    AdminCalls.ProblemOf(r.ErrorCode)
+                    ?? FirstProblem(
+                        r.Topics.SelectMany(static t =>
+                            t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode))
+                        )
+                    ),
                 ct
             )
             .ConfigureAwait(false);
-        return found;
+        return response
+            .Topics.SelectMany(
+                static t => t.Partitions.Where(static p => p.CommittedOffset >= 0),
+                static (t, p) => (new TopicPartition(t.Name, p.PartitionIndex), (p.CommittedOffset, p.Metadata))
+            )
+            .ToDictionary();
     }
 
+    /// <summary>Commits as a standalone consumer, which the coordinator accepts only for an empty group.</summary>
     internal Task AlterOffsetsAsync(
         string groupId,
         IReadOnlyDictionary<TopicPartition, long> offsets,
         CancellationToken ct
+    ) =>
+        CommitAsync(
+            groupId,
+            CommitIdentity.NoMember,
+            offsets.ToDictionary(static o => o.Key, static o => (o.Value, "")),
+            ct
+        );
+
+    internal Task CommitAsync(
+        string groupId,
+        CommitIdentity member,
+        IReadOnlyDictionary<TopicPartition, (long Offset, string Metadata)> offsets,
+        CancellationToken ct
     )
     {
-        // Commit as a standalone consumer, which the coordinator accepts only for an empty group.
         var request = new OffsetCommitRequest
         {
             GroupId = groupId,
-            GenerationIdOrMemberEpoch = -1,
-            MemberId = "",
+            GenerationIdOrMemberEpoch = member.Epoch,
+            MemberId = member.MemberId,
         };
         foreach (var topic in offsets.GroupBy(static o => o.Key.Topic))
         {
@@ -163,7 +180,8 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
                         .. topic.Select(static o => new OffsetCommitRequest.Partition
                         {
                             PartitionIndex = o.Key.Partition,
-                            CommittedOffset = o.Value,
+                            CommittedOffset = o.Value.Offset,
+                            CommittedMetadata = o.Value.Metadata,
                         }),
                     ],
                 }
@@ -222,30 +240,27 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         CancellationToken ct
     )
     {
-        GroupDescription? found = null;
-        await calls
-            .RequestCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
+        var response = await calls
+            .ReadCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
                 retryDeadline,
                 new Coordinator(client, groupId),
                 new ConsumerGroupDescribeRequest { GroupIds = [groupId] },
-                (response, _) =>
-                {
-                    var group = response.Groups[0];
-                    if (group.ErrorCode == ErrorCode.GroupIdNotFound)
-                        return null;
-                    found = new GroupDescription
-                    {
-                        GroupId = groupId,
-                        State = group.GroupState,
-                        Assignor = group.AssignorName,
-                        Members = [.. group.Members.Select(MemberOf)],
-                    };
-                    return AdminCalls.ProblemOf(group.ErrorCode, group.ErrorMessage);
-                },
+                static r =>
+                    r.Groups[0].ErrorCode == ErrorCode.GroupIdNotFound
+                        ? null
+                        : AdminCalls.ProblemOf(r.Groups[0].ErrorCode, r.Groups[0].ErrorMessage),
                 ct
             )
             .ConfigureAwait(false);
-        return found;
+        return response.Groups[0] is { ErrorCode: ErrorCode.None } group
+            ? new GroupDescription
+            {
+                GroupId = groupId,
+                State = group.GroupState,
+                Assignor = group.AssignorName,
+                Members = [.. group.Members.Select(MemberOf)],
+            }
+            : null;
     }
 
     private async Task<GroupDescription> DescribeClassicAsync(
@@ -254,6 +269,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         CancellationToken ct
     )
     {
+        // The members' assignments are bytes of the response's frame, so they are decoded before it is released.
         GroupDescription? found = null;
         await calls
             .RequestCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(

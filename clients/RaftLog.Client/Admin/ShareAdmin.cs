@@ -38,35 +38,21 @@ internal sealed class ShareAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<IReadOnlyDictionary<TopicPartition, ShareOffset>> ListOffsetsAsync(
         string groupId,
         CancellationToken ct
-    )
-    {
-        var request = new DescribeShareGroupOffsetsRequest
-        {
-            Groups = [new() { GroupId = groupId }],
-            IncludeDetails = true,
-        };
-        var response = await RequestAsync(
-                "Reading the offsets of",
-                groupId,
-                request,
-                static (DescribeShareGroupOffsetsResponse r) =>
-                    r.Groups[0]
-                        .Topics.SelectMany(
-                            static t => t.Partitions,
-                            static (t, p) => ErrorAt(t.TopicName, p.PartitionIndex, p.ErrorCode, p.ErrorMessage)
-                        )
-                        .Prepend((r.Groups[0].ErrorCode, r.Groups[0].ErrorMessage)),
-                ct
-            )
-            .ConfigureAwait(false);
-        return response
-            .Groups[0]
-            .Topics.SelectMany(
-                static t => t.Partitions.Where(static p => p.StartOffset >= 0),
-                static (t, p) => (new TopicPartition(t.TopicName, p.PartitionIndex), OffsetOf(p))
-            )
-            .ToDictionary();
-    }
+    ) =>
+        (await ReadRowsAsync(groupId, TimeSpan.MaxValue, ct).ConfigureAwait(false)).ToDictionary(
+            static p => p.Name,
+            static p => OffsetOf(p.Row)
+        );
+
+    /// <summary>Like <see cref="ListOffsetsAsync"/>, but waits only briefly. An offline partition gets null.</summary>
+    internal async Task<Dictionary<TopicPartition, ShareOffset?>> ListAvailableOffsetsAsync(
+        string groupId,
+        CancellationToken ct
+    ) =>
+        (await ReadRowsAsync(groupId, client.Calls.ProbeTimeout, ct).ConfigureAwait(false)).ToDictionary(
+            static p => p.Name,
+            static p => p.Row.ErrorCode == ErrorCode.None ? OffsetOf(p.Row) : null
+        );
 
     internal Task AlterOffsetsAsync(
         string groupId,
@@ -143,7 +129,38 @@ internal sealed class ShareAdmin(RaftLogClient client, AdminCalls calls)
         };
     }
 
-    private async Task<TResponse> RequestAsync<TRequest, TResponse>(
+    /// <summary>Returns the partitions where the group has started, and those that are still offline after a wait.</summary>
+    private async Task<
+        IEnumerable<(TopicPartition Name, DescribeShareGroupOffsetsResponse.Partition Row)>
+    > ReadRowsAsync(string groupId, TimeSpan leaderWait, CancellationToken ct)
+    {
+        var (time, start) = (client.Options.TimeProvider, client.Options.TimeProvider.GetTimestamp());
+        var response = await RequestAsync(
+                "Reading the offsets of",
+                groupId,
+                new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = groupId }], IncludeDetails = true },
+                (DescribeShareGroupOffsetsResponse r) =>
+                    r.Groups[0]
+                        .Topics.SelectMany(
+                            t =>
+                                t.Partitions.Where(p =>
+                                    !p.ErrorCode.IsRetriable() || time.GetElapsedTime(start) < leaderWait
+                                ),
+                            static (t, p) => ErrorAt(t.TopicName, p.PartitionIndex, p.ErrorCode, p.ErrorMessage)
+                        )
+                        .Prepend((r.Groups[0].ErrorCode, r.Groups[0].ErrorMessage)),
+                ct
+            )
+            .ConfigureAwait(false);
+        return response
+            .Groups[0]
+            .Topics.SelectMany(
+                static t => t.Partitions.Where(static p => p.StartOffset >= 0 || p.ErrorCode != ErrorCode.None),
+                static (t, p) => (new TopicPartition(t.TopicName, p.PartitionIndex), p)
+            );
+    }
+
+    private Task<TResponse> RequestAsync<TRequest, TResponse>(
         string action,
         string groupId,
         TRequest request,
@@ -151,18 +168,12 @@ internal sealed class ShareAdmin(RaftLogClient client, AdminCalls calls)
         CancellationToken ct
     )
         where TRequest : class, IKafkaMessage<TRequest>
-        where TResponse : class, IKafkaMessage<TResponse>
-    {
-        TResponse? last = null;
-        await calls
-            .RequestCoordinatorAsync<TRequest, TResponse>(
-                calls.NewDeadline($"{action} group {groupId}"),
-                new Coordinator(client, groupId),
-                request,
-                (response, _) => AdminCalls.FirstProblem(errorsOf(last = response)),
-                ct
-            )
-            .ConfigureAwait(false);
-        return last!; // The successful attempt has set it.
-    }
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        calls.ReadCoordinatorAsync<TRequest, TResponse>(
+            calls.NewDeadline($"{action} group {groupId}"),
+            new Coordinator(client, groupId),
+            request,
+            response => AdminCalls.FirstProblem(errorsOf(response)),
+            ct
+        );
 }

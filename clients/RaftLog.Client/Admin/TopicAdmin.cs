@@ -48,22 +48,29 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
             });
     }
 
+    /// <summary>Fails as <see cref="CreateAsync"/> would, but creates nothing.</summary>
+    /// <returns>The configs that the topic would have; none if the user may not describe them.</returns>
+    internal async Task<Dictionary<string, string?>> ValidateAsync(NewTopic topic, CancellationToken ct)
+    {
+        var response = await calls
+            .ReadAnyAsync<CreateTopicsRequest, CreateTopicsResponse>(
+                calls.NewDeadline($"Creating topic {topic.Name}"),
+                RequestFor(topic, validateOnly: true),
+                static r => AdminCalls.ProblemOf(r.Topics[0].ErrorCode, r.Topics[0].ErrorMessage),
+                ct
+            )
+            .ConfigureAwait(false);
+        return (response.Topics[0].Configs ?? []).ToDictionary(static c => c.Name, static c => c.Value);
+    }
+
     internal async Task CreateAsync(NewTopic topic, bool ifNotExists, CancellationToken ct)
     {
-        var row = new CreateTopicsRequest.CreatableTopic
-        {
-            Name = topic.Name,
-            NumPartitions = topic.Partitions ?? -1,
-            ReplicationFactor = topic.ReplicationFactor ?? -1,
-        };
-        foreach (var (name, value) in topic.Config)
-            row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = name, Value = value });
         var retryDeadline = calls.NewDeadline($"Creating topic {topic.Name}");
         Problem? rejection = null;
         await calls
             .RequestAnyAsync<CreateTopicsRequest, CreateTopicsResponse>(
                 retryDeadline,
-                new CreateTopicsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] },
+                RequestFor(topic, validateOnly: false),
                 (response, mayHaveSucceeded) =>
                 {
                     var result = response.Topics[0];
@@ -245,6 +252,24 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
                 Detail = $"{rejection.Description} It has {topic.Partitions.Length} partitions, not {requested}.",
             }
         );
+    }
+
+    private CreateTopicsRequest RequestFor(NewTopic topic, bool validateOnly)
+    {
+        var row = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = topic.Name,
+            NumPartitions = topic.Partitions ?? -1,
+            ReplicationFactor = topic.ReplicationFactor ?? -1,
+        };
+        foreach (var (name, value) in topic.Config)
+            row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = name, Value = value });
+        return new CreateTopicsRequest
+        {
+            TimeoutMs = calls.TimeoutMs,
+            ValidateOnly = validateOnly,
+            Topics = [row],
+        };
     }
 
     /// <summary>Waits until a topic has at least the given number of partitions, each with a leader.</summary>

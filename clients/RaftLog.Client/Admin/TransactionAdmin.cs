@@ -26,37 +26,29 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
 
     internal async Task<TransactionDescription> DescribeAsync(string transactionalId, CancellationToken ct)
     {
-        TransactionDescription? found = null;
-        await calls
-            .RequestCoordinatorAsync<DescribeTransactionsRequest, DescribeTransactionsResponse>(
+        var response = await calls
+            .ReadCoordinatorAsync<DescribeTransactionsRequest, DescribeTransactionsResponse>(
                 calls.NewDeadline($"Describing the transaction of {transactionalId}"),
                 Coordinator.OfTransactions(client, transactionalId),
                 new DescribeTransactionsRequest { TransactionalIds = [transactionalId] },
-                (response, _) =>
-                {
-                    var row = response.TransactionStates[0];
-                    found = new TransactionDescription
-                    {
-                        TransactionalId = transactionalId,
-                        ProducerId = row.ProducerId,
-                        ProducerEpoch = row.ProducerEpoch,
-                        State = row.TransactionState,
-                        StartedAt = AdminCalls.TimeOf(row.TransactionStartTimeMs),
-                        Timeout = TimeSpan.FromMilliseconds(row.TransactionTimeoutMs),
-                        Partitions =
-                        [
-                            .. row.Topics.SelectMany(
-                                static t => t.Partitions,
-                                static (t, p) => new TopicPartition(t.Topic, p)
-                            ),
-                        ],
-                    };
-                    return AdminCalls.ProblemOf(row.ErrorCode);
-                },
+                static r => AdminCalls.ProblemOf(r.TransactionStates[0].ErrorCode),
                 ct
             )
             .ConfigureAwait(false);
-        return found!; // The result is not null: the successful attempt has set it.
+        var row = response.TransactionStates[0];
+        return new TransactionDescription
+        {
+            TransactionalId = transactionalId,
+            ProducerId = row.ProducerId,
+            ProducerEpoch = row.ProducerEpoch,
+            State = row.TransactionState,
+            StartedAt = AdminCalls.TimeOf(row.TransactionStartTimeMs),
+            Timeout = TimeSpan.FromMilliseconds(row.TransactionTimeoutMs),
+            Partitions =
+            [
+                .. row.Topics.SelectMany(static t => t.Partitions, static (t, p) => new TopicPartition(t.Topic, p)),
+            ],
+        };
     }
 
     internal async Task<Dictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(

@@ -46,6 +46,19 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_retried_description_does_not_invent_a_group()
+    {
+        await using var client = broker.Connect();
+        broker.Proxy.Plan(ApiKey.ConsumerGroupDescribe, Fault.RespondLoading);
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            client.Admin.DescribeGroupAsync(BrokerUnderTest.NewTopic(), Ct)
+        );
+
+        Assert.Equal(ErrorCode.GroupIdNotFound, failure.ErrorCode);
+    }
+
+    [Fact]
     public async Task A_group_with_members_can_be_described_but_not_altered()
     {
         await using var client = broker.Connect();

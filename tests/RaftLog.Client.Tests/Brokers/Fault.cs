@@ -28,6 +28,9 @@ internal enum Fault
     /// <summary>The broker never sees the metadata request; the client gets UNKNOWN_TOPIC_OR_PARTITION.</summary>
     RespondUnknownTopic,
 
+    /// <summary>The broker never sees ConsumerGroupDescribe; the client gets COORDINATOR_LOAD_IN_PROGRESS.</summary>
+    RespondLoading,
+
     /// <summary>
     /// The broker serves the metadata request; the response shows no leader for each topic's last partition.
     /// </summary>

@@ -154,7 +154,9 @@ internal sealed class FaultProxy : IAsyncDisposable
                     : (Fault.None, Task.CompletedTask);
             if (fault == Fault.CutBeforeRequest)
                 throw new IOException("Cut, as planned.");
-            var own = fault is Fault.RespondNotLeader or Fault.RespondUnknownTopic ? Refusal(frame) : null;
+            var own = fault is Fault.RespondNotLeader or Fault.RespondUnknownTopic or Fault.RespondLoading
+                ? Refusal(frame)
+                : null;
             if (own is null)
                 await broker.GetStream().WriteAsync(frame);
             await responses.WriteAsync(
@@ -246,6 +248,10 @@ internal sealed class FaultProxy : IAsyncDisposable
                         ErrorCode = ErrorCode.UnknownTopicOrPartition,
                     }),
                 ],
+            },
+            ConsumerGroupDescribeRequest => new ConsumerGroupDescribeResponse
+            {
+                Groups = [new() { ErrorCode = ErrorCode.CoordinatorLoadInProgress }],
             },
             _ => throw new InvalidOperationException($"No such answer to {header.RequestApiKey}."),
         };
