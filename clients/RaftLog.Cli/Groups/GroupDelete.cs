@@ -37,7 +37,7 @@ internal sealed class GroupDelete : Verb
             var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(group, run.Token), run.Token);
             TopicPartition[] partitions =
             [
-                .. (await positions.ListAsync()).Keys.Where(partition => topic is null || partition.Topic == topic),
+                .. (await positions.RequireAsync(partition => topic is null || partition.Topic == topic)).Keys,
             ];
             if (topic is not null && partitions.Length == 0)
                 throw new CliException(

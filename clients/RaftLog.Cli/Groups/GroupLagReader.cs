@@ -65,7 +65,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client, Statu
 
     private async Task<List<PartitionLag>> LagOfAsync(
         GroupDescription group,
-        IReadOnlyDictionary<TopicPartition, long> offsets
+        Dictionary<TopicPartition, GroupPosition?> offsets
     )
     {
         var owners = group
@@ -81,12 +81,17 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client, Statu
                 partitions.Select(async partition =>
                 {
                     var ends = await EndsOfAsync(partition.Topic);
+                    var isListed = offsets.TryGetValue(partition, out var position);
                     return new PartitionLag(
                         partition,
-                        offsets.TryGetValue(partition, out var committed) ? committed : null,
+                        position?.Offset,
                         ends is not null && ends.TryGetValue(partition.Partition, out var end) ? end : null,
                         owners[partition].FirstOrDefault()
-                    );
+                    )
+                    {
+                        Unfinished = position?.Unfinished,
+                        IsOffline = isListed && position is null,
+                    };
                 })
             ),
         ];

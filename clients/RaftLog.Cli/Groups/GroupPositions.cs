@@ -5,13 +5,36 @@ namespace RaftLog.Cli.Groups;
 /// </summary>
 internal sealed class GroupPositions(AdminClient admin, GroupDescription group, CancellationToken ct)
 {
-    internal async Task<IReadOnlyDictionary<TopicPartition, long>> ListAsync() =>
+    /// <summary>Returns null for an offline partition, because its leader holds a share group's state.</summary>
+    internal async Task<Dictionary<TopicPartition, GroupPosition?>> ListAsync() =>
         group.IsShareGroup
-            ? (await admin.ListShareOffsetsAsync(group.GroupId, ct)).ToDictionary(
+            ? (await admin.Shares.ListAvailableOffsetsAsync(group.GroupId, ct)).ToDictionary(
                 static p => p.Key,
-                static p => p.Value.StartOffset
+                static p => p.Value is { } share ? new GroupPosition(share.StartOffset, share.Lag) : null
             )
-            : await admin.ListGroupOffsetsAsync(group.GroupId, ct);
+            : (await admin.ListGroupOffsetsAsync(group.GroupId, ct)).ToDictionary(
+                static p => p.Key,
+                static GroupPosition? (p) => new GroupPosition(p.Value)
+            );
+
+    /// <summary>Returns the positions that a change needs, so that it fails before it has changed any.</summary>
+    /// <exception cref="CliException">A selected partition is offline.</exception>
+    internal async Task<Dictionary<TopicPartition, GroupPosition>> RequireAsync(
+        Func<TopicPartition, bool> isSelected
+    ) =>
+        (await ListAsync())
+            .Where(p => isSelected(p.Key))
+            .ToDictionary(
+                static p => p.Key,
+                p =>
+                    p.Value
+                    ?? throw new CliException(
+                        ExitCode.Failed,
+                        "Nothing was changed.",
+                        $"Partition {p.Key.Topic}-{p.Key.Partition} is offline, and its leader holds the state of share group {group.GroupId}.",
+                        "Retry when the partition has a leader. See: raftlog cluster health"
+                    )
+            );
 
     internal Task AlterAsync(IReadOnlyDictionary<TopicPartition, long> offsets) =>
         group.IsShareGroup

@@ -1,4 +1,5 @@
 using RaftLog.Cli.Topics;
+using RaftLog.Client.Reading;
 using Phrases = RaftLog.Server.AdminApi.Health.Phrases;
 
 namespace RaftLog.Cli.Groups;
@@ -54,8 +55,8 @@ internal sealed class GroupSeek : Verb
             throw run.UsageError("Specify one of --to, --by and --to-group.");
         var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
         var positions = new GroupPositions(admin, await EnsureNoMembersAsync(run, admin, group), run.Token);
-        var committed = await positions.ListAsync();
-        var resets = new List<PlannedOffsetReset>();
+        var committed = await positions.RequireAsync(partition => IsSelectedTopic(run, partition));
+        var resets = new List<OffsetReset>();
         var topics = run.Has(_topics) ? run.Get(_topics) : committed.Keys.Select(static partition => partition.Topic);
         if (run.Get(_toGroup) is { } source)
         {
@@ -75,6 +76,8 @@ internal sealed class GroupSeek : Verb
                 "Set initial offsets with --topic and --to."
             );
 
+        await AddEndsAsync(run, admin, resets);
+        var bound = resets.Exists(static reset => reset.IsUpperBound) ? "up to " : "";
         var (skipped, repeated) = (
             resets.Sum(static reset => reset.Skipped),
             resets.Sum(static reset => reset.Repeated)
@@ -90,13 +93,28 @@ internal sealed class GroupSeek : Verb
         await run.ConfirmAndApplyAsync(
             "GroupSeek",
             new Change(
-                $"reset the offsets of {summary}, skipping {DisplayFormat.Count(skipped, "record")} and reprocessing {repeated:N0}",
+                $"reset the offsets of {summary}, skipping {bound}{DisplayFormat.Count(skipped, "record")} and reprocessing {bound}{repeated:N0}",
                 $"Reset the offsets of {summary}.",
                 row,
                 () => positions.AlterAsync(resets.ToDictionary(static reset => reset.Name, static reset => reset.To))
             )
         );
     }
+
+    private static async Task AddEndsAsync(Invocation run, AdminClient admin, List<OffsetReset> resets)
+    {
+        var shared = resets.Index().Where(static reset => reset.Item.From?.Unfinished is not null).ToList();
+        foreach (var topic in shared.GroupBy(static reset => reset.Item.Name.Topic))
+        {
+            List<int> partitions = [.. topic.Select(static reset => reset.Item.Name.Partition)];
+            var ends = await OffsetLookup.FindAsync(admin.Client, topic.Key, Position.End, run.Token, partitions);
+            foreach (var (index, reset) in topic)
+                resets[index] = reset with { End = ends[reset.Name.Partition] };
+        }
+    }
+
+    private bool IsSelectedTopic(Invocation run, TopicPartition partition) =>
+        !run.Has(_topics) || run.Get(_topics).Contains(partition.Topic);
 
     private async Task<GroupDescription> EnsureNoMembersAsync(Invocation run, AdminClient admin, string group)
     {
@@ -127,24 +145,19 @@ internal sealed class GroupSeek : Verb
         return described;
     }
 
-    private async Task<List<PlannedOffsetReset>> PlanCopyAsync(
+    private async Task<List<OffsetReset>> PlanCopyAsync(
         Invocation run,
         AdminClient admin,
         string source,
-        IReadOnlyDictionary<TopicPartition, long> committed
+        Dictionary<TopicPartition, GroupPosition> committed
     )
     {
         var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(source, run.Token), run.Token);
-        var resets = (await positions.ListAsync())
-            .Where(offset => !run.Has(_topics) || run.Get(_topics).Contains(offset.Key.Topic))
+        var resets = (await positions.RequireAsync(partition => IsSelectedTopic(run, partition)))
             .Where(offset => !run.Has(_partitions) || run.Get(_partitions).Contains(offset.Key.Partition))
             .OrderBy(static offset => offset.Key.Topic, StringComparer.Ordinal)
             .ThenBy(static offset => offset.Key.Partition)
-            .Select(offset => new PlannedOffsetReset(
-                offset.Key,
-                committed.TryGetValue(offset.Key, out var from) ? from : null,
-                offset.Value
-            ))
+            .Select(offset => new OffsetReset(offset.Key, committed.GetValueOrDefault(offset.Key), offset.Value.Offset))
             .ToList();
         return resets.Count > 0
             ? resets
@@ -156,17 +169,17 @@ internal sealed class GroupSeek : Verb
             );
     }
 
-    private async Task<IEnumerable<PlannedOffsetReset>> PlanAsync(
+    private async Task<IEnumerable<OffsetReset>> PlanAsync(
         Invocation run,
         AdminClient admin,
         string topic,
-        IReadOnlyDictionary<TopicPartition, long> committed
+        Dictionary<TopicPartition, GroupPosition> committed
     )
     {
         var (to, by) = (run.Get(_to), run.Get(_by));
         var targets = await (to ?? PositionSpec.End).ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var resets = targets
-            .Select(target => new PlannedOffsetReset(new TopicPartition(topic, target.Key), null, target.Value))
+            .Select(target => new OffsetReset(new TopicPartition(topic, target.Key), null, target.Value))
             .Select(reset => committed.TryGetValue(reset.Name, out var from) ? reset with { From = from } : reset);
         if (by is null)
             return resets;
@@ -178,30 +191,9 @@ internal sealed class GroupSeek : Verb
                 {
                     To = Math.Min(
                         reset.To,
-                        Math.Max(starts[reset.Name.Partition], reset.From.GetValueOrDefault() + by.Value)
+                        Math.Max(starts[reset.Name.Partition], committed[reset.Name].Offset + by.Value)
                     ),
                 }
             );
-    }
-
-    /// <param name="Name">The partition.</param>
-    /// <param name="From">The committed offset, or null if there is none.</param>
-    /// <param name="To">The offset to commit.</param>
-    private sealed record PlannedOffsetReset(TopicPartition Name, long? From, long To)
-    {
-        internal long Skipped => Math.Max(0, To - (From ?? To));
-
-        internal long Repeated => Math.Max(0, (From ?? To) - To);
-
-        internal Row ToRow() =>
-            new()
-            {
-                { "topic", Name.Topic },
-                { "partition", Name.Partition },
-                { "from", From },
-                { "to", To },
-                { "skipped", Skipped },
-                { "repeated", Repeated },
-            };
     }
 }

@@ -9,17 +9,25 @@ namespace RaftLog.Cli.Groups;
 /// <param name="Member">The assigned member, or null if unassigned.</param>
 internal sealed record PartitionLag(TopicPartition Name, long? Committed, long? End, GroupMember? Member)
 {
+    /// <summary>A share group's own count, which excludes the finished records above its start offset.</summary>
+    internal long? Unfinished { get; init; }
+
+    /// <summary>True if a share group's position is unknown, because the partition has no leader.</summary>
+    internal bool IsOffline { get; init; }
+
     /// <summary>
     /// Clamped to zero, because the end offset may have been fetched before the group's latest commit.
     /// </summary>
-    internal long? Lag => End - Committed is { } lag ? Math.Max(0, lag) : null;
+    internal long? Lag => (Unfinished ?? End - Committed) is { } lag ? Math.Max(0, lag) : null;
 
     /// <summary>
     /// Sums the lag of partitions with a committed offset. Returns null if there are none, or if any of their end
     /// offsets is unknown, since a partial sum would understate the lag.
     /// </summary>
     internal static long? Total(IEnumerable<PartitionLag> partitions) =>
-        NullableMath.Sum(partitions.Where(static p => p.Committed is not null).Select(static p => p.Lag));
+        NullableMath.Sum(
+            partitions.Where(static p => p.Committed is not null || p.IsOffline).Select(static p => p.Lag)
+        );
 
     internal Row AddTo(Row row)
     {

@@ -16,7 +16,7 @@ internal sealed class QueueDescribe : Verb
     {
         var admin = (await run.ConnectAsync()).Admin;
         var group = await ShareGroups.DescribeAsync(run, admin, run.Get(_group));
-        var offsets = await admin.ListShareOffsetsAsync(group.GroupId, run.Token);
+        var offsets = await ShareGroups.ListOffsetsAsync(run, admin, group.GroupId, run.Token);
         var members = group.Members.Select(static m => new Row
         {
             { "member", m.MemberId },
@@ -29,7 +29,7 @@ internal sealed class QueueDescribe : Verb
             {
                 { "topic", p.Key.Topic },
                 { "partition", p.Key.Partition },
-                { "start", p.Value.StartOffset },
+                { "start", p.Value?.StartOffset },
             }.WithCounts([p.Value])
         );
         var row = new Row { { "group", group.GroupId }, { "state", group.State } }.WithCounts([.. offsets.Values]);

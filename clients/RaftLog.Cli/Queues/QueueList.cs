@@ -18,7 +18,7 @@ internal sealed class QueueList : Verb
         foreach (var group in groups.Where(static group => group.Type == "share"))
         {
             var offsets = await BestEffortQuery.RunAsync(run, $"the offsets of group {group.GroupId}", ct =>
-                admin.ListShareOffsetsAsync(group.GroupId, ct)
+                ShareGroups.ListOffsetsAsync(run, admin, group.GroupId, ct)
             );
             var topics = offsets?.Keys.Select(static partition => partition.Topic).Distinct() ?? [];
             rows.Add(
@@ -27,7 +27,7 @@ internal sealed class QueueList : Verb
                     { "group", group.GroupId },
                     { "state", group.State },
                     { "topics", Cell.List(topics) },
-                }.WithCounts([.. offsets?.Values ?? []])
+                }.WithCounts([.. (offsets ?? []).Values])
             );
         }
 

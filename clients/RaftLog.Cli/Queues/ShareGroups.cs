@@ -35,20 +35,38 @@ internal static class ShareGroups
             ? topic
             : null;
 
+    /// <summary>Returns a group's progress. An offline partition gets null, and a warning.</summary>
+    internal static async Task<Dictionary<TopicPartition, ShareOffset?>> ListOffsetsAsync(
+        Invocation run,
+        AdminClient admin,
+        string id,
+        CancellationToken ct
+    )
+    {
+        var offsets = await admin.Shares.ListAvailableOffsetsAsync(id, ct);
+        foreach (var (partition, _) in offsets.Where(static p => p.Value is null))
+            run.Terminal.WriteInfo(
+                $"Partition {partition.Topic}-{partition.Partition} is offline, so its counts for group {id} are unknown."
+            );
+        return offsets;
+    }
+
     /// <summary>Adds the record counts of some partitions. A count is empty if any partition lacks it.</summary>
-    internal static Row WithCounts(this Row row, IReadOnlyCollection<ShareOffset> partitions)
+    internal static Row WithCounts(this Row row, IReadOnlyCollection<ShareOffset?> partitions)
     {
         Add("lag", static p => p.Lag);
         Add("inFlight", static p => p.InFlight);
         Add("waiting", static p => p.Waiting);
         Add("pendingDeadLetters", static p => p.PendingDeadLetters);
-        row.Add("oldestAge", partitions.Max(static p => p.OldestAge));
+        row.Add("oldestAge", partitions.Max(static p => p?.OldestAge));
         return row;
 
         void Add(string name, Func<ShareOffset, long?> count) =>
             row.Add(
                 name,
-                partitions.Count > 0 && partitions.All(p => count(p) is not null) ? partitions.Sum(count) : null
+                partitions.Count > 0 && partitions.All(p => p is not null && count(p) is not null)
+                    ? partitions.OfType<ShareOffset>().Sum(count)
+                    : null
             );
     }
 }
