@@ -1,4 +1,5 @@
 using RaftLog.Cli.Tests.Explaining;
+using RaftLog.Cli.Tests.Operating;
 
 namespace RaftLog.Cli.Tests;
 
@@ -75,39 +76,125 @@ public class QueueTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused()
+    public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused_unless_retention_waits()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
-        await scene.DoAsync("queue create mailers orders --attempts 4 --backoff 1s,3d");
+        await scene.DoAsync("queue create mailers orders --attempts 4 --backoff 1s,3d --retention-policy delete");
 
         (await scene.RunAsync("queue create mailers orders --attempts 5")).Fails(
             ExitCode.Conflict,
             "777601000 ms",
             "retention.ms"
         );
+        await scene.DoAsync("queue create mailers orders --attempts 5 --retention-policy wait");
+    }
+
+    [Theory]
+    [InlineData("--attempts 11")]
+    [InlineData("--lock 5m")]
+    [InlineData("--dead-letters no-prefix")]
+    [InlineData("--retention-policy never")]
+    [InlineData("--backoff 20d --retention-policy delete")]
+    [InlineData("--dead-letters dlq.alice")]
+    public async Task A_queue_that_is_refused_changes_nothing(string options)
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create dlq.alice -c cleanup.policy=compact");
+
+        var outcome = await scene.RunAsync($"queue create mailers payments {options}");
+
+        Assert.NotEqual(ExitCode.Success, outcome.ExitCode);
+        await scene.SettleAsync();
+        var topics = await live.Client.Admin.ListTopicsAsync(Ct).Select(static t => t.Name).ToListAsync(Ct);
+        Assert.DoesNotContain(topics, name => name == scene.Payments || name == scene.Own("dlq.mailers"));
+        var configs = await live.Client.Admin.DescribeGroupConfigAsync(scene.Own("mailers"), Ct);
+        Assert.DoesNotContain(configs.Values, static config => config.IsOverridden);
+    }
+
+    [Theory]
+    [InlineData("group config set mailers errors.deadletterqueue.copy.record.enable=false")]
+    [InlineData("group config unset mailers errors.deadletterqueue.copy.record.enable")]
+    [InlineData("group config unset mailers errors.deadletterqueue.topic.name")]
+    [InlineData("group config unset mailers share.auto.offset.reset")]
+    [InlineData("topic config unset payments share.retention.policy --yes")]
+    public async Task Repeating_create_changes_only_the_named_options(string change)
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("queue create mailers payments");
+        Assert.Contains("share.retention.policy=wait", await ConfigsAsync());
+        await scene.DoAsync(change);
+        var before = await ConfigsAsync();
+
+        await scene.DoAsync("queue create mailers payments --attempts 3");
+
+        Assert.Equal(["share.delivery.count.limit=3"], (await ConfigsAsync()).Except(before));
+
+        async Task<List<string>> ConfigsAsync() =>
+            [
+                .. (await live.Client.Admin.DescribeGroupConfigAsync(scene.Own("mailers"), Ct))
+                    .Concat(await live.Client.Admin.DescribeTopicConfigAsync(scene.Payments, Ct))
+                    .Select(static config => $"{config.Key}={config.Value.Value}"),
+            ];
+    }
+
+    [Theory]
+    [InlineData("start", 0, 5)]
+    [InlineData("end", 1, 0)]
+    public async Task Seek_and_lag_count_the_finished_records_above_the_start_offset(
+        string to,
+        int skipped,
+        int repeated
+    )
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders --backoff 1h");
+        await WorkAsync(
+            scene,
+            until: static rows => rows.Contains("LAG 1") && rows.Contains("WAITING 1"),
+            static job => job.Record.Key == "k0" ? job.ReleaseAsync() : job.AcceptAsync()
+        );
+
+        var preview = (await scene.DoAsync($"group seek mailers --to {to} --dry-run -o json")).Items[0];
+        var lags = (await scene.DoAsync("group lag mailers -o json")).Items;
+
+        Assert.Equal(
+            (skipped, repeated),
+            (preview.GetProperty("skipped").GetInt32(), preview.GetProperty("repeated").GetInt32())
+        );
+        Assert.Equal(1, lags.Sum(static row => row.GetProperty("lag").GetInt32()));
     }
 
     [Fact]
-    public async Task A_letter_that_its_topic_refuses_is_reported_once_and_does_not_block_the_others()
+    [Slow(SlowBecause.RealTime)]
+    public async Task An_offline_partition_is_named_and_the_others_are_shown_and_left_unchanged()
     {
-        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await using var own = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(own);
+        await scene.DoAsync("topic create orders -p 3 -r 1");
         await PrepareAsync(scene);
-        await using var producer = live.Client.CreateProducer<string, string>();
-        await producer.SendAsync(
-            scene.Orders,
-            "k4",
-            "bad",
-            new() { Partition = 1, Headers = [RecordHeaders.Text("raftlog-deliver-at", "soon")] },
-            Ct
+        var partitions = (await own.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions;
+        var offline = $"{scene.Orders}-{partitions.ToList().FindIndex(static p => p.Leader == 3)} is offline";
+        await OperatorScenario.StopAsync(scene, 3);
+
+        var described = await scene.Shell.UntilAsync(scene.Own("queue describe mailers -o json"), outcome =>
+            outcome.Error.Split("is offline").Length == 2
         );
-        await WorkAsync(scene, until: static rows => rows.Contains("LAG 0"));
-        await scene.DoAsync("queue create mailers orders --scheduling");
 
-        (await scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "1 of 2", "malformed");
-
-        await scene.DoAsync("queue redrive mailers --yes");
-        Assert.Contains("LAG 1", (await scene.DoAsync("queue describe mailers")).Rows);
+        Assert.Contains(offline, described.Error, StringComparison.Ordinal);
+        Assert.Equal(
+            2,
+            described
+                .Item.GetProperty("partitions")
+                .EnumerateArray()
+                .Count(static p => p.GetProperty("lag").ToString() == "0")
+        );
+        (await scene.RunAsync("group delete mailers --yes")).Fails(ExitCode.Failed, "Nothing was changed", offline);
+        (await scene.RunAsync("group seek mailers --to end --yes")).Fails(
+            ExitCode.Failed,
+            "Nothing was changed",
+            offline
+        );
     }
 
     internal static async Task<IAsyncDisposable?> PrepareAsync(CliScenario scene)
@@ -121,14 +208,16 @@ public class QueueTests(LiveCluster live)
             new() { GroupId = scene.Own("mailers"), Topics = [scene.Orders] }
         );
 
-    /// <summary>Rejects one record and accepts the others.</summary>
-    private async Task WorkAsync(CliScenario scene, Func<string[], bool> until)
+    /// <summary>By default, rejects one record and accepts the others.</summary>
+    private async Task WorkAsync(
+        CliScenario scene,
+        Func<string[], bool> until,
+        Func<ShareDelivery<string, string>, Task>? handle = null
+    )
     {
         var consumer = ConsumerOf(scene);
-        var running = consumer.RunAsync(
-            static (job, _) => job.Record.Key == "k4" ? new(job.RejectAsync()) : default,
-            Ct
-        );
+        handle ??= static job => job.Record.Key == "k4" ? job.RejectAsync() : job.AcceptAsync();
+        var running = consumer.RunAsync((job, _) => new(handle(job)), Ct);
         await using (consumer)
             await scene.Shell.UntilAsync(scene.Own("queue describe mailers"), outcome => until(outcome.Rows));
         await running;

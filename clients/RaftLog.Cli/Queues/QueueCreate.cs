@@ -2,11 +2,13 @@ using System.Globalization;
 using RaftLog.Cli.Topics;
 using RaftLog.Coordination.Configs;
 using RaftLog.Replication.Shares;
+using TopicConfigs = RaftLog.Coordination.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Queues;
 
 /// <summary>
-/// <c>raftlog queue create</c>. Repeating it changes only the given options, and keeps the group's progress.
+/// <c>raftlog queue create</c>. The cluster validates every change before the first is applied. Repeating the command
+/// changes only the given options, and keeps the group's progress.
 /// </summary>
 internal sealed class QueueCreate : Verb
 {
@@ -39,6 +41,11 @@ internal sealed class QueueCreate : Verb
     {
         Description = "Deliver the topic's records at the time in their raftlog-deliver-at header.",
     };
+    private readonly Option<string?> _retentionPolicy = Values.Text(
+        "--retention-policy",
+        "POLICY",
+        "How the topic's retention treats unfinished records: wait, dead-letter or delete. Default: wait."
+    );
     private readonly Option<PositionSpec?> _from = PositionSpec.Option(
         "--from",
         $"Where a new queue starts: {PositionSpec.Help} Default: start."
@@ -47,83 +54,110 @@ internal sealed class QueueCreate : Verb
     public QueueCreate()
         : base(
             "create",
-            "Set up a share group with a dead-letter topic, or change its options.\nNeeds RaftLog.",
+            "Set up a share group with a dead-letter topic, or change its options.\nDead letters, backoff, scheduling and the retention policy need RaftLog.",
             "raftlog queue create mailers orders",
             "raftlog queue create mailers orders --attempts 4 --backoff 1s,10s,5m --scheduling"
         )
     {
         Add(_group, NameKind.Group);
         Add(_topic, NameKind.Topic);
-        foreach (var option in (Option[])[_deadLetters, _attempts, _lock, _backoff, _scheduling, _from])
+        foreach (
+            var option in (Option[])[_deadLetters, _attempts, _lock, _backoff, _scheduling, _retentionPolicy, _from]
+        )
             Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (group, topic, admin) = (run.Get(_group), run.Get(_topic), (await run.ConnectAsync()).Admin);
-        var deadLetters = run.Get(_deadLetters)
-            ?? await ShareGroups.DeadLetterTopicAsync(run, admin, group)
-            ?? $"dlq.{group}";
-        if (deadLetters == topic)
-            throw run.UsageError(
-                $"The dead-letter topic must differ from {topic}. Choose another with --dead-letters."
-            );
-        var isRunning = await ShareGroups.FindAsync(run, admin, group) is { Members.Count: > 0 };
-        var configs = ConfigsOf(run, deadLetters);
+        var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
+        var described = await ShareGroups.FindAsync(run, admin, group);
+        var hasPosition = (await admin.Shares.ListAvailableOffsetsAsync(group, run.Token)).Keys.Any(partition =>
+            partition.Topic == run.Get(_topic)
+        );
         var current = await admin.DescribeGroupConfigAsync(group, run.Token);
+        var isSetUp =
+            described is not null
+            && (
+                current.GetValueOrDefault(GroupConfigs.DeadLetterTopic).IsOverridden
+                || current.GetValueOrDefault(GroupConfigs.DeadLetterCopyEnable).IsOverridden
+            );
+        var configs = ConfigsOf(run, current, isSetUp);
+        if (GroupConfig(GroupConfigs.DeadLetterTopic) == run.Get(_topic))
+            throw run.UsageError(
+                $"The dead-letter topic must differ from {run.Get(_topic)}. Choose another with --dead-letters."
+            );
+        await admin.Configs.ValidateGroupAsync(group, configs, run.Token);
 
-        // Without this, the group would skip the backlog of a topic that is created again or added while it runs.
-        if (
-            (run.Get(_from) ?? PositionSpec.Start) == PositionSpec.Start
-            && current.GetValueOrDefault(GroupConfigs.ShareAutoOffsetReset).Source != Client.ConfigSource.Group
-        )
-            configs[GroupConfigs.ShareAutoOffsetReset] = "earliest";
+        var topic = await PlanTopicAsync(
+            run,
+            admin,
+            isNewQueue: !(isSetUp && (hasPosition || described?.Members.Count > 0))
+        );
+        CheckBackoff(topic, GroupConfig);
+        var deadLetters = GroupConfig(GroupConfigs.DeadLetterTopic) is { Length: > 0 } name
+            ? await PlanDeadLettersAsync(run, admin, name, isChosenNow: !isSetUp || run.Has(_deadLetters))
+            : null;
+
         var row = new Row
         {
             { "group", group },
-            { "topic", topic },
-            { "deadLetters", deadLetters },
+            { "topic", topic.Name },
+            { "deadLetters", deadLetters?.Name },
+            { "retentionPolicy", topic[TopicConfigs.ShareRetentionPolicy] },
         };
-        var summary = $"queue {group} on topic {topic}, with dead letters in {deadLetters}";
+        var summary =
+            $"queue {group} on topic {topic.Name}, {(deadLetters is null ? "without dead letters" : $"with dead letters in {deadLetters.Name}")}";
         await run.ApplyAsync("QueueCreate", new Change($"set up {summary}", $"Set up {summary}.", row, async () =>
             {
-                await admin.CreateTopicAsync(new NewTopic(topic), ifNotExists: true, run.Token);
-                await CheckBackoffAsync(run, admin, topic, name =>
-                    configs.GetValueOrDefault(name) ?? current.GetValueOrDefault(name).Value
-                );
-
-                // The broker validates the group's configs, so they precede the other changes.
+                await topic.ApplyAsync();
+                if (deadLetters is not null)
+                    await deadLetters.ApplyAsync();
                 await admin.AlterGroupConfigAsync(group, configs, run.Token);
-                await EnsureTopicAsync(run, admin, deadLetters, ShareConfigs.TopicAcceptsDeadLetters);
-                if (run.Get(_scheduling))
-                    await EnsureTopicAsync(run, admin, topic, ShareConfigs.TopicSchedulingEnable);
-                if (
-                    (await admin.ListShareOffsetsAsync(group, run.Token)).Keys.Any(partition =>
-                        partition.Topic == topic
-                    )
-                )
+                if (hasPosition)
                     return;
-                if (isRunning)
+                if (described?.Members.Count > 0)
                     run.Terminal.WriteInfo(
                         $"Group {group} has members, so its config {GroupConfigs.ShareAutoOffsetReset} decides where it starts."
                     );
                 else
-                    await SetStartAsync(run, admin, group, topic);
+                    await SetStartAsync(run, admin, group, topic.Name);
             }));
+
+        string? GroupConfig(string config) =>
+            configs.GetValueOrDefault(config) ?? current.GetValueOrDefault(config).Value;
+    }
+
+    private static async Task<PlannedTopic> PlanDeadLettersAsync(
+        Invocation run,
+        AdminClient admin,
+        string name,
+        bool isChosenNow
+    )
+    {
+        var topic = await PlannedTopic.ReadAsync(admin, name, run.Token);
+        if (topic[TopicConfigs.CleanupPolicy]?.Contains("compact", StringComparison.Ordinal) == true)
+        {
+            if (topic.Exists)
+                throw new CliException(
+                    ExitCode.Conflict,
+                    "The queue was not set up.",
+                    $"The dead-letter topic {name} is compacted, which would delete letters that share a key.",
+                    $"Choose another topic with --dead-letters, or run: raftlog topic config set {name} cleanup.policy=delete"
+                );
+            await topic.SetAsync(TopicConfigs.CleanupPolicy, "delete");
+        }
+
+        if (isChosenNow || !topic.Exists)
+            await topic.SetAsync(ShareConfigs.TopicAcceptsDeadLetters, "true");
+        return topic;
     }
 
     /// <summary>The controller cannot check this, because a group's configs do not name its topics.</summary>
-    private static async Task CheckBackoffAsync(
-        Invocation run,
-        AdminClient admin,
-        string topic,
-        Func<string, string?> groupConfig
-    )
+    private static void CheckBackoff(PlannedTopic topic, Func<string, string?> groupConfig)
     {
         if (groupConfig(GroupConfigs.ShareRetryBackoffMs) is not { Length: > 0 } backoff)
             return;
-        var configs = await admin.DescribeTopicConfigAsync(topic, run.Token);
-        var retentionMs = Number(configs[Coordination.Configs.TopicConfigs.RetentionMs].Value);
+        var retentionMs = Number(topic[TopicConfigs.RetentionMs] ?? "-1");
         var totalMs = new ShareSettings
         {
             RetryBackoffMs =
@@ -137,29 +171,47 @@ internal sealed class QueueCreate : Verb
         if (
             retentionMs >= 0
             && totalMs > retentionMs
-            && configs[Coordination.Configs.TopicConfigs.CleanupPolicy].Value != "compact"
+            && topic[TopicConfigs.CleanupPolicy] != "compact"
+            && topic[TopicConfigs.ShareRetentionPolicy] != TopicConfigs.ShareRetentionWait
         )
             throw new CliException(
                 ExitCode.Conflict,
                 "The queue was not set up.",
-                $"The backoff of all attempts adds up to {totalMs} ms, but retention.ms of {topic} is {retentionMs}. A failing record would be deleted before it becomes a dead letter.",
-                "Lower --backoff or --attempts, or raise the topic's retention.ms."
+                $"The backoff of all attempts adds up to {totalMs} ms, but retention.ms of {topic.Name} is {retentionMs}. A failing record would exceed its retention before it becomes a dead letter.",
+                "Lower --backoff or --attempts, raise the topic's retention.ms, or use --retention-policy wait."
             );
 
         static long Number(string? text) => long.Parse(text.AsSpan(), CultureInfo.InvariantCulture);
     }
 
-    private static async Task EnsureTopicAsync(Invocation run, AdminClient admin, string topic, string enabledConfig)
-    {
-        await admin.CreateTopicAsync(new NewTopic(topic), ifNotExists: true, run.Token);
-        await admin.AlterTopicConfigAsync(
-            topic,
-            new Dictionary<string, string?> { [enabledConfig] = "true" },
-            run.Token
-        );
-    }
-
     private static string Ms(TimeSpan time) => ((long)time.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+
+    private async Task<PlannedTopic> PlanTopicAsync(Invocation run, AdminClient admin, bool isNewQueue)
+    {
+        var topic = await PlannedTopic.ReadAsync(admin, run.Get(_topic), run.Token);
+        if (run.Get(_scheduling))
+            await topic.SetAsync(ShareConfigs.TopicSchedulingEnable, "true");
+        if (run.Get(_retentionPolicy) is { } policy)
+        {
+            await topic.SetAsync(TopicConfigs.ShareRetentionPolicy, policy);
+        }
+        else if ((isNewQueue || !topic.Exists) && !topic.IsOverridden(TopicConfigs.ShareRetentionPolicy))
+        {
+            try
+            {
+                await topic.SetAsync(TopicConfigs.ShareRetentionPolicy, TopicConfigs.ShareRetentionWait);
+            }
+            catch (RaftLogException e)
+                when (e.ErrorCode is ErrorCode.InvalidConfig or ErrorCode.TopicAuthorizationFailed)
+            {
+                run.Terminal.WriteInfo(
+                    $"Retention of topic {topic.Name} will not wait for the queue: {e.Problem.Description}"
+                );
+            }
+        }
+
+        return topic;
+    }
 
     private async Task SetStartAsync(Invocation run, AdminClient admin, string group, string topic)
     {
@@ -171,13 +223,25 @@ internal sealed class QueueCreate : Verb
         );
     }
 
-    private Dictionary<string, string?> ConfigsOf(Invocation run, string deadLetters)
+    /// <summary>Returns the group configs to change: the options, and a new queue's defaults that are not set yet.</summary>
+    private Dictionary<string, string?> ConfigsOf(
+        Invocation run,
+        IReadOnlyDictionary<string, ConfigValue> current,
+        bool isSetUp
+    )
     {
-        Dictionary<string, string?> configs = new()
+        Dictionary<string, string?> configs = [];
+        if (!isSetUp)
         {
-            [GroupConfigs.DeadLetterTopic] = deadLetters,
-            [GroupConfigs.DeadLetterCopyEnable] = "true",
-        };
+            SetDefault(GroupConfigs.DeadLetterTopic, $"dlq.{run.Get(_group)}");
+            SetDefault(GroupConfigs.DeadLetterCopyEnable, "true");
+        }
+
+        // Without this, the group would skip the backlog of a topic that is created again or added while it runs.
+        if (run.Get(_from) is { } from ? from == PositionSpec.Start : !isSetUp)
+            SetDefault(GroupConfigs.ShareAutoOffsetReset, "earliest");
+        if (run.Get(_deadLetters) is { } deadLetters)
+            configs[GroupConfigs.DeadLetterTopic] = deadLetters;
         if (run.Get(_attempts) is { } attempts)
             configs[GroupConfigs.ShareDeliveryCountLimit] = attempts.ToString(CultureInfo.InvariantCulture);
         if (run.Get(_lock) is { } duration)
@@ -185,5 +249,12 @@ internal sealed class QueueCreate : Verb
         if (run.Get(_backoff) is { Length: > 0 } delays)
             configs[GroupConfigs.ShareRetryBackoffMs] = string.Join(',', delays.Select(Ms));
         return configs;
+
+        // Apache Kafka does not list the configs for dead letters.
+        void SetDefault(string name, string value)
+        {
+            if (current.TryGetValue(name, out var config) && !config.IsOverridden)
+                configs[name] = value;
+        }
     }
 }
