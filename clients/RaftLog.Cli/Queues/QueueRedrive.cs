@@ -1,44 +1,173 @@
+using RaftLog.Cli.Groups;
+using RaftLog.Cli.Queues.Redrive;
+using RaftLog.Cli.Topics;
+
 namespace RaftLog.Cli.Queues;
 
 /// <summary><c>raftlog queue redrive</c></summary>
 internal sealed class QueueRedrive : Verb
 {
-    private readonly Argument<string> _group = Values.NameArgument("group", "The share group.");
+    private const string Kind = "QueueRedrive";
+
+    private readonly Argument<string> _group = Values.NameArgument(
+        "group",
+        "The share group, or the consumer group of a hosted handler."
+    );
+    private readonly Option<string?> _deadLetters = Values.Text(
+        "--dead-letters",
+        "TOPIC",
+        "The dead-letter topic. Required for a hosted handler. Default: the share group's."
+    );
     private readonly Option<int?> _count = Values.Number("--count", "Send at most N dead letters.", 1);
+    private readonly Option<string[]> _topics = Values.Repeatable(
+        "--topic",
+        "TOPIC",
+        "Select the letters from this source topic, even if the group has no position in it. Can be repeated.",
+        Values.NotEmpty,
+        "-t"
+    );
+    private readonly Option<int[]> _partitions = Partitions.Option("Select the letters from this source partition.");
+    private readonly Option<(long, long)[]> _offsets = Values.Repeatable(
+        "--offset",
+        "N[-M]",
+        "Select the letters of these source offsets. Can be repeated.",
+        ParseOffsets
+    );
+    private readonly Option<DateTimeOffset?> _since = TimeOption("--since", "at or after");
+    private readonly Option<DateTimeOffset?> _until = TimeOption("--until", "before");
+    private readonly Option<string?> _reason = Values.Text(
+        "--reason",
+        "TEXT",
+        "Select the letters whose cause, reason, message or exception contains this text, in any case."
+    );
+    private readonly Option<bool> _recreated = new("--recreated")
+    {
+        Description = "Also send copies to a topic that was deleted and created again since the failure.",
+    };
+    private readonly Option<bool> _discard = new("--discard")
+    {
+        Description = "Mark the selected letters as finished without sending them.",
+    };
 
     public QueueRedrive()
         : base(
             "redrive",
-            "Send a share group's dead letters back to their topics.\nThey become new records, which every group of those topics receives. The group GROUP.redrive remembers the letters that were sent.",
+            "Send a group's dead letters back to their topics.\nThey become new records, which every group of those topics receives. The group GROUP.redrive remembers the letters that were sent.",
             "raftlog queue redrive mailers",
-            "raftlog queue redrive mailers --count 1"
+            "raftlog queue redrive mailers --count 1",
+            "raftlog queue redrive mailers --since -2h --reason timeout",
+            "raftlog queue redrive mailers -t orders -p 1 --offset 40-42 --discard"
         )
     {
         Add(_group, NameKind.Group);
-        Add(_count);
+        Add(_deadLetters, NameKind.Topic);
+        Add(_topics, NameKind.Topic);
+        foreach (var option in (Option[])[_partitions, _offsets, _since, _until, _reason, _count, _recreated, _discard])
+            Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
         var (group, client) = (run.Get(_group), await run.ConnectAsync());
-        await ShareGroups.DescribeAsync(run, client.Admin, group);
-        var topic = await ShareGroups.DeadLetterTopicAsync(run, client.Admin, group)
+        var sourceTopics = await SourceTopicsAsync(run, client.Admin, group);
+        var topic = run.Get(_deadLetters)
+            ?? await ShareGroups.DeadLetterTopicAsync(run, client.Admin, group)
             ?? throw new CliException(
                 ExitCode.NotFound,
                 "Nothing was sent.",
                 $"Group {group} has no dead-letter topic.",
-                "Set one up with: raftlog queue create --help"
+                "Name a hosted handler's topic with --dead-letters, or set one up with: raftlog queue create --help"
             );
-        var letters = await DeadLetterRedrive.PlanAsync(run, client, group, topic);
-        var count = await letters.ReadAsync().Take(run.Get(_count) ?? int.MaxValue).CountAsync(run.Token);
-        var summary = $"{DisplayFormat.Count(count, "dead letter")} of group {group} from {topic}";
+        var topics = await client
+            .Admin.DescribeTopicsAsync(run.Token)
+            .ToDictionaryAsync(static t => t.Name, cancellationToken: run.Token);
+        var redrive = new DeadLetterRedrive(run, client, group, topic)
+        {
+            Selection = new(
+                run.Get(_topics),
+                run.Get(_partitions),
+                run.Get(_offsets),
+                run.Get(_since),
+                run.Get(_until),
+                run.Get(_reason)
+            ),
+            Sources = run.Get(_discard) ? null : new(client, topics, sourceTopics, run.Get(_recreated)),
+        };
+
+        var count = run.Get(_count) ?? int.MaxValue;
+        if (run.IsDryRun || !run.Get(run.Root.Globals.Yes))
+        {
+            var preview = await redrive.PreviewAsync(count);
+            if (run.IsDryRun || preview.Finished == 0)
+            {
+                await run.ApplyAsync(Kind, ChangeOf(run, topic, preview));
+                return;
+            }
+
+            await Changes.ConfirmAsync(run, [ChangeOf(run, topic, preview)], run.Connection.Settings.BootstrapServers);
+        }
+
+        await run.ApplyAsync(Kind, ChangeOf(run, topic, await redrive.RunAsync(count)));
+    }
+
+    private static Option<DateTimeOffset?> TimeOption(string name, string relation) =>
+        Values.Of<DateTimeOffset?>(
+            name,
+            "TIME",
+            $"Select the letters written {relation} this time: -2h, or a timestamp such as 2026-01-31T10:00Z.",
+            static text =>
+                PositionSpec.TimeOf(text)
+                ?? throw new FormatException(
+                    "a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"
+                )
+        );
+
+    private static (long, long) ParseOffsets(string text)
+    {
+        var parts = text.Split('-', 2);
+        var first = Values.ParseNumber(parts[0], 0);
+        return (first, Values.ParseNumber(parts[^1], first));
+    }
+
+    /// <summary>Returns the topics that the group consumes, and those that the operator names.</summary>
+    private async Task<HashSet<string>> SourceTopicsAsync(Invocation run, AdminClient admin, string group)
+    {
+        HashSet<string> topics = [.. run.Get(_topics)];
+        try
+        {
+            var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(group, run.Token), run.Token);
+            topics.UnionWith((await positions.ListAsync()).Keys.Select(static partition => partition.Topic));
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && run.Has(_deadLetters))
+        {
+            run.Terminal.WriteInfo($"Group {group} does not exist.");
+        }
+
+        return topics;
+    }
+
+    /// <summary>Describes a preview or a completed run, which fails if it has left letters out.</summary>
+    private Change ChangeOf(Invocation run, string topic, RedriveReport report)
+    {
+        var summary = $"{DisplayFormat.Count(report.Finished, "dead letter")} of group {run.Get(_group)} from {topic}";
+        var (plan, done) = run.Get(_discard) ? ("discard", "Discarded") : ("send back", "Sent back");
         var row = new Row
         {
-            { "group", group },
+            { "group", run.Get(_group) },
             { "deadLetters", topic },
-            { "letters", count },
+            { "letters", report.Finished },
+            { "leftOut", Cell.Table(report.Rows) },
         };
-        var change = new Change($"send back {summary}", $"Sent back {summary}.", row, () => letters.SendAsync(count));
-        await (count == 0 ? run.ApplyAsync("QueueRedrive", change) : run.ConfirmAndApplyAsync("QueueRedrive", change));
+        var leftOut = report.LeftOut == 0 ? "" : $", and leave out {report.LeftOut:N0}";
+        return new Change($"{plan} {summary}{leftOut}", $"{done} {summary}.", row, () =>
+            report.LeftOut == 0
+                ? Task.CompletedTask
+                : throw new CliException(
+                    ExitCode.Failed,
+                    $"{report.LeftOut:N0} of {report.LeftOut + report.Finished:N0} dead letters were skipped; {report.Finished:N0} were sent back.",
+                    report.Explanation,
+                    "The next run tries the skipped letters again. To give them up, add --discard."
+                )
+        );
     }
 }

@@ -39,17 +39,21 @@ internal sealed class PositionSpec
             "end" or "latest" or "newest" => End,
             ['@', .. var digits] when TryParseCount(digits, out var offset) => new PositionSpec(_ => offset),
             ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec(end => end - count),
-            ['-', .. var span] when Units.TryParseMilliseconds(span, out var milliseconds) => new PositionSpec(
-                Position.AtTime(
-                    DateTimeOffset.FromUnixTimeMilliseconds(
-                        Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - milliseconds)
-                    )
-                )
-            ),
-            _ when TryParseTime(text, out var time) => new PositionSpec(Position.AtTime(time)),
+            _ when TimeOf(text) is { } time => new PositionSpec(Position.AtTime(time)),
             _ => throw new FormatException(
                 "start, end, an offset (@42), records before the end (-100), a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"
             ),
+        };
+
+    /// <summary>Parses a relative time such as <c>-2h</c>, or a timestamp. Returns null for other text.</summary>
+    internal static DateTimeOffset? TimeOf(string text) =>
+        text switch
+        {
+            ['-', .. var span] when Units.TryParseMilliseconds(span, out var milliseconds) =>
+                DateTimeOffset.FromUnixTimeMilliseconds(
+                    Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - milliseconds)
+                ),
+            _ => TryParseTime(text, out var time) ? time : null,
         };
 
     /// <summary>Parses ISO 8601 and requires a time zone. Confusing local time with UTC could lose records.</summary>

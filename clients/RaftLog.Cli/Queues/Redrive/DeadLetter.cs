@@ -1,0 +1,95 @@
+using System.Globalization;
+using RaftLog.Records;
+using RaftLog.Server.CoordinatorRuntime.Shares;
+using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
+
+namespace RaftLog.Cli.Queues.Redrive;
+
+/// <summary>
+/// A dead letter that a broker wrote for a share group, or a hosted handler for its consumer group. Its headers are
+/// untrusted data.
+/// </summary>
+internal sealed class DeadLetter
+{
+    /// <summary>See <c>DeadLetterHeaders</c> in RaftLog.Client.Hosting.</summary>
+    private const string HostedPrefix = "raftlog-dlq-";
+
+    private readonly string _prefix;
+
+    private DeadLetter(RawRecord record, string prefix)
+    {
+        (Record, _prefix) = (record, prefix);
+        if (
+            Text("topic") is { } topic
+            && Number("partition") is >= 0 and <= int.MaxValue and var partition
+            && Number("offset") is >= 0 and var offset
+        )
+            (Source, SourceOffset) = (new TopicPartition(topic, (int)partition), offset);
+        if (KafkaUuid.TryParse(Text(IsHosted ? "topic-id" : "topic.id"), out var id) && id != Guid.Empty)
+            TopicId = id;
+    }
+
+    internal RawRecord Record { get; }
+
+    /// <summary>Null if the headers are malformed.</summary>
+    internal TopicPartition? Source { get; }
+
+    internal long SourceOffset { get; }
+
+    /// <summary>Null in the letters of release 0.2.0.</summary>
+    internal Guid? TopicId { get; }
+
+    internal bool HasCopy => IsHosted || Record is not { Key: null, Value: null } || Record.Headers.Any(h => !IsOwn(h));
+
+    /// <summary>The value of <see cref="LetterHeaders.Transaction"/>.</summary>
+    internal string? Transaction => IsHosted ? null : Text("transaction");
+
+    /// <summary>True if only the source partition shows whether the record was committed.</summary>
+    internal bool MayBeAborted => !IsHosted && (TopicId is null || Transaction is not null);
+
+    /// <summary>All descriptions of the failure.</summary>
+    internal IEnumerable<string> Reasons =>
+        ((string[])["cause", "reason", "message", "exception"]).Select(Text).OfType<string>();
+
+    private bool IsHosted => _prefix == HostedPrefix;
+
+    /// <summary>Returns null unless the record's last failure was in this group.</summary>
+    internal static DeadLetter? Of(RawRecord record, string group)
+    {
+        var last = record.Headers.LastOrDefault(static h => h.Key is LetterHeaders.Group or HostedPrefix + "group");
+        return last.GetText() == group
+            ? new(record, last.Key == LetterHeaders.Group ? LetterHeaders.Prefix : HostedPrefix)
+            : null;
+    }
+
+    /// <summary>Returns the copied record, without the headers that its last failure added.</summary>
+    internal RawRecord Copy()
+    {
+        HashSet<string> removed = [];
+        var kept = Record
+            .Headers.Reverse()
+            .Where(header =>
+                !IsOwn(header)
+                || header.Key.StartsWith(LetterHeaders.OriginalPrefix, StringComparison.Ordinal)
+                || !removed.Add(header.Key)
+            );
+        return Record with { Headers = [.. kept.Reverse()] };
+    }
+
+    /// <summary>
+    /// False if the timestamp shows that another record has taken the offset, as after a restore from a backup.
+    /// </summary>
+    internal bool MayDescribe(RawRecord original) =>
+        Number("timestamp") is { } timestampMs
+            ? original.Timestamp.ToUnixTimeMilliseconds() == timestampMs
+            : original.Timestamp <= Record.Timestamp;
+
+    private bool IsOwn(RecordHeader header) => header.Key.StartsWith(_prefix, StringComparison.Ordinal);
+
+    private string? Text(string name) => Record.Headers.GetText(_prefix + name);
+
+    private long? Number(string name) =>
+        long.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
+}

@@ -1,0 +1,207 @@
+using RaftLog.Client.Admin;
+using RaftLog.Client.Reading;
+using RaftLog.Records;
+
+namespace RaftLog.Cli.Queues.Redrive;
+
+/// <summary>
+/// Sends a group's selected dead letters back to their partitions, or discards them. A letter is finished only after
+/// its record is acknowledged, so an interrupted run may repeat one chunk, and a letter that is left out stays for the
+/// next run.
+/// </summary>
+internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, string group, string topic)
+{
+    private const int LettersPerCommit = 200;
+
+    /// <summary>Below the default <c>offset.metadata.max.bytes</c>, with room for letters that are refused.</summary>
+    private const int MetadataLengthMax = 3400;
+
+    private Dictionary<int, long>? _ends;
+
+    internal required LetterSelection Selection { get; init; }
+
+    /// <summary>Null to discard the letters.</summary>
+    internal required LetterSources? Sources { get; init; }
+
+    private string ProgressGroup => $"{group}.redrive";
+
+    /// <summary>Reports what <see cref="RunAsync"/> would do, except for records that their topic would refuse.</summary>
+    internal async Task<RedriveReport> PreviewAsync(int countMax)
+    {
+        var report = new RedriveReport();
+        await foreach (var chunk in ReadChunksAsync(await ReadProgressAsync(), () => countMax - report.Finished))
+            chunk.ForEach(report.Add);
+        return report;
+    }
+
+    internal async Task<RedriveReport> RunAsync(int countMax)
+    {
+        await using var exclusive = new RedriveLock(client, ProgressGroup, topic);
+        await exclusive.AcquireAsync(
+            () =>
+                run.Terminal.WriteInfo(
+                    $"Waiting for another redrive of group {group}. A killed run blocks until its session expires, by default after 45 s."
+                ),
+            run.Token
+        );
+        await using var producer = client.CreateProducer(
+            new ProducerOptions<byte[]?, byte[]?> { Compression = CompressionCodec.Gzip }
+        );
+        var (report, progress) = (new RedriveReport(), await ReadProgressAsync());
+        await foreach (var chunk in ReadChunksAsync(progress, () => countMax - report.Finished))
+        {
+            CheckRoom(progress, chunk, report);
+            await exclusive.ConfirmAsync(run.Token);
+            foreach (var result in Sources is null ? chunk : await SendAsync(producer, chunk))
+            {
+                report.Add(result);
+                if (result is { Problem: null, Letter.Record: var letter })
+                    progress[letter.Partition].Add(letter.Offset, letter.Offset + 1);
+            }
+
+            await exclusive.CommitAsync(
+                progress.ToDictionary(p => new TopicPartition(topic, p.Key), static p => p.Value.ToCommit()),
+                run.Token
+            );
+        }
+
+        return report;
+    }
+
+    private static bool IsRefusal(RaftLogException? e) =>
+        e?.ErrorCode is ErrorCode.InvalidRecord or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge;
+
+    private async Task<Dictionary<int, FinishedLetters>> ReadProgressAsync()
+    {
+        var commits = await new GroupAdmin(client, new AdminCalls(client)).ListCommitsAsync(ProgressGroup, run.Token);
+        Dictionary<int, FinishedLetters> progress = [];
+        foreach (var (partition, start) in await client.Admin.ListOffsetsAsync(topic, Position.Earliest, run.Token))
+        {
+            var (offset, metadata) = commits.GetValueOrDefault(new(topic, partition));
+            try
+            {
+                progress[partition] = FinishedLetters.FromCommit(offset, metadata);
+            }
+            catch (FormatException e)
+            {
+                throw new CliException(
+                    ExitCode.Failed,
+                    "Nothing was sent.",
+                    $"The offset metadata of group {ProgressGroup} in {topic}-{partition} is corrupt: {e.Message}",
+                    "Reset that group with raftlog group seek."
+                );
+            }
+
+            progress[partition].Add(0, start);
+        }
+
+        return progress;
+    }
+
+    /// <summary>
+    /// Reads the unfinished letters that existed at the first call, so that records that fail again wait for the next
+    /// run. Finishes the offsets that hold no letter of the group.
+    /// </summary>
+    private async IAsyncEnumerable<List<ResolvedLetter>> ReadChunksAsync(
+        Dictionary<int, FinishedLetters> progress,
+        Func<int> remaining
+    )
+    {
+        _ends ??= await OffsetLookup.FindAsync(
+            client,
+            topic,
+            Position.End,
+            run.Token,
+            isolation: Isolation.ReadCommitted
+        );
+        var next = progress.ToDictionary(static p => p.Key, static p => p.Value.FirstUnfinished);
+        List<DeadLetter> chunk = [];
+        await using var reader = client.CreateReader<byte[], byte[]>(topic);
+        await foreach (
+            var record in reader.ReadAsync(
+                Position.AtOffsets(next.ToDictionary()),
+                Position.AtOffsets(_ends),
+                run.Token
+            )
+        )
+        {
+            if (remaining() == 0)
+                break;
+            var (finished, letter) = (progress[record.Partition], DeadLetter.Of(record, group));
+            finished.Add(next[record.Partition], letter is null ? record.Offset + 1 : record.Offset);
+            next[record.Partition] = record.Offset + 1;
+            if (letter is not null && !finished.Contains(record.Offset) && Selection.Includes(letter))
+                chunk.Add(letter);
+            if (chunk.Count < Math.Min(LettersPerCommit, remaining()))
+                continue;
+            yield return await ResolveAsync(chunk);
+            chunk.Clear();
+        }
+
+        if (chunk.Count > 0)
+            yield return await ResolveAsync(chunk);
+    }
+
+    private async Task<List<ResolvedLetter>> ResolveAsync(List<DeadLetter> letters) =>
+        Sources is null
+            ? letters.ConvertAll(static letter => new ResolvedLetter(letter, default, null))
+            : await Sources.ResolveAsync(letters, run.Token);
+
+    /// <summary>Fails before a chunk is sent whose progress could not be committed.</summary>
+    private void CheckRoom(Dictionary<int, FinishedLetters> progress, List<ResolvedLetter> chunk, RedriveReport report)
+    {
+        var letters = chunk
+            .Where(static result => result.Problem is null)
+            .Select(static result => result.Letter.Record);
+        foreach (var offsets in letters.GroupBy(static letter => letter.Partition, static letter => letter.Offset))
+        {
+            var finished = progress[offsets.Key];
+            if (finished.MetadataLengthWith(offsets) > Math.Max(MetadataLengthMax, finished.MetadataLengthWith([])))
+                throw new CliException(
+                    ExitCode.Conflict,
+                    $"Stopped after {DisplayFormat.Count(report.Finished, "dead letter")}.",
+                    $"Finished and unfinished letters alternate too often in {topic}-{offsets.Key} for an offset commit to store them.",
+                    "Send or discard the older letters that remain, and repeat the command."
+                );
+        }
+    }
+
+    private async Task<List<ResolvedLetter>> SendAsync(Producer<byte[]?, byte[]?> producer, List<ResolvedLetter> chunk)
+    {
+        var failures = await Task.WhenAll(chunk.Select(TrySendAsync));
+        List<ResolvedLetter> results = [];
+        foreach (var (result, first) in chunk.Zip(failures))
+        {
+            // A broker refuses whole batches, so each refused record gets a second attempt alone.
+            if ((IsRefusal(first) ? await TrySendAsync(result) : first) is not { } failure)
+            {
+                results.Add(result);
+                continue;
+            }
+
+            var source = result.Letter.Source.GetValueOrDefault();
+            var problem = $"Writing to {source.Topic}-{source.Partition} failed: {failure.Problem.Description}";
+            results.Add(result with { Problem = problem });
+            if (!IsRefusal(failure))
+                Sources?.MarkFailed(source, problem);
+        }
+
+        return results;
+
+        async Task<RaftLogException?> TrySendAsync(ResolvedLetter result)
+        {
+            if (result is not { Problem: null, Letter.Source: { } source, Record: var record })
+                return null;
+            try
+            {
+                var options = new RecordOptions { Partition = source.Partition, Headers = record.Headers };
+                await producer.SendAsync(source.Topic, record.Key, record.Value, options, run.Token);
+                return null;
+            }
+            catch (RaftLogException e)
+            {
+                return e;
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Buffers.Text;
+using System.IO.Compression;
+
+namespace RaftLog.Cli.Queues.Redrive;
+
+/// <summary>
+/// The offsets of a dead-letter partition that need no redrive. They are stored as an offset commit: the offset is the
+/// first unfinished letter, and the metadata lists the finished ranges above it.
+/// </summary>
+/// <remarks>
+/// The metadata is a tag and the URL-safe base64 of deflated varints: the length of each gap and of the range after it.
+/// </remarks>
+internal sealed class FinishedLetters
+{
+    private const string Tag = "redrive1:";
+
+    /// <summary>Sorted, and never adjacent. The first range starts at offset 0, and may be empty.</summary>
+    private readonly List<(long First, long End)> _ranges = [(0, 0)];
+
+    internal long FirstUnfinished => _ranges[0].End;
+
+    /// <summary>Ignores the metadata of other tools, such as after a reset of the group.</summary>
+    /// <exception cref="FormatException">The metadata is corrupt.</exception>
+    internal static FinishedLetters FromCommit(long offset, string? metadata)
+    {
+        var finished = new FinishedLetters();
+        finished.Add(0, offset);
+        if (metadata?.StartsWith(Tag, StringComparison.Ordinal) != true)
+            return finished;
+        using var bytes = new MemoryStream(Base64Url.DecodeFromChars(metadata.AsSpan(Tag.Length)));
+        using var reader = new BinaryReader(new DeflateStream(bytes, CompressionMode.Decompress));
+        try
+        {
+            for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
+            {
+                var first = offset + reader.Read7BitEncodedInt64();
+                finished.Add(first, offset = first + reader.Read7BitEncodedInt64());
+            }
+        }
+        catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
+        {
+            throw new FormatException(e.Message, e);
+        }
+
+        return finished;
+    }
+
+    internal (long Offset, string Metadata) ToCommit()
+    {
+        if (_ranges.Count == 1)
+            return (FirstUnfinished, "");
+        using var bytes = new MemoryStream();
+        using (var writer = new BinaryWriter(new BufferedStream(new DeflateStream(bytes, CompressionLevel.Optimal))))
+        {
+            writer.Write7BitEncodedInt(_ranges.Count - 1);
+            foreach (var (previous, range) in _ranges.Zip(_ranges.Skip(1)))
+            {
+                writer.Write7BitEncodedInt64(range.First - previous.End);
+                writer.Write7BitEncodedInt64(range.End - range.First);
+            }
+        }
+
+        return (FirstUnfinished, Tag + Base64Url.EncodeToString(bytes.ToArray()));
+    }
+
+    /// <summary>Returns the length that the metadata would have with more finished offsets.</summary>
+    internal int MetadataLengthWith(IEnumerable<long> offsets)
+    {
+        var copy = new FinishedLetters();
+        _ranges.ForEach(range => copy.Add(range.First, range.End));
+        foreach (var offset in offsets)
+            copy.Add(offset, offset + 1);
+        return copy.ToCommit().Metadata.Length;
+    }
+
+    internal bool Contains(long offset) => offset < _ranges[IndexAtOrBelow(offset)].End;
+
+    internal void Add(long first, long end)
+    {
+        if (first >= end)
+            return;
+        var (low, high) = (IndexAtOrBelow(first), IndexAtOrBelow(end));
+        end = Math.Max(end, _ranges[high].End);
+        if (_ranges[low].End >= first)
+            first = _ranges[low].First;
+        else
+            low++;
+        _ranges.RemoveRange(low, high + 1 - low);
+        _ranges.Insert(low, (first, end));
+    }
+
+    private int IndexAtOrBelow(long offset) => ~_ranges.BinarySearch((offset, long.MaxValue)) - 1;
+}

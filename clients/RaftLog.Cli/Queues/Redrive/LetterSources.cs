@@ -1,0 +1,141 @@
+using RaftLog.Client.Reading;
+using RaftLog.Server.CoordinatorRuntime.Shares;
+using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
+
+namespace RaftLog.Cli.Queues.Redrive;
+
+/// <summary>Decides which record a letter sends back to its source, or why it sends none.</summary>
+/// <param name="client">The client.</param>
+/// <param name="topics">The cluster's topics by name.</param>
+/// <param name="trusted">The topics that letters may name. A forged letter must not reach any other topic.</param>
+/// <param name="allowsRecreated">True if a copy may go to another topic of the same name.</param>
+internal sealed class LetterSources(
+    RaftLogClient client,
+    IReadOnlyDictionary<string, TopicDescription> topics,
+    IReadOnlySet<string> trusted,
+    bool allowsRecreated
+)
+{
+    /// <summary>Reading through a shorter gap between two offsets is cheaper than another fetch session.</summary>
+    private const int GapMax = 1000;
+
+    private readonly Dictionary<TopicPartition, string> _failed = [];
+
+    /// <summary>Leaves out a partition's further letters, each of which would wait for the same timeout.</summary>
+    internal void MarkFailed(TopicPartition source, string problem) => _failed[source] = problem;
+
+    /// <summary>Returns one result per letter, in order within each source partition.</summary>
+    internal async Task<List<ResolvedLetter>> ResolveAsync(IEnumerable<DeadLetter> letters, CancellationToken ct)
+    {
+        List<ResolvedLetter> results = [];
+        foreach (var partition in letters.GroupBy(static letter => letter.Source))
+        {
+            var checks = partition.Select(letter => (Letter: letter, Problem: Check(letter))).ToList();
+            List<DeadLetter> lookups =
+            [
+                .. checks.Where(c => c.Problem is null && NeedsOriginal(c.Letter)).Select(static c => c.Letter),
+            ];
+            Dictionary<long, RawRecord> all = [],
+                committed = [];
+            var absence = "The original is no longer in its topic.";
+            try
+            {
+                all = await ReadAsync(lookups, Isolation.ReadUncommitted, ct);
+                committed = await ReadAsync(lookups.FindAll(static l => l.MayBeAborted), Isolation.ReadCommitted, ct);
+            }
+            catch (RaftLogException e) when (!e.IsRetriable)
+            {
+                (all, absence) = ([], $"The original cannot be read: {e.Problem.Description}");
+            }
+
+            results.AddRange(
+                checks.Select(c => c.Problem is null ? Resolve(c.Letter) : new(c.Letter, default, c.Problem))
+            );
+
+            ResolvedLetter Resolve(DeadLetter letter)
+            {
+                var isFound =
+                    all.TryGetValue(letter.SourceOffset, out var original)
+                    && NeedsOriginal(letter)
+                    && letter.MayDescribe(original);
+                var problem = (isFound, letter) switch
+                {
+                    (true, { MayBeAborted: true }) when !committed.ContainsKey(letter.SourceOffset) =>
+                        "The record's transaction was aborted, or is not decided yet.",
+                    (false, { HasCopy: false }) =>
+                        $"The letter has no copy (errors.deadletterqueue.copy.record.enable). {absence}",
+                    (false, { Transaction: not null }) =>
+                        $"The outcome of the record's transaction is unknown. {absence}",
+                    _ => null,
+                };
+                return new(letter, letter.HasCopy ? letter.Copy() : original, problem);
+            }
+        }
+
+        return results;
+    }
+
+    private bool IsRecreated(DeadLetter letter) =>
+        letter is { TopicId: { } id, Source: { } source } && id != topics[source.Topic].Id;
+
+    private bool NeedsOriginal(DeadLetter letter) => (!letter.HasCopy || letter.MayBeAborted) && !IsRecreated(letter);
+
+    private string? Check(DeadLetter letter)
+    {
+        if (letter.Source is not { } source)
+            return "The headers that name the record's topic, partition and offset are malformed.";
+        if (letter.Transaction == LetterHeaders.Aborted)
+            return "The record's transaction was aborted.";
+        if (!topics.TryGetValue(source.Topic, out var topic))
+            return $"Topic {source.Topic} does not exist, or you are not authorized to describe it.";
+        if (IsRecreated(letter) && !(allowsRecreated && letter.HasCopy))
+            return $"Topic {source.Topic} was deleted and created again{(letter.HasCopy ? "; --recreated sends the copy to the new topic" : ", and the letter has no copy")}.";
+        if (!trusted.Contains(source.Topic))
+            return $"The group has no position in topic {source.Topic}; --topic {source.Topic} sends the letter anyway.";
+        if (source.Partition >= topic.Partitions.Count)
+            return $"Topic {source.Topic} has no partition {source.Partition}.";
+        return topic.Partitions[source.Partition].Leader < 0
+            ? $"Partition {source.Topic}-{source.Partition} is offline."
+            : _failed.GetValueOrDefault(source);
+    }
+
+    /// <summary>Reads the originals of letters from one partition, as far as the isolation level shows them.</summary>
+    private async Task<Dictionary<long, RawRecord>> ReadAsync(
+        List<DeadLetter> letters,
+        Isolation isolation,
+        CancellationToken ct
+    )
+    {
+        Dictionary<long, RawRecord> found = [];
+        if (letters is not [{ Source: { } source }, ..])
+            return found;
+        var (start, end) = (await FindAsync(Position.Earliest), await FindAsync(Position.End));
+        List<long> offsets = [.. letters.Select(static l => l.SourceOffset).Where(o => o >= start && o < end).Order()];
+        await using var reader = client.CreateReader(
+            source.Topic,
+            new ReaderOptions<byte[], byte[]> { Isolation = isolation }
+        );
+        for (var (first, last) = (0, 0); first < offsets.Count; first = ++last)
+        {
+            while (last + 1 < offsets.Count && offsets[last + 1] - offsets[last] <= GapMax)
+                last++;
+            await foreach (var record in reader.ReadAsync(At(offsets[first]), At(offsets[last] + 1), ct))
+            {
+                if (offsets.BinarySearch(record.Offset) >= 0)
+                    found[record.Offset] = record;
+            }
+        }
+
+        return found;
+
+        Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [source.Partition] = offset });
+
+        async Task<long> FindAsync(Position position) =>
+            (await OffsetLookup.FindAsync(client, source.Topic, position, ct, [source.Partition], isolation))[
+                source.Partition
+            ];
+    }
+}
+
+/// <summary>A letter with either the record to send, or the reason that it is left out.</summary>
+internal sealed record ResolvedLetter(DeadLetter Letter, RawRecord Record, string? Problem);

@@ -1,0 +1,228 @@
+using RaftLog.Cli.Queues.Redrive;
+using RaftLog.Primitives;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary><c>raftlog queue redrive</c></summary>
+public class RedriveTests(LiveCluster live)
+{
+    private readonly CliScenario _scene = new(live);
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("--offset 1-2", "1 2")]
+    [InlineData("--offset 0 --offset 3 -p 0 -t orders", "0 3")]
+    [InlineData("--reason TIMEOUT", "1 3")]
+    [InlineData("--since -150m --until -30m", "2 3")]
+    [InlineData("--count 1", "0")]
+    [InlineData("-p 1", "")]
+    public async Task Selected_letters_are_sent_and_a_later_run_sends_only_the_others(string selection, string sent)
+    {
+        await WriteHostedLettersAsync(4);
+
+        await _scene.DoAsync($"queue redrive billing --dead-letters payments --yes {selection}");
+        Assert.Equal(sent, string.Join(' ', await ValuesAsync()));
+        await _scene.DoAsync("queue redrive billing --dead-letters payments --yes");
+
+        Assert.Equal(["0", "1", "2", "3"], (await ValuesAsync()).Order());
+    }
+
+    [Fact]
+    public async Task Simultaneous_runs_send_each_letter_once_even_to_readers_of_aborted_records()
+    {
+        await WriteHostedLettersAsync(1000);
+
+        var runs = await Task.WhenAll(
+            Enumerable
+                .Range(0, 3)
+                .Select(_ => _scene.DoAsync("queue redrive billing --dead-letters payments --yes -o json"))
+        );
+
+        Assert.Equal(1000, (await ValuesAsync()).Count);
+        Assert.Equal(1000, runs.Sum(static run => run.Items[0].GetProperty("letters").GetInt32()));
+    }
+
+    [Fact]
+    public async Task Letters_of_a_topic_without_a_position_are_reported_and_kept_until_the_topic_is_named()
+    {
+        await QueueAsync(copies: true, "a");
+        await live.Client.Admin.DeleteShareOffsetsAsync(_scene.Own("mailers"), _scene.Orders, Ct);
+
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "1 of 1", "no position");
+        await _scene.DoAsync("queue redrive mailers --yes -t orders");
+
+        Assert.Equal(["a", "a"], await ValuesAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_recreated_topic_gets_only_copies_and_only_on_request(bool copies)
+    {
+        await QueueAsync(copies, "refund");
+        await _scene.DoAsync("topic delete orders --yes");
+        await _scene.DoAsync("queue create mailers orders");
+        await _scene.DoAsync("produce orders", "charge\n");
+
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "created again");
+        (await _scene.RunAsync("queue redrive mailers --yes --recreated")).Expect(
+            copies ? ExitCode.Success : ExitCode.Failed
+        );
+
+        Assert.Equal(copies ? ["charge", "refund"] : ["charge"], await ValuesAsync());
+    }
+
+    [Fact]
+    public async Task A_refused_letter_blocks_no_other_and_is_reported_until_it_is_discarded()
+    {
+        await _scene.DoAsync("queue create mailers orders");
+        await _scene.DoAsync("produce orders -H raftlog-deliver-at=soon", "bad\n");
+        await _scene.DoAsync("produce orders", "good\n");
+        await RejectAsync(2);
+        await _scene.DoAsync("queue create mailers orders --scheduling");
+
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "1 of 2", "malformed");
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "1 of 1", "malformed");
+        await _scene.DoAsync("queue redrive mailers --yes --discard");
+        await _scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Equal(["bad", "good", "good"], await ValuesAsync());
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task Only_the_record_of_a_committed_transaction_is_sent(bool commits, bool endsBeforeLetter)
+    {
+        await _scene.DoAsync("queue create mailers orders");
+        await using var producer = live.Client.CreateProducer<string, string>(
+            new() { TransactionalId = _scene.Orders }
+        );
+        await using var transaction = await producer.BeginTransactionAsync(Ct);
+        await transaction.SendAsync(_scene.Orders, null, "a", ct: Ct);
+        if (!endsBeforeLetter)
+            await RejectAsync(1);
+        await (commits ? transaction.CommitAsync(Ct) : transaction.AbortAsync(Ct));
+        await Waiting.UntilAsync(async () =>
+            (await live.Client.Admin.ListOffsetsAsync(_scene.Orders, Position.End, Ct))[0] == 2
+        );
+        if (endsBeforeLetter)
+            await RejectAsync(1);
+
+        var outcome = await _scene.RunAsync("queue redrive mailers --yes");
+
+        _ = commits ? outcome.Expect(ExitCode.Success) : outcome.Fails(ExitCode.Failed, "aborted");
+        Assert.Equal(commits ? 2 : 1, (await ValuesAsync()).Count);
+    }
+
+    [Fact]
+    public async Task A_letter_without_a_topic_id_or_a_copy_sends_its_original()
+    {
+        await _scene.DoAsync("queue create mailers orders");
+        await _scene.DoAsync("produce orders", "a\nb\n");
+        await using var producer = live.Client.CreateProducer<byte[]?, byte[]?>();
+        string[] headers = [$"topic={_scene.Orders}", "partition=0", "offset=1", _scene.Own("group=mailers")];
+        await producer.SendAsync(
+            _scene.Own("dlq.mailers"),
+            null,
+            null,
+            new() { Headers = HeadersOf("__dlq.errors.", headers) },
+            Ct
+        );
+
+        await _scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Equal(["a", "b", "b"], await ValuesAsync());
+    }
+
+    [Fact]
+    public void Finished_letters_survive_a_commit_which_never_passes_an_unfinished_letter()
+    {
+        var (random, finished, expected) = (new Random(1), new FinishedLetters(), new bool[600]);
+        for (var step = 0; step < 1000; step++)
+        {
+            var (first, count) = (random.Next(590), random.Next(6));
+            expected.AsSpan(first, count).Fill(true);
+            finished.Add(first, first + count);
+            var (offset, metadata) = finished.ToCommit();
+            finished = FinishedLetters.FromCommit(offset, metadata);
+
+            Assert.Equal(Array.IndexOf(expected, false), offset);
+            Assert.Equal(expected, Enumerable.Range(0, expected.Length).Select(i => finished.Contains(i)));
+        }
+    }
+
+    private static List<RaftLog.Records.RecordHeader> HeadersOf(string prefix, string[] pairs) =>
+        [.. pairs.Select(static pair => pair.Split('=')).Select(pair => RecordHeaders.Text(prefix + pair[0], pair[1]))];
+
+    /// <summary>Writes letters as a hosted handler does, an hour apart. The odd letters report a timeout.</summary>
+    private async Task WriteHostedLettersAsync(int count)
+    {
+        await _scene.CreateAsync(_scene.Orders);
+        await _scene.CreateAsync(_scene.Payments);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            _scene.Billing,
+            new Dictionary<TopicPartition, long> { [new(_scene.Orders, 0)] = 0 },
+            Ct
+        );
+        await using var producer = live.Client.CreateProducer<string, string>();
+        for (var i = 0; i < count; i++)
+        {
+            string[] headers =
+            [
+                $"topic={_scene.Orders}",
+                "partition=0",
+                $"offset={i}",
+                $"group={_scene.Billing}",
+                i % 2 == 1 ? "exception=System.TimeoutException" : "message=invalid",
+            ];
+            var time = DateTimeOffset.UtcNow.AddHours(Math.Min(0, i - 4));
+            await producer.EnqueueAsync(
+                _scene.Payments,
+                null,
+                $"{i}",
+                new() { Headers = HeadersOf("raftlog-dlq-", headers), Timestamp = time },
+                Ct
+            );
+        }
+
+        await producer.FlushAsync(Ct);
+    }
+
+    private async Task QueueAsync(bool copies, string value)
+    {
+        await _scene.DoAsync("queue create mailers orders");
+        await _scene.DoAsync($"group config set mailers errors.deadletterqueue.copy.record.enable={copies}");
+        await _scene.DoAsync("produce orders", value + "\n");
+        await RejectAsync(1);
+    }
+
+    private async Task RejectAsync(int count)
+    {
+        await using var consumer = live.Client.CreateShareConsumer<string, string>(
+            new() { GroupId = _scene.Own("mailers"), Topics = [_scene.Orders] }
+        );
+        await foreach (var job in consumer.ReadAsync(Ct).Take(count))
+            Assert.True(await job.RejectAsync());
+        await Waiting.UntilAsync(async () =>
+            (await live.Client.Admin.ListOffsetsAsync(_scene.Own("dlq.mailers"), Position.End, Ct))[0] == count
+        );
+    }
+
+    /// <summary>Returns all values of the source topic, and checks that no record has a letter's headers.</summary>
+    private async Task<List<string?>> ValuesAsync()
+    {
+        await using var reader = live.Client.CreateReader<string, string>(
+            _scene.Orders,
+            new() { Isolation = Isolation.ReadUncommitted }
+        );
+        var records = await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct);
+        Assert.DoesNotContain(records.SelectMany(static r => r.Headers), static h =>
+            h.Key.Contains("dlq", StringComparison.Ordinal)
+        );
+        return records.ConvertAll(static record => record.Value);
+    }
+}
