@@ -25,6 +25,8 @@ if (args is [ConfluentWorker.Mode, ..])
     return ConfluentWorker.Run(args[1..]);
 if (args is [QueueWorker.Mode, var servers, var queue])
     return await QueueWorker.RunAsync(servers, queue);
+if (args is [LibrdkafkaQueueWorker.Mode, _, _])
+    return LibrdkafkaQueueWorker.Run(args[1], args[2]);
 if (args.Length < 2)
 {
     Console.Error.WriteLine($"usage: RaftLog.Chaos {Suites} BROKER [ARGUMENTS]");

@@ -1,4 +1,5 @@
 using RaftLog.Client;
+using RaftLog.Primitives;
 
 namespace RaftLog.Chaos.Queues;
 
@@ -11,7 +12,7 @@ internal sealed class TestQueue(RaftLogClient client, string name)
 
     internal string DeadLetters => $"dlq.{name}";
 
-    internal async Task CreateAsync(int partitions)
+    internal async Task CreateAsync(int partitions, params (string, string)[] configs)
     {
         await client.Admin.AlterGroupConfigAsync(
             name,
@@ -27,10 +28,17 @@ internal sealed class TestQueue(RaftLogClient client, string name)
             {
                 Partitions = partitions,
                 ReplicationFactor = 3,
-                Config = { ["raftlog.share.scheduling.enable"] = "true" },
+                Config = configs.Append(("raftlog.share.scheduling.enable", "true")).ToDictionary(),
             }
         );
     }
+
+    /// <summary>Gives the group its positions before a worker runs.</summary>
+    internal Task StartAtBeginningAsync(int partitions) =>
+        client.Admin.AlterShareOffsetsAsync(
+            name,
+            Enumerable.Range(0, partitions).ToDictionary(p => new TopicPartition(name, p), static _ => 0L)
+        );
 
     internal Task CreateDeadLettersAsync() =>
         client.Admin.CreateTopicAsync(
@@ -51,9 +59,29 @@ internal sealed class TestQueue(RaftLogClient client, string name)
         await producer.FlushAsync();
     }
 
-    internal Task<bool> UntilAsync(int partitions, Func<ShareOffset, bool> holds) =>
+    internal async Task<List<int>> ReadLettersAsync()
+    {
+        await using var reader = client.CreateReader<int, int>(DeadLetters);
+        return await reader
+            .ReadAsync(Position.Earliest, Position.End)
+            .Select(static letter => letter.Value)
+            .ToListAsync();
+    }
+
+    internal Task<bool> UntilAsync(int partitions, Func<ShareOffset, bool> holds, Action? meanwhile = null) =>
         Polling.UntilAsync(
-            async () => (await client.Admin.ListShareOffsetsAsync(name)).Values.Count(holds) >= partitions,
+            async () =>
+            {
+                meanwhile?.Invoke();
+                return (await client.Admin.ListShareOffsetsAsync(name)).Values.Count(holds) >= partitions;
+            },
+            WaitMax
+        );
+
+    internal Task<bool> UntilTrimmedAsync() =>
+        Polling.UntilAsync(
+            async () =>
+                (await client.Admin.ListOffsetsAsync(name, Position.Earliest)).Values.All(static start => start > 0),
             WaitMax
         );
 }
