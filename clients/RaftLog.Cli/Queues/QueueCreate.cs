@@ -223,7 +223,7 @@ internal sealed class QueueCreate : Verb
         );
     }
 
-    /// <summary>Returns the group configs to change: the options, and a new queue's defaults that are not set yet.</summary>
+    /// <summary>Returns the group configs to change: the options, and a new queue's unset defaults.</summary>
     private Dictionary<string, string?> ConfigsOf(
         Invocation run,
         IReadOnlyDictionary<string, ConfigValue> current,

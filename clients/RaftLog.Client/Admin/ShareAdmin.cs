@@ -129,7 +129,7 @@ internal sealed class ShareAdmin(RaftLogClient client, AdminCalls calls)
         };
     }
 
-    /// <summary>Returns the partitions where the group has started, and those that are still offline after a wait.</summary>
+    /// <summary>Returns the partitions where the group has started, and those that stay offline.</summary>
     private async Task<
         IEnumerable<(TopicPartition Name, DescribeShareGroupOffsetsResponse.Partition Row)>
     > ReadRowsAsync(string groupId, TimeSpan leaderWait, CancellationToken ct)

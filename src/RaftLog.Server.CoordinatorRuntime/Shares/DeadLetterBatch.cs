@@ -130,7 +130,7 @@ internal sealed class DeadLetterBatch(string groupId, TopicPartition source, Gui
         }
     }
 
-    /// <summary>Returns a batch's first failed records. Skips a batch that ends before <paramref name="from"/>.</summary>
+    /// <summary>Returns a batch's first failed records; none if it ends before the given offset.</summary>
     private Dictionary<Offset, SourceRecord> Decode(
         ReadOnlySpan<byte> batch,
         IReadOnlyList<ShareRange> ranges,

@@ -25,7 +25,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 
     private string ProgressGroup => $"{group}.redrive";
 
-    /// <summary>Reports what <see cref="RunAsync"/> would do, except for records that their topic would refuse.</summary>
+    /// <summary>Previews <see cref="RunAsync"/>. Cannot know which records their topic would refuse.</summary>
     internal async Task<RedriveReport> PreviewAsync(int countMax)
     {
         var report = new RedriveReport();
