@@ -68,7 +68,9 @@ app_host() {
   local shop=$2/../Shop pid
   dotnet new console -o "$shop" >/dev/null
   echo 'File.WriteAllText("servers", Environment.GetEnvironmentVariable("ConnectionStrings__kafka"));' >"$shop/Program.cs"
-  env -C "$2" "$isolated" dotnet out/Program.dll >"$work/printed" 2>&1 </dev/null &
+  # These are the dashboard's settings in the launch profile of an app host.
+  env -C "$2" ASPNETCORE_URLS=http://localhost:15888 ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL=http://localhost:15889 \
+    ASPIRE_ALLOW_UNSECURED_TRANSPORT=true "$isolated" dotnet out/Program.dll >"$work/printed" 2>&1 </dev/null &
   pid=$!
   if soon grep -q '^127.0.0.1:' "$shop/servers"; then pass "$1"; else fail "$1" "$work/printed"; fi
   kill "$pid" 2>/dev/null
