@@ -89,7 +89,7 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
         }
         catch (NotSupportedException e) when (e.Message.Contains("discriminator", StringComparison.OrdinalIgnoreCase))
         {
-            // System.Text.Json uses one exception type for a record without a discriminator and for an unsupported type.
+            // System.Text.Json throws the same exception for a missing discriminator and for an unsupported type.
             throw new JsonException(e.Message);
         }
     }

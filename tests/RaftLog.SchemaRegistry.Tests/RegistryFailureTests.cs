@@ -89,7 +89,7 @@ public class RegistryFailureTests : BrokerTest
             static async (request, ct) =>
             {
                 if (request == 1)
-                    await Task.Delay(Timeout.Infinite, ct);
+                    await new TaskCompletionSource().Task.WaitAsync(ct);
                 return request == 2 ? new(HttpStatusCode.NotFound) : null;
             }
         );

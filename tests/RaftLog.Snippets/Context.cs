@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Hosting;
 using RaftLog.Client;
+using RaftLog.TestKit;
 
 namespace RaftLog.Snippets;
 
@@ -11,8 +12,6 @@ namespace RaftLog.Snippets;
 public class Context : IAsyncDisposable
 {
     internal const string DefaultServers = "localhost:9092";
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Stack<IAsyncDisposable> _owned = [];
@@ -56,16 +55,11 @@ public class Context : IAsyncDisposable
     internal async Task RunAsync()
     {
         var running = Task.Run(ExecuteAsync, CancellationToken.None);
-        var isHost = Snippet.Code.Contains("builder.Services", StringComparison.Ordinal);
-        while (await Task.WhenAny(running, Task.Delay(PollInterval, ct)) != running)
+        if (!Snippet.Code.Contains("builder.Services", StringComparison.Ordinal))
         {
-            if (!isHost && await HasCommittedAsync())
-            {
+            await Waiting.UntilAsync(async () => running.IsCompleted || await HasCommittedAsync());
+            if (!running.IsCompleted)
                 await _stop.CancelAsync();
-                break;
-            }
-
-            ct.ThrowIfCancellationRequested();
         }
 
         try
