@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using System.Runtime.Loader;
 
 namespace RaftLog.Chaos.Queues;
 
@@ -16,6 +17,9 @@ internal static unsafe partial class LibrdkafkaQueueWorker
 
     internal static int Run(string servers, string queue)
     {
+        // The default build needs libsasl2.so.3, which Debian lacks. Confluent.Kafka has the same fallback.
+        AssemblyLoadContext.Default.ResolvingUnmanagedDll += static (assembly, name) =>
+            name == Library ? NativeLibrary.Load($"centos8-{Library}", assembly, searchPath: null) : 0;
         var error = stackalloc byte[ErrorBytes];
         var config = NewConfig();
         var consumer =
