@@ -8,7 +8,7 @@ namespace RaftLog.Client.SchemaRegistry;
 internal static class RegistrySection
 {
     /// <exception cref="OptionsValidationException">Some keys are invalid. The exception lists them all.</exception>
-    internal static void Read(IConfigurationSection section, SchemaRegistryClientOptions options)
+    internal static void Read(IConfigurationSection section, SchemaRegistryOptions options)
     {
         List<string> errors = [];
         if (!section.Exists())
@@ -22,11 +22,11 @@ internal static class RegistrySection
         }
 
         if (errors.Count > 0)
-            throw new OptionsValidationException(section.Path, typeof(SchemaRegistryClientOptions), errors);
+            throw new OptionsValidationException(section.Path, typeof(SchemaRegistryOptions), errors);
     }
 
     /// <summary>Returns the error, or null if the option was set.</summary>
-    private static string? Set(SchemaRegistryClientOptions options, IConfigurationSection key)
+    private static string? Set(SchemaRegistryOptions options, IConfigurationSection key)
     {
         if (key.Value is not { Length: > 0 } text)
             return "expected a value. Omit the key to keep its default.";

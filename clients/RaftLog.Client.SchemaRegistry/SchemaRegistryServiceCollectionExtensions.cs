@@ -13,7 +13,7 @@ public static class SchemaRegistryServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="section">
-    /// A section whose keys are the properties of <see cref="SchemaRegistryClientOptions"/>. A plain string value, such
+    /// A section whose keys are the properties of <see cref="SchemaRegistryOptions"/>. A plain string value, such
     /// as a connection string, sets the URL.
     /// </param>
     public static IServiceCollection AddSchemaRegistry(
@@ -26,7 +26,7 @@ public static class SchemaRegistryServiceCollectionExtensions
     /// <param name="configure">Sets at least the URL.</param>
     public static IServiceCollection AddSchemaRegistry(
         this IServiceCollection services,
-        Action<SchemaRegistryClientOptions> configure
+        Action<SchemaRegistryOptions> configure
     ) => services.AddSchemaRegistry(Options.Options.DefaultName, configure);
 
     /// <summary>Registers the client of one of several registries, as a keyed singleton.</summary>
@@ -50,7 +50,7 @@ public static class SchemaRegistryServiceCollectionExtensions
     public static IServiceCollection AddSchemaRegistry(
         this IServiceCollection services,
         string name,
-        Action<SchemaRegistryClientOptions> configure
+        Action<SchemaRegistryOptions> configure
     )
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -60,14 +60,14 @@ public static class SchemaRegistryServiceCollectionExtensions
     private static IServiceCollection Add(
         IServiceCollection services,
         string name,
-        Action<SchemaRegistryClientOptions> configure,
+        Action<SchemaRegistryOptions> configure,
         string place
     )
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(name);
-        services.AddOptions<SchemaRegistryClientOptions>(name).Configure(configure).ValidateOnStart();
-        services.AddSingleton<IValidateOptions<SchemaRegistryClientOptions>>(new Validator(name, place));
+        services.AddOptions<SchemaRegistryOptions>(name).Configure(configure).ValidateOnStart();
+        services.AddSingleton<IValidateOptions<SchemaRegistryOptions>>(new Validator(name, place));
         if (name.Length == 0)
             services.TryAddSingleton(Create);
         else
@@ -75,18 +75,18 @@ public static class SchemaRegistryServiceCollectionExtensions
         return services;
 
         SchemaRegistryClient Create(IServiceProvider provider) =>
-            new(provider.GetRequiredService<IOptionsMonitor<SchemaRegistryClientOptions>>().Get(name));
+            new(provider.GetRequiredService<IOptionsMonitor<SchemaRegistryOptions>>().Get(name).ToClientOptions());
     }
 
-    private sealed class Validator(string registry, string place) : IValidateOptions<SchemaRegistryClientOptions>
+    private sealed class Validator(string registry, string place) : IValidateOptions<SchemaRegistryOptions>
     {
-        public ValidateOptionsResult Validate(string? name, SchemaRegistryClientOptions options)
+        public ValidateOptionsResult Validate(string? name, SchemaRegistryOptions options)
         {
             if (name != registry)
                 return ValidateOptionsResult.Skip;
             try
             {
-                new SchemaRegistryClient(options).Dispose();
+                new SchemaRegistryClient(options.ToClientOptions()).Dispose();
                 return ValidateOptionsResult.Success;
             }
             catch (ArgumentException e)

@@ -18,7 +18,7 @@ public class DependencyInjectionTests : BrokerTest
         builder
             .Services.AddSchemaRegistry(builder.Configuration.GetSection("Registry"))
             .AddSchemaRegistry("eu", builder.Configuration.GetSection("Eu"));
-        builder.Services.Configure<SchemaRegistryClientOptions>(o => o.TokenProvider = _ => new($"token{++tokens}"));
+        builder.Services.Configure<SchemaRegistryOptions>(o => o.TokenProvider = _ => new($"token{++tokens}"));
         using var host = builder.Build();
 
         var id = await host
@@ -32,7 +32,7 @@ public class DependencyInjectionTests : BrokerTest
         Assert.NotEqual(0, tokens);
         Assert.Equal(
             TimeSpan.FromSeconds(40),
-            host.Services.GetRequiredService<IOptions<SchemaRegistryClientOptions>>().Value.CallTimeout
+            host.Services.GetRequiredService<IOptions<SchemaRegistryOptions>>().Value.CallTimeout
         );
     }
 
