@@ -1,5 +1,4 @@
 using System.Text;
-using RaftLog.Primitives;
 
 namespace RaftLog.Records.Tests;
 

@@ -1,7 +1,6 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;
 

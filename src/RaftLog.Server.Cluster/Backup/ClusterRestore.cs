@@ -1,6 +1,5 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
 

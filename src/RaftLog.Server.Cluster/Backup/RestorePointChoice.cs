@@ -1,4 +1,3 @@
-using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;

@@ -12,7 +12,7 @@ internal static class StoredTopics
         List<Guid> topics = [];
         foreach (var child in await store.ListAsync(RemoteKeys.TopicsFolder(backupId)))
         {
-            if (child.IsFolder && KafkaUuid.TryParse(child.Name[..^1], out var topic))
+            if (child.IsFolder && KafkaUuid.TryParse(child.Name.AsSpan(..^1), out var topic))
                 topics.Add(topic);
         }
 

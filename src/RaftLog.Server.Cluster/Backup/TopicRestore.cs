@@ -1,9 +1,7 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;
 
