@@ -38,6 +38,16 @@ public class RestoreDecisionsTests
     }
 
     [Fact]
+    public void An_inherited_local_retention_above_the_topics_retention_does_not_reject_the_restore()
+    {
+        var defaults = new Dictionary<string, string> { [TopicConfigs.LocalRetentionMs] = "6000" };
+
+        Restore(MetadataImage.Empty, defaults, new KeyValuePair<string, string?>(TopicConfigs.RetentionMs, "1000"));
+
+        Assert.Equal("1000", Image.TopicsById[Topic].Configs[TopicConfigs.LocalRetentionMs]);
+    }
+
+    [Fact]
     public void Only_the_partitions_in_the_backup_wait_for_its_plan()
     {
         Restore(MetadataImage.Empty, new Dictionary<string, string>());
@@ -72,7 +82,11 @@ public class RestoreDecisionsTests
 
     private static UserImage User(string name) => new(name) { Sha512 = Controller.Credential(ScramMechanism.Sha512) };
 
-    private RestoreResult Restore(MetadataImage source, IReadOnlyDictionary<string, string> defaults)
+    private RestoreResult Restore(
+        MetadataImage source,
+        IReadOnlyDictionary<string, string> defaults,
+        params KeyValuePair<string, string?>[] configs
+    )
     {
         var topic = new NewTopic
         {
@@ -80,6 +94,7 @@ public class RestoreDecisionsTests
             Id = Topic,
             Partitions = 2,
             ReplicationFactor = 3,
+            Configs = [.. configs],
         };
         var order = new RestoreOrder([topic], defaults, "plan", [(Topic, "a", Topic)]);
         var result = _controller.Run(

@@ -149,26 +149,39 @@ public static class RestoreDecisions
         var limit = new ReplicaLimit(image, machine.ReplicasPerBrokerMax);
         foreach (var topic in order.Topics)
         {
-            var inherited = kept.Where(each =>
-                !TopicNames.IsInternal(topic.Name) && !topic.Configs.Any(config => config.Key == each.Key)
-            );
             var wanted = topic with
             {
                 ReplicationFactor = (short)Math.Min(topic.ReplicationFactor, image.Brokers.Count),
-                Configs =
-                [
-                    .. topic.Configs,
-                    .. inherited.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value)),
-                ],
+                Configs = TopicNames.IsInternal(topic.Name) ? topic.Configs : [.. WithDefaults(topic.Configs, kept)],
             };
             var (created, results) = new TopicCreation(image, lookup, limit).Decide([wanted], validateOnly: false);
             if (results[0] is { Error: not ErrorCode.None } failed)
-                return Reject(failed.Error, $"Topic '{topic.Name}' cannot be created: {failed.Message}");
+            {
+                var origin = kept.IsEmpty
+                    ? ""
+                    : $" It keeps these topicDefaults of the backup's cluster, unless this cluster has them too: {string.Join(", ", kept.Select(static each => $"{each.Key}={each.Value}"))}.";
+                return Reject(failed.Error, $"Topic '{topic.Name}' cannot be created: {failed.Message}{origin}");
+            }
+
             records.AddRange(created);
             image = MetadataReplay.Apply(image, created);
         }
 
         return new([.. records], new RestoreResult(MetadataResult.Done, kept));
+    }
+
+    /// <summary>
+    /// An inherited local retention may exceed the total retention, but a topic's own config may not.
+    /// </summary>
+    private static IEnumerable<KeyValuePair<string, string?>> WithDefaults(
+        IEnumerable<KeyValuePair<string, string?>> own,
+        ImmutableSortedDictionary<string, string> defaults
+    )
+    {
+        var merged = defaults.SetItems(own.Select(static each => KeyValuePair.Create(each.Key, each.Value ?? "")));
+        return (defaults.IsEmpty ? merged : TieringConfigRules.WithLocalRetentionCapped(merged)).Select(
+            static each => new KeyValuePair<string, string?>(each.Key, each.Value)
+        );
     }
 
     private static BackupImage WithTopics(BackupImage backup, RestoreOrder order) =>

@@ -33,6 +33,22 @@ internal static class TieringConfigRules
             ?? CheckLocal(after, TopicConfigs.LocalRetentionBytes, TopicConfigs.RetentionBytes);
     }
 
+    /// <summary>Lowers each local retention to its total retention, which has the same effect.</summary>
+    internal static ImmutableSortedDictionary<string, string> WithLocalRetentionCapped(
+        ImmutableSortedDictionary<string, string> configs
+    ) =>
+        Cap(
+            Cap(configs, TopicConfigs.LocalRetentionMs, TopicConfigs.RetentionMs),
+            TopicConfigs.LocalRetentionBytes,
+            TopicConfigs.RetentionBytes
+        );
+
+    private static ImmutableSortedDictionary<string, string> Cap(
+        ImmutableSortedDictionary<string, string> configs,
+        string localName,
+        string totalName
+    ) => CheckLocal(configs, localName, totalName) is null ? configs : configs.SetItem(localName, configs[totalName]);
+
     private static string? CheckLocal(
         ImmutableSortedDictionary<string, string> configs,
         string localName,
@@ -47,5 +63,5 @@ internal static class TieringConfigRules
         configs.TryGetValue(name, out var value) ? bool.Parse(value) : null;
 
     private static long? Number(ImmutableSortedDictionary<string, string> configs, string name) =>
-        configs.TryGetValue(name, out var value) ? long.Parse(value, CultureInfo.InvariantCulture) : null;
+        long.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var value) ? value : null;
 }
