@@ -108,6 +108,14 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
         }
     }
 
+    internal Task<BackupReceipt> SkipLostAsync(string topic, IReadOnlyList<LostOffsets> offsets) =>
+        PostAsync(
+            $"topics/{Uri.EscapeDataString(topic)}/skip-lost",
+            new SkipLostRequest(offsets),
+            ApiJson.Default.SkipLostRequest,
+            ApiJson.Default.BackupReceipt
+        );
+
     /// <summary>Waits until the restored partitions of one topic, or of all topics, have leaders.</summary>
     /// <exception cref="CliException">A partition cannot be restored.</exception>
     internal async Task WaitForRestoreAsync(string? topic)

@@ -83,7 +83,26 @@ internal abstract class RestoreVerb : Verb
         var receipt = await api.BackUpAsync(
             new BackupRequest(VerifyChecksums: !run.Get(_quick), Topics: topic is null ? null : [topic])
         );
-        if (api.ExceptAccepted(receipt.Incomplete, AcceptedOf(run)) is [_, ..] unaccepted)
+        var unaccepted = api.ExceptAccepted(receipt.Incomplete, AcceptedOf(run));
+
+        // Only this check finds a corrupt object that is not downloaded. Consumers would stop at it.
+        foreach (
+            var accepted in receipt
+                .Incomplete.Except(unaccepted)
+                .Where(static each => each.Lost is [_, ..])
+                .GroupBy(static each => each.Topic)
+        )
+        {
+            var skipped = await api.SkipLostAsync(
+                accepted.Key,
+                [.. accepted.SelectMany(static each => each.Lost ?? [])]
+            );
+            unaccepted.AddRange(
+                skipped.Incomplete.Where(each => accepted.Any(known => known.Partition == each.Partition))
+            );
+        }
+
+        if (unaccepted.Count > 0)
             throw BackupApi.FailureOf(
                 $"The restore has ended, but its check failed for {DisplayFormat.Count(unaccepted.Count, "partition")}.",
                 unaccepted

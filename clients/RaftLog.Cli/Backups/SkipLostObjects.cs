@@ -1,4 +1,3 @@
-using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Backups;
@@ -51,16 +50,7 @@ internal sealed class SkipLostObjects : Verb
             $"permanently skip {offsets} of topic {topic}",
             $"Skipped {offsets} of topic {topic}.",
             row,
-            async () =>
-                Require(
-                    await api.PostAsync(
-                        $"topics/{Uri.EscapeDataString(topic)}/skip-lost",
-                        new SkipLostRequest(lost),
-                        ApiJson.Default.SkipLostRequest,
-                        ApiJson.Default.BackupReceipt
-                    ),
-                    topic
-                )
+            async () => Require(await api.SkipLostAsync(topic, lost), topic)
         );
         await run.ConfirmAndApplyAtAsync(api.Url.ToString(), Kind, change);
     }

@@ -105,7 +105,7 @@ internal sealed class NoLeaderCause
                 + (
                     _partition.Snapshot.Image.Backup is null
                         ? "delete the topic and create it again."
-                        : $"restore the topic from its backup: raftlog topic restore {_partition.Topic.Name} --replace"
+                        : $"restore the topic from its backup: raftlog topic restore {_partition.Topic.Name} --replace --accept {_partition.Name}"
                 )
             : $"Waiting does not help. The partition needs {Unclean}";
 

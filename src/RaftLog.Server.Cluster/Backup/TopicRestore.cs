@@ -144,6 +144,10 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 return point.WithProblem(
                     "The topic's configs disable uploads, so its newest records are not in the backup."
                 );
+            if (!leaders.Contains(id))
+                return point.WithProblem(
+                    $"It has no leader, so records after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(point.CompleteMs))} may exist only on a broker that is down."
+                );
             return isReplaced && leaders[id].Any(each => each.AgeMs != 0 || each.End > point.Backup?.EndOffset.Value)
                 ? point.WithProblem(
                     "Producers still write to the partition, and the replacement would lose their records. Stop them."

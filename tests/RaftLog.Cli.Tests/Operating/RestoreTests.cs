@@ -64,6 +64,40 @@ public class RestoreTests
     }
 
     [Fact]
+    public async Task A_corrupt_object_fails_the_check_of_a_restore_until_it_is_accepted_and_then_is_skipped()
+    {
+        var (store, lost) = await LoseAsync();
+        store.Store.Objects[KeysWith(store, "order 0").Single()][70] ^= 1;
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+
+        (await shell.RunAsync("cluster restore")).Fails(ExitCode.Failed, "1 object is corrupt", "skip-lost");
+        await shell.DoAsync(lost.Own("cluster restore --accept orders"));
+
+        await shell.DoAsync(lost.Own("produce orders --partition 0"), "new\n");
+        Assert.Equal("new\n", (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.Exhaustive)]
+    public async Task A_topic_is_replaced_only_if_the_operator_accepts_its_leaderless_partition()
+    {
+        await using var live = await LiveCluster.StartAsync(3, isSteady: true, new());
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders --partitions 3 -r 1");
+        var topic = await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct);
+        var index = topic.Partitions.ToList().FindIndex(static each => each.Replicas is [3]);
+        await scene.DoAsync($"produce orders --partition {index}", "uploaded\n");
+        await BackupTests.BackUpAsync(scene);
+        await live.Cluster[3].StopAsync();
+
+        await scene.Shell.UntilAsync(scene.Own("topic restore orders --replace --dry-run"), outcome =>
+            outcome.ExitCode == ExitCode.Failed
+            && outcome.Error.Contains($"{scene.Orders}-{index}: It has no leader", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task A_lost_newest_manifest_is_noticed_although_an_older_one_is_intact()
     {
         var (store, _) = await LoseAsync();
