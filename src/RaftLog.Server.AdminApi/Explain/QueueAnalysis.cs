@@ -1,5 +1,4 @@
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using static RaftLog.Server.AdminApi.Health.Phrases;
 using static RaftLog.Server.DisplayFormat;

@@ -4,7 +4,6 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
 

@@ -1,7 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
-using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.AdminApi.FanOut;

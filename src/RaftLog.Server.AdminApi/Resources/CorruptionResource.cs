@@ -5,7 +5,6 @@ using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Security.Authorization;
 

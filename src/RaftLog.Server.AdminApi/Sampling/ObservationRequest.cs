@@ -1,4 +1,3 @@
-using RaftLog.Primitives;
 using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.AdminApi.Sampling;

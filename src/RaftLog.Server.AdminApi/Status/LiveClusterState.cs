@@ -2,7 +2,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Security;
 

@@ -1,4 +1,3 @@
-using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tests.Tiering;
