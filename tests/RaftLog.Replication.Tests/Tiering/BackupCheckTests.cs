@@ -137,6 +137,22 @@ public class BackupCheckTests
         Assert.Equal(Enumerable.Range(0, 100), detached.ReadAll());
     }
 
+    [Fact]
+    public void A_page_that_is_lost_after_the_audit_does_not_stall_a_detach()
+    {
+        using var source = Evicted();
+        using var restored = new TieredBroker(source.Store, "b").Restore(TieredBroker.Evicting);
+        restored.Pass(2);
+        var page = restored.Partition.Tiering.Catalog.Rows.Last(static row => row.IsPage);
+        Assert.True(source.Store.Objects.TryRemove(page.KeyIn(Broker.Group), out _));
+
+        restored.Folder.IsDetaching = true;
+        restored.Pass(3);
+
+        Assert.False(restored.Partition.Tiering.Progress?.IsDetaching);
+        Assert.Equal([(page.Start.Offset, page.End.Offset)], restored.Partition.Tiering.LostOffsets);
+    }
+
     private static TieredBroker Evicted()
     {
         var broker = new TieredBroker().Open();

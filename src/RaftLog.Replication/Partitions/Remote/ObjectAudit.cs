@@ -23,7 +23,10 @@ internal sealed class ObjectAudit(LeaderTerm leader, CatalogEditor editor, Objec
 
     internal bool IsDue => !_suspects.IsEmpty;
 
-    /// <summary>Makes the next audit read the object that has an offset. Thread-safe.</summary>
+    /// <summary>
+    /// Makes the next audit read the objects that have an offset or start at it, as an object that has only commands
+    /// does. Thread-safe.
+    /// </summary>
     internal void Suspect(Offset offset)
     {
         if (!Lost.Any(each => each.Row.Overlaps(offset, offset + 1)))
@@ -36,7 +39,8 @@ internal sealed class ObjectAudit(LeaderTerm leader, CatalogEditor editor, Objec
         // An object that was lost is read again, because an operator may have put it back.
         var (suspects, known) = (_suspects, Lost.Select(static each => each.Row).ToHashSet());
         var found = await inventory.FindLostAsync(editor.Current.Rows, row =>
-            known.Contains(row) || suspects.Any(offset => row.Overlaps(offset, offset + 1))
+            known.Contains(row)
+            || suspects.Any(offset => row.Start.Offset == offset || row.Overlaps(offset, offset + 1))
         );
         List<LostObject> lost = [];
         foreach (var each in found)

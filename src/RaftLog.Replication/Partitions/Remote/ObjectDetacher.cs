@@ -31,7 +31,7 @@ internal sealed class ObjectDetacher(LeaderTerm leader, CatalogEditor editor, Ob
         var (catalog, next, copied) = (editor.Current, _next, 0);
         await foreach (var row in FindForeignAsync(catalog.Rows))
         {
-            if (await TryCopyAsync(row) is { } copy)
+            if (await TryReadAsync(row, () => CopyAsync(row)) is { } copy)
             {
                 (catalog, var position) = await editor.Objects.ExpandAsync(catalog, row.Start.Index);
                 catalog = catalog.Replace(position, 1, copy);
@@ -58,7 +58,11 @@ internal sealed class ObjectDetacher(LeaderTerm leader, CatalogEditor editor, Ob
             }
             else if (row.IsPage)
             {
-                await foreach (var child in FindForeignAsync(await editor.Objects.ReadPageAsync(row)))
+                await foreach (
+                    var child in FindForeignAsync(
+                        await TryReadAsync(row, () => editor.Objects.ReadPageAsync(row)) ?? []
+                    )
+                )
                     yield return child;
             }
             else if (row.FolderIn(leader.Partition.Id) != leader.Folder)
@@ -68,16 +72,21 @@ internal sealed class ObjectDetacher(LeaderTerm leader, CatalogEditor editor, Ob
         }
     }
 
-    private async Task<RemoteObject?> TryCopyAsync(RemoteObject row)
+    private Task<RemoteObject> CopyAsync(RemoteObject row) =>
+        leader.Storage.WithWriterAsync(async writer =>
+        {
+            var content = writer.Lend((int)row.StoredBytes);
+            await editor.Objects.ReadWholeAsync(row, content);
+            return await leader.PutAsync(row, content);
+        });
+
+    /// <summary>Returns null for a lost object or page, which is left to the audit.</summary>
+    private async Task<T?> TryReadAsync<T>(RemoteObject row, Func<Task<T>> read)
+        where T : class
     {
         try
         {
-            return await leader.Storage.WithWriterAsync(async writer =>
-            {
-                var content = writer.Lend((int)row.StoredBytes);
-                await editor.Objects.ReadWholeAsync(row, content);
-                return await leader.PutAsync(row, content);
-            });
+            return await read();
         }
         catch (ObjectStoreException e) when (e.IsBadObject)
         {
