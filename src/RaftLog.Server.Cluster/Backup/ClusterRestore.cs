@@ -44,10 +44,13 @@ internal sealed class ClusterRestore(
         var histories = await backup.ReadHistoriesAsync();
         var source = histories.Others.FirstOrDefault(each => each.Id == id);
         string[] takenOver = order.TakesOver ? [id, .. source?.TakenOver.Remove(histories.Own.Id) ?? []] : [];
+
+        // An empty cluster may need a backup because of a restore that has failed, which this command repeats.
+        var notEmpty = RestoreDecisions.CheckEmpty(cluster.Image, target);
         if (
             cluster.Image.Backup?.RestoredFrom == id
             || (order.TakesOver && histories.Own.PreviousId == id)
-            || (order.TakesOver && histories.Own.Needs(id))
+            || (order.TakesOver && histories.Own.Needs(id) && notEmpty is not null)
         )
         {
             if (order is { TakesOver: true, IsDryRun: false })
@@ -62,8 +65,8 @@ internal sealed class ClusterRestore(
             return null;
         }
 
-        if (RestoreDecisions.CheckEmpty(cluster.Image, target) is { } problem)
-            throw new BackupException(ErrorCode.TopicAlreadyExists, problem);
+        if (notEmpty is not null)
+            throw new BackupException(ErrorCode.TopicAlreadyExists, notEmpty);
         var survey = await BackupSurvey.ReadAsync(backup, cluster.Configs, id, order.ExcludedTopics, start.MayVerify);
         var image = survey.Metadata.Image;
         if (order.ExcludedTopics.FirstOrDefault(name => !image.TopicsByName.ContainsKey(name)) is { } unknown)

@@ -21,8 +21,8 @@ internal sealed record RestoreReport(
 }
 
 /// <summary>
-/// The steps that the restores of a cluster and of a topic share: copy the manifests, store the plan, commit the
-/// topics, and publish the new dependencies. Runs on the controller.
+/// The steps that the restores of a cluster and of a topic share: copy the manifests, store the plan, publish the new
+/// dependencies, and commit the topics. Runs on the controller.
 /// </summary>
 internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluster, TimeProvider time)
 {
@@ -99,6 +99,10 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             backup.Storage.Client,
             order.Plan
         );
+
+        // The sources must keep the objects even if this cluster stops, or loses the store, right after its commit.
+        await cluster.DecideAsync(machine => BackupDecisions.AddSources(machine.Image, order), CancellationToken.None);
+        await backup.Publisher.PublishAsync(CancellationToken.None);
         await DecideAsync(machine =>
             machine.Image.Backup?.Id == ownId
                 ? decide(machine, order)

@@ -70,6 +70,10 @@ public static class BackupDecisions
                 : null
         );
 
+    /// <summary>Adds the dependencies of a restore, before its topics exist.</summary>
+    public static Decision<bool> AddSources(MetadataImage image, RestoreOrder order) =>
+        Replace(image.Backup is { } backup ? WithSources(backup, order) : null);
+
     /// <summary>Replaces the dependencies by those that the cluster's manifests have.</summary>
     public static Decision<bool> SetSources(
         MetadataImage image,
@@ -82,6 +86,8 @@ public static class BackupDecisions
             image.Backup is not { } backup
             || backup.Id != seen.Id
             || !backup.RestoredTopics.SequenceEqual(seen.RestoredTopics)
+            || !backup.Sources.SetEquals(seen.Sources)
+            || !backup.TopicOrigins.SetEquals(seen.TopicOrigins)
         )
             return Replace(null);
         var next = backup with { Sources = backup.Sources.Clear().Union(sources), TopicOrigins = [.. origins] };
@@ -111,6 +117,17 @@ public static class BackupDecisions
                             Partitions = Math.Min(each.Value.Partitions, image.TopicsById[each.Key].Partitions.Length),
                         }
                 ),
+        };
+
+    internal static BackupImage WithSources(BackupImage backup, RestoreOrder order) =>
+        backup with
+        {
+            Sources = backup.Sources.Union(order.Origins.Select(static each => each.BackupId)).Remove(backup.Id),
+            TopicOrigins = backup.TopicOrigins.Union(
+                from each in order.Origins
+                where each.Topic != each.Origin
+                select (each.Topic, each.Origin)
+            ),
         };
 
     private static BackupImage? Current(MetadataImage image, BackupImage seen) =>

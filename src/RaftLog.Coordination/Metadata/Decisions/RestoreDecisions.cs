@@ -185,18 +185,12 @@ public static class RestoreDecisions
     }
 
     private static BackupImage WithTopics(BackupImage backup, RestoreOrder order) =>
-        backup with
+        BackupDecisions.WithSources(backup, order) with
         {
             RestoredTopics = backup.RestoredTopics.SetItems(
                 order.Topics.Select(topic =>
                     KeyValuePair.Create(topic.Id, new RestoredTopic(order.Plan, topic.Partitions))
                 )
-            ),
-            Sources = backup.Sources.Union(order.Origins.Select(static each => each.BackupId)).Remove(backup.Id),
-            TopicOrigins = backup.TopicOrigins.Union(
-                from each in order.Origins
-                where each.Topic != each.Origin
-                select (each.Topic, each.Origin)
             ),
         };
 
