@@ -9,6 +9,9 @@ public interface IBackupFolder
     /// </exception>
     Task<BackupHistories> ConfirmAsync(string backupId);
 
+    /// <summary>Makes the next <see cref="ConfirmAsync"/> read the store.</summary>
+    void EndLease();
+
     /// <summary>Records that two histories have written to a folder, which makes the cluster start another.</summary>
     Task ReportConflictAsync(string backupId);
 

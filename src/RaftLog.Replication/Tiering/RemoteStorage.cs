@@ -145,6 +145,8 @@ public sealed class RemoteStorage : IDisposable
         public Task<BackupHistories> ConfirmAsync(string backupId) =>
             Task.FromResult(new BackupHistories(new BackupHistory(backupId), [], 0));
 
+        public void EndLease() { }
+
         public Task ReportConflictAsync(string backupId) => Task.CompletedTask;
 
         public bool Detaches(Guid topic) => false;

@@ -71,8 +71,8 @@ internal sealed class BackupFolder(
     internal async Task<BackupHistories> ReadHistoriesAsync(string backupId) =>
         HistoriesOf((await ReadAsync(backupId)).Others);
 
-    /// <summary>Makes the next call read the store.</summary>
-    internal void EndLease()
+    /// <inheritdoc/>
+    public void EndLease()
     {
         lock (_lock)
             _reading = null;

@@ -15,6 +15,7 @@ internal sealed class BackupSweeper(
 {
     internal async Task SweepAsync(string ownId)
     {
+        folder.EndLease();
         var (histories, options) = (await folder.ConfirmAsync(ownId), storage.Options);
         foreach (var unreadable in histories.Others.Where(static each => each.Problem is not null))
             BackupLog.HistoryUnreadable(storage.Logger, unreadable.Id, unreadable.Problem ?? "");

@@ -16,6 +16,8 @@ internal sealed class TestFolder(string id) : IBackupFolder
     public Task<BackupHistories> ConfirmAsync(string backupId) =>
         Task.FromResult(new BackupHistories(Own with { Id = backupId }, Others, SilentBeforeMs: 1));
 
+    public void EndLease() { }
+
     public Task ReportConflictAsync(string backupId)
     {
         Conflicts.Add(backupId);

@@ -26,13 +26,26 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
 
     internal bool HasDeletes => _deletable.Count > 0;
 
+    /// <summary>True if the next sweep may find objects unlisted for the second time.</summary>
+    internal bool MayDelete => _unlisted.Count > 0;
+
     internal bool IsDue =>
         _sweptAt is not { } sweptAt
         || leader.Services.Time.GetElapsedTime(sweptAt)
             >= (_mayHaveGarbage ? leader.Options.DeleteDelay : leader.Options.LongDelay);
 
-    /// <summary>Reports that objects were written or replaced, or that a failed request may have left one.</summary>
+    /// <summary>Reports that objects were written or replaced.</summary>
     internal void ExpectGarbage() => _mayHaveGarbage = true;
+
+    /// <summary>
+    /// Reports a failure, which may have left an object. The due objects wait for the next sweep, because another
+    /// history may list them by the end of an outage.
+    /// </summary>
+    internal void CycleFailed()
+    {
+        _mayHaveGarbage = true;
+        _deletable.Clear();
+    }
 
     /// <summary>Reports that the newest manifest lists exactly the catalog's objects.</summary>
     internal void ManifestIsCurrent()
@@ -57,13 +70,14 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
         List<string> unlisted = [];
         foreach (var backupId in inventory.LacksPage ? [] : histories.SweptFolders)
         {
-            // Objects of a later term may belong to a later leader.
+            // Objects of a later term may belong to a later leader. A retired folder has the terms of another history.
             var folder = RemoteKeys.Folder(backupId, leader.Partition.Id);
             var keys =
                 from stored in await inventory.ListAsync(folder)
                 let key = folder + stored.Name
                 where
-                    RemoteKeys.TermOf(stored.Name) <= leader.Term
+                    RemoteKeys.TermOf(stored.Name) is { } term
+                    && (term <= leader.Term || backupId != leader.BackupId)
                     && key != manifestKey
                     && !inventory.Listed.Contains(key)
                 select key;

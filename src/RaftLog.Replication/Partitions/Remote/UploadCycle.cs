@@ -60,11 +60,15 @@ internal sealed class UploadCycle
     /// <returns>True if the backup now has everything that was stable when the cycle began.</returns>
     internal async Task<bool> RunAsync(bool isBackup, bool isDiskLow)
     {
+        // Within the lease, another cluster may have restored an old manifest whose objects are about to be deleted.
+        var sweeps = isBackup && Sweeper.IsDue;
+        if (sweeps && Sweeper.MayDelete)
+            _leader.Storage.Folder.EndLease();
         var histories = await _leader.Storage.Folder.ConfirmAsync(BackupId);
         var state = await CaptureAsync(withSections: isBackup);
         await DropUnwantedAsync();
         await _editor.ExpireAsync();
-        if (isBackup && Sweeper.IsDue)
+        if (sweeps)
             await Sweeper.SweepAsync(await AuditAsync(), histories, _manifests.Key, Audit.Lost.Count > 0);
         else if (isBackup && Audit.IsDue)
             await AuditAsync();

@@ -225,7 +225,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         }
         catch (Exception e)
         {
-            _cycle.Sweeper.ExpectGarbage();
+            _cycle.Sweeper.CycleFailed();
             Report(e);
             return e.Message.TrimEnd('.') + ".";
         }
