@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
+using RaftLog.Simulator.Backups;
 using RaftLog.Simulator.Scope;
 
 namespace RaftLog.Simulator;
@@ -13,6 +14,7 @@ internal sealed class ContinuousIntegration
 {
     private const long EventsPerSeed = 20_000;
     private const int LivenessSeeds = 100;
+    private const int BackupSeeds = 30;
     private const int Replays = 20;
     private const long EventsPerReplay = 2000;
 
@@ -35,6 +37,7 @@ internal sealed class ContinuousIntegration
         run.RepeatRegressionSeeds();
         run.Seeds(arguments, first);
         run.ReplaySeeds(arguments, first);
+        run.ModelBackups(arguments, first);
         run.SearchScope(arguments);
         var (isGood, summary) = ScopeRun.SearchElections(arguments);
         run.Check("elections", isGood, summary);
@@ -122,6 +125,16 @@ internal sealed class ContinuousIntegration
         List<ulong> seeds = [.. RegressionSeeds.Replays, .. ReplayRun.Range(first, Replays)];
         var failed = ReplayRun.Run(seeds, EventsPerReplay, arguments.Threads);
         Check("replays", failed == 0, $"{seeds.Count - failed} of {seeds.Count} seeds have equal traces");
+    }
+
+    private void ModelBackups(Arguments arguments, ulong first)
+    {
+        List<ulong> seeds = [.. RegressionSeeds.Backups, .. ReplayRun.Range(first, BackupSeeds)];
+        var (_, failures) = BackupModelRun.Run(seeds, arguments.Threads);
+        BackupModelRun.PrintFailures(failures);
+        Check("backups", failures.Count == 0, $"{seeds.Count} seeds, {failures.Count} violations");
+        var isRepeated = BackupModel.Run(first).TraceHash == BackupModel.Run(first).TraceHash;
+        Check("backup replay", isRepeated, $"two runs of seed {first} must have equal traces");
     }
 
     private void SearchScope(Arguments arguments)

@@ -8,6 +8,7 @@ try
         ["ci", .. var rest] => ContinuousIntegration.Run(Arguments.Parse(rest)),
         ["replay", .. var rest] => ReplayRun.Run(Arguments.Parse(rest)),
         ["shares", .. var rest] => ShareRun.Run(Arguments.Parse(rest)),
+        ["backups", .. var rest] => BackupModelRun.Run(Arguments.Parse(rest)),
         ["scope", .. var rest] => ScopeRun.Run(Arguments.Parse(rest)),
         ["elections", .. var rest] => ScopeRun.RunElections(Arguments.Parse(rest)),
         ["bugbank", .. var rest] => BugBankRun.Run(rest),

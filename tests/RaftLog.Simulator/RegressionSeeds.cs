@@ -89,6 +89,15 @@ internal static class RegressionSeeds
         (6579960833000289, 20_000),
     ];
 
+    /// <summary>Seeds of the <c>backups</c> command.</summary>
+    internal static IReadOnlyList<ulong> Backups { get; } =
+    [
+        // After a rollback and a take-over, the abandoned history's higher terms are never swept.
+        13,
+        // A rollback refills a folder that the operator has deleted, with names that sort before the deleted ones.
+        785,
+    ];
+
     /// <summary>Seeds whose two runs once differed.</summary>
     internal static IReadOnlyList<ulong> Replays { get; } =
     [

@@ -61,12 +61,9 @@ internal static class Search
             : arguments.First;
         for (var seed = firstSeed; found < arguments.Times && events < budget; seed += (ulong)arguments.Threads)
         {
-            var (totals, failures) = SeedRun.Run(
-                seed,
-                seed + (ulong)arguments.Threads - 1,
-                EventsPerSeed,
-                arguments.Threads
-            );
+            var (totals, failures) = bug.IsInBackups
+                ? BackupModelRun.Run(ReplayRun.Range(seed, arguments.Threads), arguments.Threads)
+                : SeedRun.Run(seed, seed + (ulong)arguments.Threads - 1, EventsPerSeed, arguments.Threads);
             events += totals.Events;
             found += failures.Count;
             if (first is null && failures.Count > 0)
@@ -76,7 +73,7 @@ internal static class Search
         planted.SetValue(null, false);
         Console.WriteLine(
             first is { } hit
-                ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`, seed {hit.Seed}, {eventsToFirst:N0} events"
+                ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`{(bug.IsInBackups ? " in `backups`" : "")}, seed {hit.Seed}, {eventsToFirst:N0} events"
                 : $"MISSED {bug.Name} in {events:N0} events, {watch.Elapsed.TotalSeconds:F0} s"
         );
         if (arguments.Times > 1 && found > 0)

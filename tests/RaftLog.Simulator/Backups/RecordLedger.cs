@@ -1,0 +1,141 @@
+using System.Collections.Immutable;
+using RaftLog.Records;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tiering;
+using RaftLog.Simulation;
+using RaftLog.Simulator.Compaction;
+
+namespace RaftLog.Simulator.Backups;
+
+/// <summary>An acknowledged record. Its id is unique among all clusters, and travels in its timestamp.</summary>
+internal sealed record ModelRecord(int Id, Offset Offset, int Key, bool IsTombstone);
+
+/// <summary>The records that one history of a partition has acknowledged, and its log start offset.</summary>
+internal sealed record PartitionLedger(ImmutableList<ModelRecord> Records, Offset Start);
+
+/// <summary>The records that a consumer gets from a partition, and the lost objects that it has passed over.</summary>
+internal sealed record Reading(Offset Start, List<ModelRecord> Records, List<RemoteObject> Lost, bool IsCompacted);
+
+/// <summary>Writes and reads records, and knows for each record all records that preceded it in its history.</summary>
+internal sealed class RecordLedger(DeterministicRandom random)
+{
+    private const int Keys = 6;
+
+    private static readonly long EpochMs = EventLoop.Epoch.ToUnixTimeMilliseconds();
+
+    private readonly List<ImmutableList<ModelRecord>> _histories = [];
+    private readonly HashSet<ModelRecord> _givenUp = [];
+
+    /// <summary>
+    /// Writes a batch. Its last record is no tombstone, so compaction leaves a record that names the history.
+    /// </summary>
+    internal void Write(ModelCluster cluster, Partition partition)
+    {
+        var (ledger, end) = (cluster.Ledgers[partition.Id], partition.Status.HighWatermark);
+        var (records, count) = (ledger.Records, 1 + random.Next(3));
+        var batch = new RecordBatchBuilder(new RecordBatchOptions());
+        for (var i = 0; i < count; i++)
+        {
+            var record = new ModelRecord(
+                _histories.Count,
+                end + i,
+                random.Next(Keys),
+                i < count - 1 && random.Chance(0.3)
+            );
+            _histories.Add(records = records.Add(record));
+            batch.Append(
+                EpochMs + record.Id,
+                new NullableBytes([(byte)record.Key]),
+                record.IsTombstone ? NullableBytes.Null : new NullableBytes(new byte[random.Next(200)])
+            );
+        }
+
+        var produced = new ProducedBatch
+        {
+            Payload = batch.ToPayload(cluster.Broker.Payloads),
+            RecordSpan = count,
+            ProducerId = -1,
+            ProducerEpoch = -1,
+            BaseSequence = -1,
+        };
+        cluster.Broker.Run(() => partition.Produce(produced, AckLevel.None, null, 0));
+        cluster.Bucket.Loop.RunUntil(() => partition.Status.HighWatermark == end + count, "a write");
+        cluster.Ledgers = cluster.Ledgers.SetItem(partition.Id, ledger with { Records = records });
+    }
+
+    /// <summary>Reads a partition as a consumer does.</summary>
+    internal Reading Read(ModelCluster cluster, Partition partition)
+    {
+        var reading = new Reading(partition.Status.LogStartOffset, [], [], partition.Settings.Compaction is not null);
+        for (var next = reading.Start; next < partition.Status.HighWatermark; )
+        {
+            var read = cluster.Broker.Await(() =>
+                partition.ReadFromDisk(next, 4000, atLeastOne: true, onlyStable: true)
+                    is { Status: not ReadStatus.Remote } local
+                    ? Task.FromResult(local)
+                    : partition.Tiering.ReadAsync(next, 4000, atLeastOne: true, onlyStable: true)
+            );
+            using var batches = read.Batches;
+            if (read.Status != ReadStatus.Ok || batches is null)
+            {
+                reading.Lost.Add(
+                    cluster.FindLost(partition, next).FirstOrDefault()
+                        ?? throw new ViolationException(
+                            "RecordsStay",
+                            $"{cluster.Name} cannot read offset {next} of {partition.Name}: {read.Status}"
+                        )
+                );
+                next = reading.Lost[^1].End.Offset;
+                continue;
+            }
+
+            foreach (var batch in batches.Batches)
+            {
+                foreach (var found in KeyedRecord.AllOf(batch.Span).Where(each => each.Offset >= next))
+                    reading.Records.Add(
+                        _histories[(int)(found.TimestampMs - EpochMs)][^1] with
+                        {
+                            Offset = found.Offset,
+                        }
+                    );
+            }
+
+            next = batches.EndOffset;
+        }
+
+        return reading;
+    }
+
+    /// <summary>Returns the history that ends with the last record of a reading.</summary>
+    internal PartitionLedger HistoryOf(Reading reading) =>
+        new(reading.Records is [.., var last] ? _histories[last.Id] : [], reading.Start);
+
+    /// <summary>Notes records whose loss the operator has accepted.</summary>
+    internal void GiveUp(IEnumerable<ModelRecord> records) => _givenUp.UnionWith(records);
+
+    /// <summary>Returns the records that a reading must have, and lacks outside its lost objects.</summary>
+    internal IEnumerable<ModelRecord> FindMissing(PartitionLedger ledger, Reading reading)
+    {
+        var needed = reading.IsCompacted
+            ? ledger
+                .Records.GroupBy(static each => each.Key, static (_, records) => records.Last())
+                .Where(last => !last.IsTombstone || reading.Records.Exists(each => each.Key == last.Key))
+            : ledger.Records.Where(each => each.Offset >= ledger.Start);
+        return needed
+            .Except(reading.Records)
+            .Where(each =>
+                !_givenUp.Contains(each) && !reading.Lost.Exists(row => row.Overlaps(each.Offset, each.Offset + 1))
+            );
+    }
+
+    /// <summary>Checks that a reading has the records of a ledger, and no others.</summary>
+    internal void Compare(string claim, string subject, PartitionLedger ledger, Reading reading)
+    {
+        if (reading.Records.Except(ledger.Records).FirstOrDefault() is { } foreign)
+            throw new ViolationException(claim, $"{subject} has {foreign} of another history");
+        if (FindMissing(ledger, reading).FirstOrDefault() is { } missing)
+            throw new ViolationException(claim, $"{subject} lacks {missing}");
+        if (reading.Start != ledger.Start)
+            throw new ViolationException(claim, $"{subject} starts at {reading.Start} instead of {ledger.Start}");
+    }
+}
