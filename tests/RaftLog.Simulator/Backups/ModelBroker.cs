@@ -3,7 +3,6 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Raft;
-using RaftLog.Records;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tiering;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tiering;
@@ -14,6 +15,7 @@ internal sealed record ClusterSnapshot(
 );
 
 /// <summary>A cluster of the backup model, running or stopped.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Stop disposes the broker, which holds only simulated resources.")]
 internal sealed class ModelCluster(string name, Bucket bucket, ClusterSnapshot origin, DeterministicRandom random)
 {
     /// <summary>The shortest silence after which a take-over may delete.</summary>
