@@ -70,6 +70,40 @@ public class RestoreDecisionsTests
     }
 
     [Fact]
+    public void A_second_restore_keeps_both_earlier_audit_topics()
+    {
+        NewTopic Named(string name) =>
+            new()
+            {
+                Name = name,
+                Id = _controller.NextId(),
+                Partitions = 1,
+                ReplicationFactor = 1,
+            };
+        _controller.Run(_controller.Machine.DecideCreateTopics([Named("audit")], validateOnly: false));
+        var order = new RestoreOrder(
+            [Named("audit"), Named("audit.restored")],
+            new Dictionary<string, string>(),
+            "plan",
+            []
+        );
+
+        _controller.Run(
+            RestoreDecisions.RestoreCluster(
+                _controller.Machine,
+                _controller.Lookup,
+                "a",
+                MetadataImage.Empty,
+                order,
+                new("audit", null),
+                []
+            )
+        );
+
+        Assert.Equal(["audit", "audit.restored", "audit.restored-2"], Image.TopicsByName.Keys);
+    }
+
+    [Fact]
     public void A_controller_that_has_compared_an_outdated_revision_starts_no_history()
     {
         var seen = Image.Backup!;

@@ -74,8 +74,9 @@ public static class RestoreDecisions
         )
             return Reject(ErrorCode.TopicAlreadyExists, RegistryConflict);
 
+        var taken = order.Topics.Select(static topic => topic.Name).Concat(image.TopicsByName.Keys).ToHashSet();
         var renamed = order.Topics.Select(topic =>
-            image.TopicsByName.ContainsKey(topic.Name) ? topic with { Name = topic.Name + ".restored" } : topic
+            image.TopicsByName.ContainsKey(topic.Name) ? topic with { Name = FindFreeName(topic.Name, taken) } : topic
         );
         return Create(
             machine,
@@ -169,6 +170,12 @@ public static class RestoreDecisions
 
         return new([.. records], new RestoreResult(MetadataResult.Done, kept));
     }
+
+    private static string FindFreeName(string name, HashSet<string> taken) =>
+        Enumerable
+            .Range(1, taken.Count + 1)
+            .Select(count => count == 1 ? $"{name}.restored" : $"{name}.restored-{count}")
+            .First(each => !taken.Contains(each));
 
     /// <summary>
     /// An inherited local retention may exceed the total retention, but a topic's own config may not.
