@@ -73,7 +73,7 @@ internal sealed class ClusterRestore(
             throw new BackupException(ErrorCode.InvalidRequest, $"The backup has no topic '{unknown}' to exclude.");
 
         survey = survey.WithRetentionProblems(cluster.Configs, backup.Metadata.NowMs);
-        (survey, var safeMs, var rewinds) = await RewindAsync(survey, order.KeepsPositions);
+        (survey, var safeMs, var rewinds, var hasTransactions) = await RewindAsync(survey, order.KeepsPositions);
         var topics = survey.Partitions.Select(static point => point.Topic).DistinctBy(static topic => topic.Id);
         var report = await start.RunAsync(
             survey,
@@ -84,7 +84,16 @@ internal sealed class ClusterRestore(
             (machine, restore) =>
                 RestoreDecisions.RestoreCluster(machine, cluster.Configs, id, image, restore, target, takenOver)
         );
-        return report with { Rewinds = rewinds, Warnings = [.. WarningsOf(source, histories)] };
+        return report with
+        {
+            Rewinds = rewinds,
+            Warnings =
+            [
+                .. report.Warnings,
+                .. WarningsOf(source, histories),
+                .. hasTransactions ? WarningsOfOutputs(survey) : [],
+            ],
+        };
     }
 
     private static IEnumerable<string> WarningsOf(BackupHistory? source, BackupHistories histories)
@@ -95,8 +104,20 @@ internal sealed class ClusterRestore(
             yield return $"Backup {source.Id} was taken over by {taker.Id}, which has the later records.";
     }
 
+    /// <summary>
+    /// A topic that is not uploaded rewinds no group. Otherwise, it would rewind all of them to the start.
+    /// </summary>
+    private static IEnumerable<string> WarningsOfOutputs(BackupSurvey survey)
+    {
+        var unknown = survey.Partitions.Where(static each =>
+            each is { Topic.IsInternal: false } and not { IsUploaded: true, Backup: not null }
+        );
+        if (unknown.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] topics)
+            yield return $"Transactions have committed offsets, and these topics are not backed up: {string.Join(", ", topics)}. If a group's output went there, rewind it with 'raftlog group seek'.";
+    }
+
     /// <summary>Finds the groups that would skip work, because partitions end at different moments.</summary>
-    private async Task<(BackupSurvey Survey, long SafeMs, List<GroupRewind> Rewinds)> RewindAsync(
+    private async Task<(BackupSurvey Survey, long SafeMs, List<GroupRewind> Rewinds, bool HasTransactions)> RewindAsync(
         BackupSurvey survey,
         bool keepsPositions
     )
@@ -135,12 +156,15 @@ internal sealed class ClusterRestore(
                     .OfType<PartitionBackup>(),
             ],
             async each =>
-                (await GroupOffsetRewind.ReadAsync(plan, each))
-                    .ListChanges()
-                    .Select(static each => each.Change)
-                    .ToList()
+            {
+                var rewind = await GroupOffsetRewind.ReadAsync(plan, each);
+                return (
+                    rewind.HasTransactions,
+                    Changes: rewind.ListChanges().Select(static each => each.Change).ToList()
+                );
+            }
         );
-        rewinds.AddRange(offsets.SelectMany(static each => each));
-        return (survey, safeMs, rewinds);
+        rewinds.AddRange(offsets.SelectMany(static each => each.Changes));
+        return (survey, safeMs, rewinds, offsets.Any(static each => each.HasTransactions));
     }
 }

@@ -32,6 +32,9 @@ internal sealed class GroupOffsetRewind
 
     private GroupOffsetRewind(RestorePlan plan, long timeMs) => (_plan, _timeMs) = (plan, timeMs);
 
+    /// <summary>True if a transaction has committed any offset.</summary>
+    internal bool HasTransactions { get; private set; }
+
     /// <summary>Reads one partition of the offsets topic.</summary>
     internal static async Task<GroupOffsetRewind> ReadAsync(RestorePlan plan, PartitionBackup offsets)
     {
@@ -52,13 +55,18 @@ internal sealed class GroupOffsetRewind
             // Without an earlier commit, deleting the offset would let auto.offset.reset skip the input.
             var partition = partitions.GetValueOrDefault((topic, index));
             var processed = safe?.Record.Committed?.Position ?? partition?.StartOffset ?? 0;
-            var position = Math.Min(Math.Min(committed.Position, processed), partition?.EndOffset ?? 0);
-            if (position >= committed.Position)
+            var (start, end) = (partition?.StartOffset ?? 0, partition?.EndOffset ?? 0);
+            var wanted = Math.Min(processed, end);
+            if (wanted >= committed.Position)
                 continue;
+
+            // An offset below the log start would leave the position to auto.offset.reset too.
+            var position = Math.Min(Math.Max(wanted, start), committed.Position);
             var reason =
-                position == processed
-                    ? "The output of its last transactions may be missing."
-                    : "The later records are not in the backup.";
+                position > wanted
+                    ? $"The output of offsets {wanted} to {position - 1} may be missing, but they were trimmed, and cannot be processed again."
+                : position == processed ? "The output of its last transactions may be missing."
+                : "The later records are not in the backup.";
             yield return (
                 new GroupRewind(group, topic, index, committed.Position, position, reason),
                 record with
@@ -113,6 +121,7 @@ internal sealed class GroupOffsetRewind
             var key = (record.GroupId, record.Topic, record.Partition);
             if (!_offsets.TryGetValue(key, out var commits))
                 commits = _offsets[key] = new Commits();
+            HasTransactions |= header.IsTransactional;
             var commit = commits.Last = new Commit(_order++, record);
             if (!header.IsTransactional || _plan.SafeMs == long.MaxValue)
                 commits.Confirm(commit);

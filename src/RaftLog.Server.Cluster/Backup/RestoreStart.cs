@@ -26,6 +26,10 @@ internal sealed record RestoreReport(
 /// </summary>
 internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluster, TimeProvider time)
 {
+    private const string UnawareSource =
+        "The backup's cluster ran release 0.2.0, which deletes objects that other clusters need, and ignores a take-over."
+        + " If that cluster still runs, copy the records now: raftlog cluster detach";
+
     private const long NonceMask = (1L << 60) - 1;
 
     /// <summary>
@@ -81,7 +85,10 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             ]
         );
         var planned = await DecideAsync(machine => decide(machine, order) with { Records = [] });
-        var report = new RestoreReport(survey, survey.FindUnaccepted(acceptance), planned.KeptDefaults);
+        var report = new RestoreReport(survey, survey.FindUnaccepted(acceptance), planned.KeptDefaults)
+        {
+            Warnings = survey.Metadata.Image.Backup is { Revision.Number: 0 } ? [UnawareSource] : [],
+        };
         if (isDryRun)
             return report;
 

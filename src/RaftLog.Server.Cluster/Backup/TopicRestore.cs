@@ -107,6 +107,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             {
                 Warnings =
                 [
+                    .. report.Warnings,
                     $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.",
                 ],
             };

@@ -154,11 +154,17 @@ public class RestoreTests
     }
 
     [Theory]
-    [InlineData("", 3)]
-    [InlineData("--keep-positions", 4)]
-    public async Task A_group_is_rewound_to_the_last_transaction_whose_output_is_restored(string option, long expected)
+    [InlineData("", false, 3, "rewinds 1 group")]
+    [InlineData("--keep-positions", false, 4, "")]
+    [InlineData("--dry-run", true, 4, "offsets 3 to 3 may be missing, but they were trimmed")]
+    public async Task A_group_is_rewound_to_the_last_transaction_whose_output_is_restored(
+        string option,
+        bool trims,
+        long expected,
+        string report
+    )
     {
-        var (store, lost) = await LoseAsync(static async scene =>
+        var (store, lost) = await LoseAsync(async scene =>
         {
             await scene.CreateAsync(scene.Payments);
             await scene.DoAsync("group delete billing --yes");
@@ -180,6 +186,8 @@ public class RestoreTests
 
             // Of the second transaction, only the input and the offsets are uploaded.
             await TransformAsync();
+            if (trims)
+                await scene.DoAsync("topic trim orders --before end --yes");
             await UploadAsync(scene, scene.Orders);
             await UploadAsync(scene, "__consumer_offsets");
 
@@ -199,9 +207,10 @@ public class RestoreTests
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
         var outcome = await live.Administrator().DoAsync($"cluster restore {option}");
+        await live.Administrator().DoAsync("cluster restore");
 
         Assert.Equal(expected, (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct))[new(lost.Orders, 0)]);
-        Assert.Equal(expected == 3, outcome.Error.Contains("rewinds 1 group", StringComparison.Ordinal));
+        Assert.Contains(report, outcome.Out + outcome.Error, StringComparison.Ordinal);
     }
 
     [Fact]
