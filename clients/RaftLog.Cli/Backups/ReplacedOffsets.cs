@@ -31,14 +31,17 @@ internal sealed class ReplacedOffsets(Invocation run, Dictionary<string, Diction
                     "Stop its consumers, so that its offsets can be kept."
                 );
             byGroup[group.GroupId] = offsets;
+
+            // If the command fails after the replacement, this line is the only copy.
+            run.Terminal.WriteLines(
+                $"Offsets of group {group.GroupId} to keep: {string.Join(", ", offsets.Select(static each => $"{each.Key} @{each.Value}"))}"
+            );
         }
 
         return new ReplacedOffsets(run, byGroup);
     }
 
-    /// <summary>
-    /// Commits the offsets again, at most at the restored ends. They are printed first, in case that fails.
-    /// </summary>
+    /// <summary>Commits the offsets again, at most at the restored ends.</summary>
     internal async Task CommitAsync(IReadOnlyList<BackupPartition> restored)
     {
         var (admin, ends) = (
@@ -51,11 +54,6 @@ internal sealed class ReplacedOffsets(Invocation run, Dictionary<string, Diction
                 group
                     .Value.Where(each => ends.ContainsKey(each.Key.Partition))
                     .ToDictionary(static each => each.Key, each => Math.Min(each.Value, ends[each.Key.Partition]))
-        );
-        run.Terminal.WriteInfo(
-            kept.Select(static group =>
-                $"Keeping the offsets of group {group.Key}: {string.Join(", ", group.Value.Select(static each => $"{each.Key} @{each.Value}"))}"
-            )
         );
         foreach (var (group, offsets) in kept.Where(static group => group.Value.Count > 0))
             await admin.AlterGroupOffsetsAsync(group, offsets, run.Token);
