@@ -93,6 +93,15 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
     /// <summary>Backs up and checks some or all topics, however long that takes.</summary>
     internal async Task<BackupReceipt> BackUpAsync(BackupRequest request)
     {
+        // Release 0.2.0 lists no dependencies, and rejects the other fields.
+        if (Backups.Any(static each => each.NeededBy is null))
+        {
+            Run.Terminal.WriteLines(
+                $"Warning: {Url} runs an earlier release, which uploads without checking the object store."
+            );
+            request = new BackupRequest(request.DryRun);
+        }
+
         while (true)
         {
             var receipt = await PostAsync(

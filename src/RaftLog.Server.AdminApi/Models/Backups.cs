@@ -105,9 +105,9 @@ internal sealed record BackupPartition(
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record BackupRequest(
     bool DryRun = false,
-    bool VerifyChecksums = false,
-    IReadOnlyList<string>? Topics = null,
-    string? CheckId = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool VerifyChecksums = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] IReadOnlyList<string>? Topics = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? CheckId = null
 );
 
 /// <summary>The result of a backup.</summary>
