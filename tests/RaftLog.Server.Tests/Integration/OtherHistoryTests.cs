@@ -143,7 +143,7 @@ public sealed class OtherHistoryTests
         await scene.Cluster.StartAllAsync(1, 2, 3);
 
         var failure = await Assert.ThrowsAsync<BrokerStartException>(() =>
-            scene.Cluster[Learner].Completion.WaitAsync(TestCluster.WaitTimeout)
+            scene.Cluster[Learner].Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
         );
         Assert.Contains(RolledBack, failure.Message, StringComparison.Ordinal);
         await scene.KillAsync(Learner);
