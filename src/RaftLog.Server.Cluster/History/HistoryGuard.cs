@@ -120,6 +120,15 @@ internal sealed class HistoryGuard(
         var relation = Own.Compare(position);
         if (relation == HistoryRelation.Behind)
             _unverified.TryAdd(peer, Task.CompletedTask);
+
+        // A rolled-back controller may be rejected here before it is ever checked. The peers that were accepted while
+        // they were behind then have its entries. This peer is not authenticated yet, so only their responses count.
+        if (relation == HistoryRelation.Diverged)
+        {
+            foreach (var (behind, check) in _unverified)
+                StartCheck(behind, check);
+        }
+
         return relation switch
         {
             HistoryRelation.Compatible or HistoryRelation.Behind => null,
@@ -137,8 +146,7 @@ internal sealed class HistoryGuard(
     {
         if (!_unverified.TryGetValue(leader, out var check))
             return true;
-        if (check.IsCompleted)
-            _unverified.TryUpdate(leader, Task.Run(() => VerifyAsync(leader, CancellationToken.None)), check);
+        StartCheck(leader, check);
         return false;
     }
 
@@ -167,6 +175,12 @@ internal sealed class HistoryGuard(
         if (_metadata?.Group.Status.Configuration.IsVoter(new(directory.NodeId, directory.NodeUuid)) == false)
             _abandoned.TrySetResult(Rejection(controller, conflict));
         return false;
+    }
+
+    private void StartCheck(NodeId peer, Task previous)
+    {
+        if (previous.IsCompleted)
+            _unverified.TryUpdate(peer, Task.Run(() => VerifyAsync(peer, CancellationToken.None)), previous);
     }
 
     private static string Cause(HistoryRelation conflict) =>

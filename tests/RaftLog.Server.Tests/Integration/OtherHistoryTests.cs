@@ -140,7 +140,12 @@ public sealed class OtherHistoryTests
         var lineage = scene.Cluster.Image(Learner).Lineage;
         Restore(scene, backup, 1, 2, 3);
 
-        await scene.Cluster.StartAllAsync(1, 2, 3);
+        // Once a voter has committed another id, the handshake already keeps it away from the learner.
+        var first = scene.Cluster.StartAllAsync(1);
+        await TestCluster.EventuallyAsync(() =>
+            scene.Cluster[Learner].Node.Network!.Connected.Any(static peer => peer.Value == 1)
+        );
+        await Task.WhenAll(first, scene.Cluster.StartAllAsync(2, 3));
 
         var failure = await Assert.ThrowsAsync<BrokerStartException>(() =>
             scene.Cluster[Learner].Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
