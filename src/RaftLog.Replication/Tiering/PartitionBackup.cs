@@ -48,9 +48,6 @@ public sealed record PartitionBackup
     /// <summary>The time by which retention judges the first object, in Unix ms; null without objects.</summary>
     public long? OldestTimeMs => Manifest.Catalog.Rows is [var first, ..] ? first.NewestTimeMs : null;
 
-    /// <summary>The time by which retention judges the last object, in Unix ms; null without objects.</summary>
-    public long? NewestTimeMs => Manifest.Catalog.Rows is [.., var last] ? last.NewestTimeMs : null;
-
     /// <summary>A sentence about the lost objects that a check has found; null if there are none.</summary>
     public string? Loss => LostObject.Describe(Lost);
 

@@ -75,31 +75,24 @@ internal sealed record BackupSurvey(
         );
     }
 
-    /// <summary>
-    /// Marks the partitions whose records this cluster's default retention would delete at once. That can happen only
-    /// if the backup lacks its cluster's defaults.
-    /// </summary>
-    internal BackupSurvey WithRetentionProblems(ConfigLookup configs, long nowMs) =>
-        Metadata.Defaults.Count > 0
-            ? this
-            : this with
-            {
-                Partitions = Array.ConvertAll(Partitions, point =>
-                    FindExpiringConfig(point, Metadata.SettingsOf(point.Topic, configs), nowMs) is { } name
-                    && !point.Topic.Configs.ContainsKey(name)
-                        ? point.WithProblem(
-                            $"The backup does not record its cluster's topic defaults, and this cluster's default {name} would delete restored records. Set it under topicDefaults."
-                        )
-                        : point
-                ),
-            };
+    /// <summary>Returns the retention configs that would delete restored records of a partition at once.</summary>
+    internal IEnumerable<string> FindExpiringConfigs(RestorePoint point, ConfigLookup configs, long nowMs)
+    {
+        var settings = Metadata.SettingsOf(point.Topic, configs);
+        if (point.Backup is not { } backup || !settings.CleanupPolicy.HasFlag(CleanupPolicy.Delete))
+            yield break;
+        if (settings.RetentionMs >= 0 && nowMs - backup.OldestTimeMs > settings.RetentionMs)
+            yield return TopicConfigs.RetentionMs;
+        if (settings.RetentionBytes >= 0 && backup.Bytes > settings.RetentionBytes)
+            yield return TopicConfigs.RetentionBytes;
+    }
 
-    /// <summary>
-    /// Returns the retention config that would delete restored records at once; null if there is none.
-    /// </summary>
-    private static string? FindExpiringConfig(RestorePoint point, TopicSettings settings, long nowMs) =>
-        point.Backup is not { } backup || !settings.CleanupPolicy.HasFlag(CleanupPolicy.Delete) ? null
-        : settings.RetentionMs >= 0 && nowMs - backup.OldestTimeMs > settings.RetentionMs ? TopicConfigs.RetentionMs
-        : settings.RetentionBytes >= 0 && backup.Bytes > settings.RetentionBytes ? TopicConfigs.RetentionBytes
-        : null;
+    /// <summary>Adds the problems that a function finds to the partitions.</summary>
+    internal BackupSurvey WithProblems(Func<RestorePoint, IEnumerable<string>> find) =>
+        this with
+        {
+            Partitions = Array.ConvertAll(Partitions, point =>
+                find(point).Aggregate(point, static (each, problem) => each.WithProblem(problem))
+            ),
+        };
 }

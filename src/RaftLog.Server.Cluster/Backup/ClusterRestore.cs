@@ -72,7 +72,11 @@ internal sealed class ClusterRestore(
         if (order.ExcludedTopics.FirstOrDefault(name => !image.TopicsByName.ContainsKey(name)) is { } unknown)
             throw new BackupException(ErrorCode.InvalidRequest, $"The backup has no topic '{unknown}' to exclude.");
 
-        survey = survey.WithRetentionProblems(cluster.Configs, backup.Metadata.NowMs);
+        survey = survey.WithProblems(point =>
+            from name in survey.FindExpiringConfigs(point, cluster.Configs, backup.Metadata.NowMs)
+            where survey.Metadata.Defaults.Count == 0 && !point.Topic.Configs.ContainsKey(name)
+            select $"The backup does not record its cluster's topic defaults, and this cluster's default {name} would delete restored records. Set it under topicDefaults."
+        );
         (survey, var safeMs, var rewinds, var hasTransactions) = await RewindAsync(survey, order.KeepsPositions);
         var topics = survey.Partitions.Select(static point => point.Topic).DistinctBy(static topic => topic.Id);
         var report = await start.RunAsync(
@@ -91,6 +95,7 @@ internal sealed class ClusterRestore(
             [
                 .. report.Warnings,
                 .. WarningsOf(source, histories),
+                .. WarningsOfRetention(survey),
                 .. hasTransactions ? WarningsOfOutputs(survey) : [],
             ],
         };
@@ -114,6 +119,16 @@ internal sealed class ClusterRestore(
         );
         if (unknown.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] topics)
             yield return $"Transactions have committed offsets, and these topics are not backed up: {string.Join(", ", topics)}. If a group's output went there, rewind it with 'raftlog group seek'.";
+    }
+
+    /// <summary>The lost cluster would have deleted these records too, so they do not fail the restore.</summary>
+    private IEnumerable<string> WarningsOfRetention(BackupSurvey survey)
+    {
+        var expiring = survey.Partitions.Where(each =>
+            survey.FindExpiringConfigs(each, cluster.Configs, backup.Metadata.NowMs).Any()
+        );
+        if (expiring.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] topics)
+            yield return $"Retention deletes restored records of these topics at once: {string.Join(", ", topics)}. To keep them, use 'raftlog topic restore --from {survey.Id}' with --config.";
     }
 
     /// <summary>Finds the groups that would skip work, because partitions end at different moments.</summary>

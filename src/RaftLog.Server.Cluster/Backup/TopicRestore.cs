@@ -1,4 +1,3 @@
-using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
@@ -80,8 +79,14 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             points = Array.ConvertAll(points, static each =>
                 each.WithProblem("The backup has no records of the topic.")
             );
-        if (!order.Configs.ContainsKey(TopicConfigs.RetentionMs))
-            points = JudgeRetention(points, metadata.SettingsOf(topic, cluster.Configs));
+
+        // The retention that deleted the records by mistake would delete them again.
+        var survey = new BackupSurvey(order.From, metadata, [], points);
+        survey = survey.WithProblems(point =>
+            from name in survey.FindExpiringConfigs(point, cluster.Configs, backup.Metadata.NowMs)
+            where !order.Configs.ContainsKey(name)
+            select $"The topic's {name} would delete restored records at once. To keep them, add --config {name}=-1."
+        );
 
         var wanted = RestoreStart.NewTopicOf(topic) with { Name = order.NewName, Id = cluster.NewTopicId() };
         wanted = wanted with
@@ -93,7 +98,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             ],
         };
         var report = await start.RunAsync(
-            new BackupSurvey(order.From, metadata, [], points),
+            survey,
             new() { [topic.Id] = wanted },
             long.MaxValue,
             new Acceptance(order.Accepted),
@@ -156,18 +161,6 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 : point;
         });
     }
-
-    /// <summary>The retention that deleted the records by mistake would delete them again.</summary>
-    private RestorePoint[] JudgeRetention(RestorePoint[] points, TopicSettings settings) =>
-        settings.CleanupPolicy.HasFlag(CleanupPolicy.Delete)
-        && settings.RetentionMs >= 0
-        && backup.Metadata.NowMs - points.Max(static each => each.Backup?.NewestTimeMs) > settings.RetentionMs
-            ? Array.ConvertAll(points, static point =>
-                point.WithProblem(
-                    $"Retention would delete all restored records at once. Add --config {TopicConfigs.RetentionMs}=VALUE."
-                )
-            )
-            : points;
 
     private async Task<IEnumerable<LeaderProgress>> ReadLeadersAsync() =>
         (await backup.Progress.AskAsync(CancellationToken.None)).SelectMany(static broker => broker.Leaders);

@@ -45,6 +45,23 @@ public class RestoreTests
     }
 
     [Fact]
+    public async Task The_retention_that_would_delete_restored_records_again_must_be_replaced()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var before = DateTime.UtcNow.ToString("O", System.Globalization.CultureInfo.InvariantCulture);
+        await scene.DoAsync("produce orders --partition 0", "recent\n");
+        await scene.DoAsync("topic config set orders retention.ms=1h --yes");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic delete orders --yes");
+
+        (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "--config retention.ms=-1");
+        await scene.DoAsync($"topic restore orders --before {before} --config retention.ms=-1");
+
+        Assert.Equal(FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+    }
+
+    [Fact]
     public async Task A_lost_object_rejects_the_restore_until_it_is_accepted_and_then_costs_only_its_records()
     {
         var (store, lost) = await LoseAsync(static async scene =>
