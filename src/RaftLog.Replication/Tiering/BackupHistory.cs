@@ -23,8 +23,8 @@ public sealed record BackupHistory(string Id)
     /// <summary>The backups whose clusters this history has replaced.</summary>
     public ImmutableSortedSet<string> TakenOver { get; init; } = [];
 
-    /// <summary>The topic ids.</summary>
-    public ImmutableSortedSet<Guid> Topics { get; init; } = [];
+    /// <summary>The number of partitions of each topic id.</summary>
+    public IReadOnlyDictionary<Guid, int> Topics { get; init; } = ImmutableDictionary<Guid, int>.Empty;
 
     /// <summary>The number of topics that are not internal.</summary>
     public int UserTopics { get; init; }

@@ -27,8 +27,12 @@ public static class HeldObjects
             var points = new RestorePoints(storage, history.Id, new RaftGroupId(topic, group.Partition));
             var (newest, isUnknown) = await points.ReadNewestAsync();
 
-            // A history that has the topic, but no manifest yet, may need anything.
-            if (isUnknown || history.Problem is not null || (newest is null && history.Topics.Contains(topic)))
+            // A history that has the partition, but no manifest yet, may need anything.
+            if (
+                isUnknown
+                || history.Problem is not null
+                || (newest is null && group.Partition < history.Topics.GetValueOrDefault(topic))
+            )
                 return [];
             free.RemoveAll(points.IsListed);
         }

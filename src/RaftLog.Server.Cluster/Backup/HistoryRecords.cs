@@ -26,7 +26,10 @@ internal sealed class HistoryRecords(ObjectStoreClient store, MetadataBackups me
             StartedMs = image.Backup?.StartedMs ?? 0,
             Sources = image.Backup?.Sources ?? [],
             TakenOver = [.. image.Backup?.TakenOver ?? []],
-            Topics = [.. image.TopicsById.Keys],
+            Topics = image.TopicsByName.Values.ToDictionary(
+                static topic => topic.Id,
+                static topic => topic.Partitions.Length
+            ),
             UserTopics = image.TopicsById.Values.Count(static topic => !topic.IsInternal),
             TopicOrigins = [.. image.Backup?.TopicOrigins ?? []],
         };
@@ -53,7 +56,11 @@ internal sealed class HistoryRecords(ObjectStoreClient store, MetadataBackups me
                 writer.WriteNumbers(history.StartedMs, history.UserTopics);
                 writer.WriteList(history.Sources, writer.Write);
                 writer.WriteList(history.TakenOver, writer.Write);
-                writer.WriteList(history.Topics, writer.WriteId);
+                writer.WriteList(history.Topics, each =>
+                {
+                    writer.WriteId(each.Key);
+                    writer.WriteNumbers(each.Value);
+                });
                 writer.WriteList(history.TopicOrigins, each =>
                 {
                     writer.WriteId(each.Topic);
@@ -102,7 +109,7 @@ internal sealed class HistoryRecords(ObjectStoreClient store, MetadataBackups me
             UserTopics = (int)reader.ReadNumber(),
             Sources = [.. reader.ReadList(reader.ReadString)],
             TakenOver = [.. reader.ReadList(reader.ReadString)],
-            Topics = [.. reader.ReadList(reader.ReadId)],
+            Topics = reader.ReadList(() => (reader.ReadId(), (int)reader.ReadNumber())).ToDictionary(),
             TopicOrigins = [.. reader.ReadList(() => (reader.ReadId(), reader.ReadId()))],
         });
 

@@ -114,7 +114,13 @@ public class BackupCheckTests
     {
         using var source = Evicted();
         var restoredKeys = source.DataKeys;
-        source.Folder.Others.Add(new("b") { Sources = ["a"], Topics = [Broker.Group.TopicId] });
+        source.Folder.Others.Add(
+            new("b")
+            {
+                Sources = ["a"],
+                Topics = new Dictionary<Guid, int> { [Broker.Group.TopicId] = Broker.Group.Partition + 1 },
+            }
+        );
         var restoredDisk = new Simulation.SimulatedDisk(2);
         new TieredBroker(source.Store, "b", disk: restoredDisk).Restore(TieredBroker.Evicting).Dispose();
 
@@ -151,6 +157,21 @@ public class BackupCheckTests
 
         Assert.False(restored.Partition.Tiering.Progress?.IsDetaching);
         Assert.Equal([(page.Start.Offset, page.End.Offset)], restored.Partition.Tiering.LostOffsets);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public void A_history_without_a_manifest_holds_only_a_partition_that_it_has(int more, bool isHeld)
+    {
+        using var source = Evicted();
+        var topics = new Dictionary<Guid, int> { [Broker.Group.TopicId] = Broker.Group.Partition + more };
+        source.Folder.Others.Add(new("b") { Sources = ["a"], Topics = topics });
+
+        source.Finish(source.Partition.TrimAsync(new Offset(100)));
+        source.Pass(60);
+
+        Assert.Equal(isHeld, source.DataKeys.Count > 0);
     }
 
     private static TieredBroker Evicted()
