@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
 
@@ -122,8 +123,19 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
                 )
         );
         BackupLog.RestoreStarted(backup.Storage.Logger, survey.Id, topics.Count);
-        await backup.Publisher.PublishAsync(CancellationToken.None);
-        return report;
+        try
+        {
+            await backup.Publisher.PublishAsync(CancellationToken.None);
+            return report;
+        }
+        catch (Exception e) when (e is ObjectStoreException or MetadataUnavailableException)
+        {
+            // The topics exist, so the caller must not take the restore for rejected. The controller uploads later.
+            return report with
+            {
+                Warnings = [.. report.Warnings, $"The new metadata is not uploaded yet. {e.Message}"],
+            };
+        }
     }
 
     private async Task<RestoreResult> DecideAsync(Func<MetadataMachine, Decision<RestoreResult>> decide)
