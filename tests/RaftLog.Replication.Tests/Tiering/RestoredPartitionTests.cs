@@ -89,6 +89,24 @@ public class RestoredPartitionTests
     }
 
     [Fact]
+    public void A_restored_compacted_topic_with_paused_uploads_keeps_its_backup()
+    {
+        var store = new MemoryObjectStore();
+        using (var source = new TieredBroker(store).Open(Compacted))
+        {
+            for (byte key = 0; key < 20; key++)
+                source.Produce(1, key: key);
+            source.Pass(10);
+        }
+
+        using var restored = new TieredBroker(store, "b").Restore(Compacted with { Tiering = default });
+        restored.Pass(60);
+
+        var backup = restored.Finish(new RestorePoints(restored.Storage, "b", Broker.Group).FindAsync([]));
+        Assert.Equal((20, null), (backup?.EndOffset.Value, backup?.Loss));
+    }
+
+    [Fact]
     public void A_topic_that_becomes_compacted_keeps_the_tombstones_of_evicted_records()
     {
         using var broker = new TieredBroker().Open();

@@ -73,7 +73,7 @@ internal sealed class UploadCycle
         else if (isBackup && Audit.IsDue)
             await AuditAsync();
 
-        var isUploaded = !_leader.Settings.Uploads || await UploadAsync(isBackup, isDiskLow);
+        var isUploaded = await (_leader.Settings.Uploads ? UploadAsync(isBackup, isDiskLow) : UploadInheritedAsync());
         if (!isBackup)
             return false;
         var isDetached = await _detacher.CopySomeAsync(ObjectsMax);
@@ -176,6 +176,22 @@ internal sealed class UploadCycle
         for (var i = 0; i < ObjectsMax && _uploader.IsCleaning; i++)
             await _uploader.CleanNextAsync();
         return appended < ObjectsMax && !_uploader.IsCleaning;
+    }
+
+    /// <summary>
+    /// A restored compacted topic starts without objects. Even with its uploads paused, its backup must keep the
+    /// records that it had. Returns false if work is left for the next cycle.
+    /// </summary>
+    private async Task<bool> UploadInheritedAsync()
+    {
+        var end = Offset.Min(_manifests.InheritedEnd, _leader.Partition.Status.LastStableOffset);
+        for (var i = 0; i < ObjectsMax; i++)
+        {
+            if (_leader.Settings.DeletesObjects || !await _uploader.AppendAsync(end))
+                return true;
+        }
+
+        return false;
     }
 
     private Offset? DueLocalStart(bool isDiskLow)
