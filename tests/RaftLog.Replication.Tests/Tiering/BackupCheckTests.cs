@@ -57,6 +57,19 @@ public class BackupCheckTests
     }
 
     [Fact]
+    public void A_store_that_denies_deletions_does_not_fail_the_backup()
+    {
+        using var source = new TieredBroker().Open(Local);
+        source.FailStore(static operation => operation == ObjectOperation.Delete);
+        for (var second = 0; second < 40; second++)
+        {
+            source.Produce(1);
+            source.Broker.Time.Advance(TimeSpan.FromSeconds(1));
+            Assert.Null(BackUp(source));
+        }
+    }
+
+    [Fact]
     public void A_corrupt_evicted_object_fails_backup_and_health_until_only_its_offsets_are_skipped()
     {
         using var broker = Evicted();

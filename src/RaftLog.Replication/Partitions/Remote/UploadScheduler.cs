@@ -159,7 +159,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         }
 
         var before = leader.State.Remote.Catalog;
-        var failure = await (request is null ? TryCycleAsync(isBackup) : TryServeAsync(request));
+        var failure = await (request is null ? TryCycleAsync(isBackup, deletes: true) : TryServeAsync(request));
         request?.Result.SetResult(
             failure
                 ?? _cycle.Audit.Loss
@@ -204,14 +204,15 @@ internal sealed class UploadScheduler(LeaderTerm leader)
         return "The object store accepts uploads, but does not return them. Check the bucket's lifecycle rules.";
     }
 
-    private Task<string?> TryCycleAsync(bool isBackup) =>
+    private Task<string?> TryCycleAsync(bool isBackup, bool deletes = false) =>
         TryAsync(async () =>
         {
             var (changes, startedAt, backupEnd) = (CurrentChanges(), _time.GetTimestamp(), _cycle.BackupEnd);
             _isBackupUnfinished = isBackup;
             if (await _cycle.RunAsync(isBackup, _isDiskLow))
                 BackedUp(changes, startedAt, hasAdvanced: _cycle.BackupEnd > (backupEnd ?? Offset.Zero));
-            await _cycle.Sweeper.DeleteSomeAsync();
+            if (deletes)
+                await _cycle.Sweeper.DeleteSomeAsync();
         });
 
     /// <summary>Returns null, or the reason that the work has failed.</summary>
