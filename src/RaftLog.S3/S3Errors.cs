@@ -24,6 +24,7 @@ internal static class S3Errors
             "NoSuchBucket" => $"Bucket {bucket} does not exist at {store}. Create the bucket, or correct tiering.url.",
             "InvalidAccessKeyId" => $"{store} does not know the access key. Check {accessKey}.",
             "SignatureDoesNotMatch" => $"{store} rejected the request's signature. Check {accessKey} and {secretKey}.",
+            "InvalidObjectState" => $"Object {key} is archived. Restore it, and remove the bucket's lifecycle rule.",
             "RequestTimeTooSkewed" => $"{store} rejected the request's time. Synchronize the broker's clock.",
             "AuthorizationHeaderMalformed" or "PermanentRedirect" =>
                 $"Bucket {bucket} is not in region {settings.Region}: {detail}. Check tiering.region.",

@@ -61,6 +61,7 @@ public class HttpStoreTests
     [InlineData("s3", 400, "RequestTimeout", false, "HTTP 400")]
     [InlineData("s3", 400, "KMS.DisabledException", true, "tiering.kmsKeyId")]
     [InlineData("s3", 403, "RequestTimeTooSkewed", true, "clock")]
+    [InlineData("s3", 403, "InvalidObjectState", true, "is archived")]
     [InlineData("s3", 404, "NoSuchBucket", true, "tiering.url")]
     [InlineData("azure", 503, "ServerBusy", false, "ServerBusy")]
     [InlineData("azure", 403, "AuthenticationFailed", true, "tiering.secretKey")]

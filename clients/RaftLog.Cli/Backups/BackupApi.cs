@@ -145,11 +145,11 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
                     ExitCode.Failed,
                     $"{failed.Topic}-{failed.Partition} cannot be restored. The other partitions are not affected.",
                     failed.Problem,
-                    $"Put the object back; the brokers keep trying. Or restore the topic without it: raftlog topic restore {failed.Topic} --from BACKUP --replace --accept {failed.Topic}"
+                    $"Fix the cause; the brokers keep trying. To restore the topic without a lost object: raftlog topic restore {failed.Topic} --from BACKUP --replace --accept {failed.Topic}"
                 );
             if (polls % PollsPerNote == 0)
                 Run.Terminal.WriteInfo(
-                    $"Waiting for {DisplayFormat.Count(waiting.Count, "partition")}. {waiting[0].Problem} The restore continues if you interrupt this command."
+                    $"Waiting for {DisplayFormat.Count(waiting.Count, "partition")}, such as {waiting[0].Topic}-{waiting[0].Partition}. {waiting[0].Problem} The restore continues if you interrupt this command."
                 );
             await Task.Delay(PollInterval, Run.Token);
         }

@@ -109,8 +109,16 @@ internal sealed class RestoringReplicas(
             catch (Exception e) when (!stopping.IsCancellationRequested)
             {
                 var reason = e.Message.TrimEnd('.') + ".";
-                var isPermanent = e is ObjectStoreException { IsBadObject: true } or InvalidDataException;
-                _failures[group] = new(PartitionId.Of(group), $"Restore of {name} failed: {reason}", !isPermanent);
+                var isPermanent =
+                    e
+                    is ObjectStoreException { IsBadObject: true }
+                        or ObjectStoreException { IsPermanent: true }
+                        or InvalidDataException;
+                _failures[group] = new(
+                    PartitionId.Of(group),
+                    $"Restore of {name} failed on broker {self.Node}: {reason}",
+                    !isPermanent
+                );
                 BackupLog.RestoreFailed(logger, name, reason);
             }
 
