@@ -194,7 +194,7 @@ internal static class BackupResource
     ) =>
         calls.RunAsync(async backup =>
         {
-            var named = names?.Select(name => RequireTopic(request, name)).ToList();
+            var named = names?.Distinct().Select(name => RequireTopic(request, name)).ToList();
             var partitions = named?.SelectMany(
                 static topic => topic.Partitions,
                 static (topic, each) => new PartitionId(topic.Id, each.Index)

@@ -21,7 +21,11 @@ public sealed class RouteCostTests
             "produceRecord" => $$"""{"headers":[{{Repeat(Values / 2, static _ => """{"key":"k"}""")}}]}""",
             "discardCorruptRanges" =>
                 $$"""{"ranges":[{{Repeat(Values / 3, static i => $$"""{"firstOffset":{{i}},"endOffset":{{i}} }""")}}]}""",
-            "backUp" => "{}",
+            "backUp" => $$"""{"topics":[{{Repeat(Values, static _ => "\"t\"")}}]}""",
+            "detachBackup" => "{}",
+            "skipLostObjects" =>
+                $$"""{"offsets":[{{Repeat(Values / 4, static i => $$"""{"partition":0,"first":{{i}},"last":{{i}} }""")}}]}""",
+            "restoreTopic" => $$"""{"topic":"t","configs":{{{Repeat(Values, static i => $"\"c{i}\":\"x\"")}} } }""",
             "verifyBackup" => """{"topicId":"AAAAAAAAAAAAAAAAAAAAAg","partition":0}""",
             "restoreBackup" => $$"""{"excludedTopics":[{{Repeat(Values, static i => $"\"t{i}\"")}}]}""",
             "moveOffsets" => $$"""{"topic":"t","to":"start","partitions":[{{Repeat(Values, static _ => "0")}}]}""",
