@@ -24,6 +24,7 @@ internal sealed class DeadLetterBatch(string groupId, TopicPartition source, Gui
 
     private readonly RecordBatchBuilder _builder = new();
 
+    /// <summary>An expired record is copied regardless, because retention deletes it next.</summary>
     internal bool CopiesRecords { get; init; }
 
     /// <summary>A letter that would exceed this size has no copy.</summary>
@@ -108,6 +109,8 @@ internal sealed class DeadLetterBatch(string groupId, TopicPartition source, Gui
             _ => "unknown",
         };
 
+    private bool Copies(ShareRange range) => CopiesRecords || range.Status == DeliveryStatus.Expired;
+
     private bool IsTooLarge() =>
         _builder.UncompressedBytes > InternalProducer.DecompressedBytesMax
         || (_builder.UncompressedBytes > BytesMax / 2 && _builder.ToArray().Length > BytesMax);
@@ -158,8 +161,8 @@ internal sealed class DeadLetterBatch(string groupId, TopicPartition source, Gui
             foreach (var each in record.Headers)
                 headers.Add(new RecordHeader(Encoding.UTF8.GetString(each.Key), each.Value.ToArray()));
             found[offset] = new SourceRecord(
-                CopiesRecords ? record.Key.ToArray() : null,
-                CopiesRecords ? record.Value.ToArray() : null,
+                Copies(ranges[range]) ? record.Key.ToArray() : null,
+                Copies(ranges[range]) ? record.Value.ToArray() : null,
                 headers,
                 header.TimestampType == TimestampType.LogAppendTime
                     ? header.MaxTimestamp
@@ -203,7 +206,7 @@ internal sealed class DeadLetterBatch(string groupId, TopicPartition source, Gui
             described.Add(Header(LetterHeaders.Transaction, outcome));
         if (record.Headers.Exists(IsLetterHeader))
             described.AddRange(OriginOf(record.Headers));
-        var copied = record.Headers.FindAll(header => CopiesRecords && !IsLetterHeader(header));
+        var copied = record.Headers.FindAll(header => Copies(range) && !IsLetterHeader(header));
         return new(offset, record.Key, record.Value, copied, described);
 
         static bool IsLetterHeader(RecordHeader header) =>

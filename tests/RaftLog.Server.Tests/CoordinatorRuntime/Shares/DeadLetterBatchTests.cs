@@ -46,6 +46,16 @@ public sealed class DeadLetterBatchTests
     }
 
     [Fact]
+    public void An_expired_record_is_copied_even_if_the_group_copies_no_other()
+    {
+        ShareRange[] ranges = [Range(0, 1), Range(1, 2) with { Status = DeliveryStatus.Expired }];
+
+        var letters = Read(Builder(copies: false).Build(ranges, [Source(0, [1]), Source(1, [1, 2])]).Batch);
+
+        Assert.Equal([null, 2], letters.Select(static letter => letter.ValueBytes));
+    }
+
+    [Fact]
     public void Records_with_alternating_codecs_share_one_batch()
     {
         var sources = Enumerable
