@@ -29,6 +29,23 @@ public class RedriveTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Letters_that_were_deleted_before_their_redrive_are_reported()
+    {
+        await WriteHostedLettersAsync(4);
+        await _scene.DoAsync("queue redrive billing --dead-letters payments --yes --offset 1");
+        await live.Client.Admin.DeleteRecordsAsync(
+            _scene.Payments,
+            Position.AtOffsets(new Dictionary<int, long> { [0] = 3 }),
+            Ct
+        );
+
+        var outcome = await _scene.DoAsync("queue redrive billing --dead-letters payments --yes");
+
+        Assert.Contains("Up to 2 dead letters below offset 3", outcome.Error, StringComparison.Ordinal);
+        Assert.Equal(["1", "3"], await ValuesAsync());
+    }
+
+    [Fact]
     public async Task Simultaneous_runs_send_each_letter_once_even_to_readers_of_aborted_records()
     {
         await WriteHostedLettersAsync(1000);

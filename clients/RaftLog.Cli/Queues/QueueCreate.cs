@@ -147,6 +147,16 @@ internal sealed class QueueCreate : Verb
             await topic.SetAsync(TopicConfigs.CleanupPolicy, "delete");
         }
 
+        foreach (var limit in (string[])[TopicConfigs.RetentionMs, TopicConfigs.RetentionBytes])
+        {
+            if (!topic.Exists)
+                await topic.SetAsync(limit, "-1");
+            else if (topic[limit] is { } value and not "-1")
+                run.Terminal.WriteInfo(
+                    $"Retention deletes the dead letters in {name} at {limit}={value}. To keep them, run: raftlog topic config set {name} {limit}=-1"
+                );
+        }
+
         if (isChosenNow || !topic.Exists)
             await topic.SetAsync(ShareConfigs.TopicAcceptsDeadLetters, "true");
         return topic;

@@ -17,6 +17,9 @@ public static class ShareConfigs
     /// <summary>The broker config <c>errors.deadletterqueue.auto.create.topics.enable</c>.</summary>
     public const string DeadLetterAutoCreate = "errors.deadletterqueue.auto.create.topics.enable";
 
+    /// <summary>Ends the id of the consumer group that stores the progress of <c>raftlog queue redrive</c>.</summary>
+    public const string RedriveGroupSuffix = ".redrive";
+
     internal const string MembersMax = "group.share.max.size";
     internal const string SessionsMax = "group.share.max.share.sessions";
     internal const string WaitingMax = "raftlog.share.partition.max.waiting.records";

@@ -256,12 +256,13 @@ internal sealed class GroupHarness : IGroupObserver
         string topic = "t",
         int partition = 0,
         long retentionMs = -1,
-        long? producerId = null
+        long? producerId = null,
+        string group = Group
     )
     {
         var request = new OffsetCommitRequest
         {
-            GroupId = Group,
+            GroupId = group,
             MemberId = memberId,
             GenerationIdOrMemberEpoch = generation,
             GroupInstanceId = instanceId,

@@ -141,6 +141,18 @@ public sealed class OffsetTests
     }
 
     [Fact]
+    public void The_offsets_of_a_redrive_never_expire()
+    {
+        const string Group = "mailers.redrive";
+        var bench = new GroupHarness();
+        bench.Commit(1, group: Group);
+
+        bench.Advance(2 * WeekMs);
+
+        Assert.Equal(1, bench.Fetch(null, group: Group).Topics[0].Partitions[0].CommittedOffset);
+    }
+
+    [Fact]
     public void Elapsed_offset_retention_time_survives_a_failover()
     {
         var bench = new GroupHarness();

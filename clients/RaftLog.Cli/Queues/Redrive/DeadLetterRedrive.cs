@@ -1,5 +1,6 @@
 using RaftLog.Client.Admin;
 using RaftLog.Client.Reading;
+using RaftLog.Coordination.Configs;
 using RaftLog.Records;
 
 namespace RaftLog.Cli.Queues.Redrive;
@@ -16,6 +17,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     /// <summary>Below the default <c>offset.metadata.max.bytes</c>, with room for letters that are refused.</summary>
     private const int MetadataLengthMax = 3400;
 
+    private readonly HashSet<int> _reportedDeletions = [];
     private Dictionary<int, long>? _ends;
 
     internal required LetterSelection Selection { get; init; }
@@ -23,7 +25,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     /// <summary>Null to discard the letters.</summary>
     internal required LetterSources? Sources { get; init; }
 
-    private string ProgressGroup => $"{group}.redrive";
+    private string ProgressGroup => group + ShareConfigs.RedriveGroupSuffix;
 
     /// <summary>Previews <see cref="RunAsync"/>. Cannot know which records their topic would refuse.</summary>
     internal async Task<RedriveReport> PreviewAsync(int countMax)
@@ -92,6 +94,10 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                 );
             }
 
+            if (progress[partition].UnfinishedBelow(start) is > 0 and var deleted && _reportedDeletions.Add(partition))
+                run.Terminal.WriteInfo(
+                    $"Up to {DisplayFormat.Count(deleted, "dead letter")} below offset {start} of {topic}-{partition} cannot be sent: retention or DeleteRecords removed them before a redrive. To keep letters, run: raftlog topic config set {topic} retention.ms=-1 retention.bytes=-1"
+                );
             progress[partition].Add(0, start);
         }
 

@@ -73,6 +73,9 @@ internal sealed class FinishedLetters
         return copy.ToCommit().Metadata.Length;
     }
 
+    internal long UnfinishedBelow(long end) =>
+        end - _ranges.Sum(range => Math.Min(range.End, end) - Math.Min(range.First, end));
+
     internal bool Contains(long offset) => offset < _ranges[IndexAtOrBelow(offset)].End;
 
     internal void Add(long first, long end)

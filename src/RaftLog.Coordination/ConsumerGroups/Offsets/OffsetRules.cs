@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Protocol;
@@ -253,6 +254,10 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             return false;
         if (IsForDeletedTopic(topic, committed))
             return true;
+
+        // Dead letters outlive the offset retention, and a redrive without its offsets would send them all again.
+        if (group.Id.EndsWith(ShareConfigs.RedriveGroupSuffix, StringComparison.Ordinal))
+            return false;
         if (group.RetentionStartMs(committed) is not { } fromMs)
             return false;
         if (group.IsSubscribedTo(topic))
