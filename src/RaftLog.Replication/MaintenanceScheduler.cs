@@ -1,5 +1,9 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Primitives;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Partitions.Delivery;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Shares;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
@@ -22,6 +26,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     private readonly ReplicationHost _host;
     private readonly ReplicationEnvironment _environment;
     private readonly ReplicationServices _services;
+    private readonly PartitionServices _shared;
     private readonly ILogger _logger;
     private readonly DiskSpaceMonitor _space;
     private readonly ClockGuard _clock;
@@ -36,10 +41,11 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         ReplicationHost host,
         ReplicationEnvironment environment,
         ReplicationServices services,
+        PartitionServices shared,
         ILogger logger
     )
     {
-        (_host, _environment, _services, _logger) = (host, environment, services, logger);
+        (_host, _environment, _services, _shared, _logger) = (host, environment, services, shared, logger);
         _space = new DiskSpaceMonitor(environment.Options.FreeDiskBytesMin);
         _clock = new ClockGuard(
             services.Calendar,
@@ -96,8 +102,41 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     }
 
     /// <summary>Runs retention on all partitions. Completes when the trims are committed.</summary>
-    internal Task EnforceRetentionAsync() =>
-        Task.WhenAll(_host.Partitions.Select(static partition => partition.EnforceRetentionAsync()));
+    internal Task EnforceRetentionAsync()
+    {
+        var waitsForGroups = _host.Partitions.ToLookup(static partition =>
+            partition.Settings.ShareRetention != ShareRetention.Delete && partition.Status.CanServe
+        );
+        return Task.WhenAll(
+            EnforceRetentionAsync(waitsForGroups[false], readers: null),
+            EnforceQueueRetentionAsync([.. waitsForGroups[true]])
+        );
+    }
+
+    private static Task EnforceRetentionAsync(
+        IEnumerable<Partition> partitions,
+        ILookup<RaftGroupId, string>? readers
+    ) =>
+        Task.WhenAll(
+            partitions.Select(partition =>
+            {
+                partition.Shares.SetReaders(readers?[partition.Id]);
+                return partition.EnforceRetentionAsync();
+            })
+        );
+
+    private async Task EnforceQueueRetentionAsync(List<Partition> partitions)
+    {
+        var readers = Enumerable.Empty<string>().ToLookup(static _ => default(RaftGroupId));
+        if (partitions.Count > 0 && _shared.ShareHost is IShareReaderLookup shares)
+        {
+            readers = await shares.FindReadersAsync(partitions.ConvertAll(static partition => partition.Id));
+            if (readers is null)
+                ShareLog.RetentionPostponed(_logger, partitions.Count);
+        }
+
+        await EnforceRetentionAsync(partitions, readers);
+    }
 
     private Task DoRound()
     {

@@ -98,7 +98,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _excluded = new ExcludedReplicas(environment);
         _witnesses = new Witnesses(environment, _services, Rollback, _logger);
         _deletions = new Deletions(environment, _logger, ReportDeletions);
-        _maintenance = new MaintenanceScheduler(this, environment, _services, _logger);
+        _maintenance = new MaintenanceScheduler(this, environment, _services, _partitionServices, _logger);
         Scrubber = new Scrubber(environment, Find, _logger);
         UncleanRecovery = new UncleanRecovery(this, environment, _replaceLock, _logger);
         _ticks = TickThread.Start(environment.Time, Tick, environment.Options.TickInterval);

@@ -76,6 +76,46 @@ public class QueueTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task An_added_partition_has_a_lag_and_keeps_its_records_until_every_queue_has_them()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("queue create mailers orders");
+        await scene.DoAsync("queue create billing orders");
+        await scene.DoAsync("topic partitions orders --total 2 --yes");
+        await scene.SettleAsync();
+        await scene.DoAsync("produce orders -p 1", "a\nb\n");
+        await scene.DoAsync("topic config set orders retention.ms=0 --yes");
+        await scene.SettleAsync();
+
+        await WorkAsync(scene, until: static rows => rows.Contains("LAG 0"));
+        Assert.Equal(0, await StartAfterRetentionAsync());
+        Assert.Contains("LAG 2", (await scene.DoAsync("queue describe billing")).Rows);
+
+        await scene.DoAsync("group delete billing --yes");
+        await Waiting.UntilAsync(async () => await StartAfterRetentionAsync() == 2);
+
+        async Task<long> StartAfterRetentionAsync()
+        {
+            await Task.WhenAll(live.Cluster.Brokers.Select(static broker => broker.Server!.CatchUpWithCalendarAsync()));
+            return (await live.Client.Admin.ListOffsetsAsync(scene.Orders, Position.Earliest, Ct))[1];
+        }
+    }
+
+    [Fact]
+    public async Task A_new_dead_letter_topic_keeps_its_letters_and_a_limit_of_an_existing_topic_is_reported()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create dlq.alice -c retention.ms=5000");
+
+        await scene.DoAsync("queue create mailers payments");
+        var existing = await scene.DoAsync("queue create mailers payments --dead-letters dlq.alice");
+
+        var configs = await live.Client.Admin.DescribeTopicConfigAsync(scene.Own("dlq.mailers"), Ct);
+        Assert.Equal(("-1", "-1"), (configs["retention.ms"].Value, configs["retention.bytes"].Value));
+        Assert.Contains("retention.ms=5000", existing.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused_unless_retention_waits()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);

@@ -132,10 +132,18 @@ internal sealed class TestBroker
             Logger = NullLogger.Instance,
         };
         Groups = new GroupCoordinator(coordinators, new TestGroupObserver());
+        var shares = new ShareStateService(
+            coordinators,
+            Groups,
+            _host.SuspectLocks,
+            new NoPeerCalls(),
+            TimeProvider.System
+        );
         _host.ServeShareGroups(
             new ShareHost(
                 Cluster,
                 new InternalProducer(Cluster, this, new NoPeerCalls(), Payloads),
+                shares.Subscriptions,
                 TimeProvider.System
             )
         );
@@ -151,7 +159,7 @@ internal sealed class TestBroker
             Blocking = this,
             Quorum = this,
             Groups = Groups,
-            Shares = new(coordinators, Groups, _host.SuspectLocks, new NoPeerCalls(), TimeProvider.System),
+            Shares = shares,
             Transactions = TestTransactions.ServiceOf(coordinators, Groups),
             LogDirectories = this,
             Transfers = new LeadershipTransfers(Cluster.SelfId, this, new NoPeerCalls(), TimeProvider.System),

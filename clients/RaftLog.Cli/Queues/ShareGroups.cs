@@ -58,7 +58,12 @@ internal static class ShareGroups
         Add("inFlight", static p => p.InFlight);
         Add("waiting", static p => p.Waiting);
         Add("pendingDeadLetters", static p => p.PendingDeadLetters);
-        row.Add("oldestAge", partitions.Max(static p => p?.OldestAge));
+        row.Add(
+            "oldestAge",
+            partitions.Any(static p => p is { Lag: > 0, OldestAge: null })
+                ? null
+                : partitions.Max(static p => p?.OldestAge)
+        );
         return row;
 
         void Add(string name, Func<ShareOffset, long?> count) =>

@@ -139,6 +139,9 @@ internal enum PeerCallKind : byte
     /// <summary>Asks whether a share group member has locked suspect records. Format level 7.</summary>
     FindSuspectLocks = 68,
 
+    /// <summary>Asks group coordinators for the topics of their share groups. Format level 7.</summary>
+    ListShareSubscriptions = 69,
+
     /// <summary>Uploads a broker's partitions now, or starts a restore. Earlier releases reject this call.</summary>
     Backup = 72,
 

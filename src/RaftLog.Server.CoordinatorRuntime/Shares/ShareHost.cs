@@ -14,7 +14,12 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Server.CoordinatorRuntime.Shares;
 
 /// <summary>Gives partitions their share groups' configs, and writes their dead letters.</summary>
-internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer producer, TimeProvider calendar) : IShareHost
+internal sealed class ShareHost(
+    IClusterMetadata cluster,
+    InternalProducer producer,
+    SubscriptionLookup subscriptions,
+    TimeProvider calendar
+) : IShareHost, IShareReaderLookup
 {
     /// <summary>A large letter gets more time, because every write that times out may leave a duplicate.</summary>
     private const int BytesPerTimeout = 8 << 20;
@@ -47,6 +52,9 @@ internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer produ
     public void WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed) =>
         _ = Task.Run(async () => completed(await TryWriteAsync(records)));
 
+    public Task<ILookup<RaftGroupId, string>?> FindReadersAsync(IReadOnlyList<RaftGroupId> partitions) =>
+        subscriptions.FindReadersAsync(partitions);
+
     internal void Register(PeerCallDispatcher dispatcher)
     {
         dispatcher.Register(PeerCallKind.AppendOwnBatch, producer.HandleBatchAsync);
@@ -58,7 +66,12 @@ internal sealed class ShareHost(IClusterMetadata cluster, InternalProducer produ
             {
                 Name = Encoding.UTF8.GetString(request.Span),
                 Id = cluster.NewTopicId(),
-                Configs = [new(ShareConfigs.TopicAcceptsDeadLetters, "true")],
+                Configs =
+                [
+                    new(ShareConfigs.TopicAcceptsDeadLetters, "true"),
+                    new(TopicConfigs.RetentionMs, "-1"),
+                    new(TopicConfigs.RetentionBytes, "-1"),
+                ],
             };
             var results = await cluster.DecideAsync(
                 machine => machine.DecideCreateTopics([topic], validateOnly: false),

@@ -12,7 +12,7 @@ internal static class ShareSamples
 {
     internal static IEnumerable<ShareSample> Of(IPartitionLookup partitions, DateTimeOffset now) =>
         partitions.All.SelectMany(
-            static partition => partition.Shares.Progress,
+            static partition => partition.Shares.ProgressOfAllReaders,
             (partition, group) => Sample(partition, group, now.ToUnixTimeMilliseconds())
         );
 

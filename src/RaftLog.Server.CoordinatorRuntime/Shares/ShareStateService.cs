@@ -41,6 +41,7 @@ internal sealed class ShareStateService
         (_services, _groups, _time) = (services, groups, time);
         _leadership = new Leadership(services.Cluster, services.Partitions);
         Suspects = new SuspectLookup(suspects, services.Cluster, peers, time);
+        Subscriptions = new SubscriptionLookup(services.Cluster, _leadership, groups, peers, time);
         _starts = new(PeerCallKind.FindShareStarts, services.Cluster.SelfId, peers, time, FindStartsAsync);
         _states = new(PeerCallKind.ShareStates, services.Cluster.SelfId, peers, time, call =>
             Task.WhenAll(call.Rows.Select(row => ServeAsync(call.GroupId, row)))
@@ -48,6 +49,8 @@ internal sealed class ShareStateService
     }
 
     internal SuspectLookup Suspects { get; }
+
+    internal SubscriptionLookup Subscriptions { get; }
 
     /// <summary>True once <c>share.version</c> is finalized, which requires the format level of share groups.</summary>
     internal bool IsEnabled => _services.Cluster.Image.Features.ContainsKey(ClusterFeatures.ShareVersion);
@@ -57,6 +60,7 @@ internal sealed class ShareStateService
         _starts.Register(dispatcher);
         _states.Register(dispatcher);
         Suspects.Register(dispatcher);
+        Subscriptions.Register(dispatcher);
     }
 
     /// <summary>
@@ -79,9 +83,20 @@ internal sealed class ShareStateService
         );
     }
 
-    /// <summary>Returns the state in each partition, in order.</summary>
-    internal Task<StateRow[]> DescribeAsync(string groupId, IEnumerable<RaftGroupId> partitions) =>
-        RetryAsync([.. partitions.Select(RowOf)], DescribeTimeout, rows => CallLeadersAsync(groupId, rows));
+    /// <summary>
+    /// Returns the state in each partition, in order. Where the first fetch will start at the log start offset, the
+    /// group already has that offset and its lag.
+    /// </summary>
+    internal Task<StateRow[]> DescribeAsync(string groupId, ShareGroupView group, IEnumerable<RaftGroupId> partitions)
+    {
+        List<ShareStateCall.Row> all = [.. partitions.Select(RowOf)];
+
+        // As in Kafka, a group that has just subscribed has no offsets until its members fetch.
+        var isEarliest = !group.HasMembers && SettingsOf(groupId).OffsetReset.IsEarliest;
+        foreach (var row in all.Where(row => isEarliest || row.Partition >= group.Topics[row.TopicId]))
+            row.ExpectedEpoch = ShareStateCall.DescribeFromStart;
+        return RetryAsync(all, DescribeTimeout, rows => CallLeadersAsync(groupId, rows));
+    }
 
     /// <summary>Sets the start offset in each partition. A negative offset deletes the state.</summary>
     internal Task<StateRow[]> ResetAsync(string groupId, IEnumerable<(RaftGroupId Id, long StartOffset)> partitions) =>
@@ -240,10 +255,11 @@ internal sealed class ShareStateService
                         completed
                     )
         );
-        if (
-            !result.IsOk
-            || partition.Shares.Progress.FirstOrDefault(group => group.GroupId == groupId) is not { } progress
-        )
+        var progress = partition.Shares.Progress.FirstOrDefault(group => group.GroupId == groupId)
+            ?? (
+                row.ExpectedEpoch == ShareStateCall.DescribeFromStart ? partition.Shares.ProgressAtStart(groupId) : null
+            );
+        if (!result.IsOk || progress is null)
             return ShareCalls.RowOf(row.Partition, result.Error, result.Message);
 
         var status = partition.Status;

@@ -193,7 +193,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             loggers.CreateLogger("RaftLog.Server.Cluster")
         );
         var internalProducer = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
-        var shareHost = new ShareHost(member.Metadata, internalProducer, node.Calendar);
+        var shareHost = new ShareHost(member.Metadata, internalProducer, shares.Subscriptions, node.Calendar);
         shareHost.Register(node.Calls);
         node.Host.ServeShareGroups(shareHost);
         var audit = new AuditTrail(loggers, time)

@@ -7,13 +7,14 @@ using RaftLog.Replication.Tests.Tiering;
 namespace RaftLog.Replication.Tests.Shares;
 
 /// <summary>Retention in a partition with share groups, on disk and in the object store.</summary>
-public sealed class ShareRetentionTests : IShareHost
+public sealed class ShareRetentionTests : IShareHost, IShareReaderLookup
 {
     private static readonly string Group = new('g', 200);
 
     private readonly List<ShareRange> _letters = [];
     private bool _hasDeadLetters = true;
     private bool _failsLetters;
+    private string[]? _readers = [];
 
     [Theory]
     [InlineData(false)]
@@ -88,6 +89,28 @@ public sealed class ShareRetentionTests : IShareHost
         Assert.Equal(0, broker.Partition.Shares.Progress[0].Totals.Trimmed);
     }
 
+    [Theory]
+    [InlineData(ShareRetention.Wait)]
+    [InlineData(ShareRetention.DeadLetter)]
+    public void Retention_waits_for_a_group_that_has_not_fetched_and_for_the_coordinators(ShareRetention policy)
+    {
+        var settings = SettingsOf(isTiered: false) with { RetentionMs = 20_000, ShareRetention = policy };
+        using var broker = Open(new TieredBroker(), settings);
+        broker.Produce(50);
+        Start(broker, new Offset(50));
+        _readers = [Group, "idle"];
+        broker.Pass(30);
+        Assert.Equal([0, 50], broker.Partition.Shares.ProgressOfAllReaders.Select(static g => g.LagAt(new(50))));
+
+        _readers = null;
+        broker.Pass(5);
+        Assert.Equal(0, broker.Partition.Status.LogStartOffset.Value);
+
+        _readers = [Group];
+        broker.Pass(5);
+        Assert.Equal(50, broker.Partition.Status.LogStartOffset.Value);
+    }
+
     [Fact]
     public void The_age_follows_the_oldest_unfinished_record()
     {
@@ -121,6 +144,9 @@ public sealed class ShareRetentionTests : IShareHost
         _letters.AddRange(isWritten ? records.Ranges : []);
         completed(new(isWritten, _failsLetters ? "down" : null));
     }
+
+    Task<ILookup<RaftGroupId, string>?> IShareReaderLookup.FindReadersAsync(IReadOnlyList<RaftGroupId> partitions) =>
+        Task.FromResult(_readers?.ToLookup(_ => partitions[0]));
 
     private static PartitionSettings SettingsOf(bool isTiered) =>
         isTiered ? TieredBroker.Evicting : TieredBroker.Evicting with { Tiering = default };

@@ -47,6 +47,27 @@ public sealed class ShareGroups
     public GroupDecision DecideView(in GroupCaller caller, string groupId, bool requiresEmpty = false) =>
         Decide(caller, () => ViewOf(groupId, requiresEmpty));
 
+    /// <summary>Responds with the <see cref="ShareSubscriptions"/> of all groups.</summary>
+    public GroupDecision DecideSubscriptions(in GroupCaller caller) => Decide(caller, () => new ShareSubscriptions
+            {
+                IsComplete = true,
+                Rows =
+                [
+                    .. _context
+                        .Groups.Values.OfType<ShareGroup>()
+                        .SelectMany(
+                            static group => group.Topics,
+                            static (group, topic) =>
+                                new ShareSubscriptions.Row
+                                {
+                                    GroupId = group.Id,
+                                    TopicId = topic.TopicId,
+                                    InitialCount = topic.Partitions.Count,
+                                }
+                        ),
+                ],
+            });
+
     /// <summary>
     /// Prepares an offset reset: creates the group if needed, and records the topics. Responds with a
     /// <see cref="ShareGroupView"/>.

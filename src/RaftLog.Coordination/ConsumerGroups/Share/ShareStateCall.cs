@@ -6,6 +6,12 @@ namespace RaftLog.Coordination.ConsumerGroups.Share;
 [WireRecord("0", Flexible = "0+")]
 public sealed partial class ShareStateCall
 {
+    /// <summary>
+    /// A <see cref="Row.ExpectedEpoch"/> that describes a group without state as if it were at the log start offset.
+    /// Earlier releases treat it as -1.
+    /// </summary>
+    public const long DescribeFromStart = -2;
+
     /// <summary>The share group.</summary>
     [Field("0+")]
     public partial string GroupId { get; set; }
@@ -25,7 +31,7 @@ public sealed partial class ShareStateCall
         [Field("0+")]
         public partial int Partition { get; set; }
 
-        /// <summary>The state epoch that a change replaces; -1 only describes the state.</summary>
+        /// <summary>The state epoch that a change replaces; a negative value only describes the state.</summary>
         [Field("0+", Default = -1)]
         public partial long ExpectedEpoch { get; set; }
 

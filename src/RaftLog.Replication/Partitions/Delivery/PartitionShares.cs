@@ -22,6 +22,9 @@ public sealed class PartitionShares
     private readonly PartitionServices _shared;
     private volatile ShareLeader? _leader;
 
+    /// <summary>The groups that the coordinators reported for this retention check; null if unknown.</summary>
+    private volatile string[]? _readers;
+
     internal PartitionShares(
         Partition partition,
         ShareTable table,
@@ -34,9 +37,22 @@ public sealed class PartitionShares
     /// </summary>
     public IReadOnlyList<ShareProgress> Progress => _leader?.Describe() ?? [];
 
+    /// <summary>Like <see cref="Progress"/>, with the groups whose first fetch retention is waiting for.</summary>
+    public IEnumerable<ShareProgress> ProgressOfAllReaders =>
+        _readers is { } readers && _partition.Status.CanServe
+            ? Progress.UnionBy(readers.Select(ProgressAtStart), static group => group.GroupId)
+            : Progress;
+
     internal SuspectLocks Suspects => _shared.Suspects;
 
     internal BatchCutter Cutter => _shared.Cutter;
+
+    /// <summary>Returns the progress of a group without state that will start at the log start offset.</summary>
+    public ShareProgress ProgressAtStart(string groupId)
+    {
+        var start = _partition.Status.LogStartOffset;
+        return new(groupId, Epoch: 0, start, start);
+    }
 
     /// <summary>
     /// Succeeds once <see cref="Progress"/> is that of a leader, and all outcomes so far are committed.
@@ -120,6 +136,9 @@ public sealed class PartitionShares
     internal bool TryCheckpoint() =>
         !_table.IsUsed || ShareCommits.TryPropose(_partition.Replica, _services, _table.ToCheckpoint()) is not null;
 
+    /// <summary>Sets the result of <see cref="IShareReaderLookup"/> for retention. Thread-safe.</summary>
+    internal void SetReaders(IEnumerable<string>? groupIds) => _readers = groupIds?.ToArray();
+
     /// <summary>
     /// Returns the offset up to which retention may delete now, and starts the dead letters that let it go further.
     /// Pump only.
@@ -133,13 +152,14 @@ public sealed class PartitionShares
         if (policy == ShareRetention.Delete)
             return expiredEnd;
 
-        // A group has no state here before its first fetch, for example in an added partition.
         if (!_table.IsUsed)
             return Offset.Zero;
         var end = _table.Groups.Select(static group => group.Value.StartOffset).Append(expiredEnd).Min();
         if (end < expiredEnd && policy == ShareRetention.DeadLetter)
             Post(null, static (leader, _) => leader.AdvanceAll());
-        return end;
+
+        // A group has no state here before its first fetch, for example in an added partition.
+        return _readers?.Except(_table.Groups.Select(static group => group.Key)).Any() == false ? end : Offset.Zero;
     }
 
     /// <summary>Called after the partition has published its status.</summary>

@@ -43,4 +43,11 @@ internal static partial class ShareLog
         TopicPartition partition,
         long retentionMs
     );
+
+    [LoggerMessage(
+        6405,
+        LogLevel.Warning,
+        "Retention postponed in {Count} partitions with a share.retention.policy: a group coordinator is unavailable, so their share groups are unknown. The next retention check retries"
+    )]
+    internal static partial void RetentionPostponed(ILogger logger, int count);
 }

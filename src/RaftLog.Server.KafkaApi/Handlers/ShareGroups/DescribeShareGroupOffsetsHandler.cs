@@ -78,7 +78,9 @@ internal sealed class DescribeShareGroupOffsetsHandler(
             )
             .Where(row => view.Topics.ContainsKey(row.Id.TopicId) && image.TryGetPartition(row.Id, out _))
             .ToLookup(static row => row.Id);
-        foreach (var (repeats, state) in rows.Zip(await shares.DescribeAsync(id, rows.Select(static row => row.Key))))
+        foreach (
+            var (repeats, state) in rows.Zip(await shares.DescribeAsync(id, view, rows.Select(static row => row.Key)))
+        )
         {
             if (!includesDetails)
                 state.Details = new();
