@@ -115,6 +115,21 @@ public class QueueTests(LiveCluster live)
         Assert.Contains("retention.ms=5000", existing.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("topic config unset payments share.retention.policy --yes", "", "deletes unfinished records")]
+    [InlineData("topic config set payments cleanup.policy=compact --yes", "", "is compacted")]
+    [InlineData("queue describe mailers", "--from end", "keeps its position")]
+    public async Task Repeating_create_reports_what_it_leaves_unchanged(string change, string options, string report)
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("queue create mailers payments");
+        await scene.DoAsync(change);
+
+        var outcome = await scene.DoAsync($"queue create mailers payments {options}".TrimEnd());
+
+        Assert.Contains(report, outcome.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused_unless_retention_waits()
     {

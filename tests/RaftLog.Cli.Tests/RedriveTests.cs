@@ -46,6 +46,43 @@ public class RedriveTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_wrong_group_or_source_topic_is_reported()
+    {
+        await WriteHostedLettersAsync(2);
+
+        var outcome = await _scene.DoAsync("queue redrive mailers --dead-letters payments --yes");
+
+        Assert.Contains("Found no dead letter", outcome.Error, StringComparison.Ordinal);
+        (await _scene.RunAsync("queue redrive billing --dead-letters payments --yes -t odrers")).Fails(
+            ExitCode.NotFound,
+            "odrers"
+        );
+    }
+
+    [Fact]
+    public async Task The_copy_of_a_deleted_record_of_an_undecided_transaction_is_sent_only_on_request()
+    {
+        await _scene.DoAsync("queue create mailers orders");
+        await using var producer = live.Client.CreateProducer<string, string>(
+            new() { TransactionalId = _scene.Orders }
+        );
+        await using var transaction = await producer.BeginTransactionAsync(Ct);
+        await transaction.SendAsync(_scene.Orders, null, "a", ct: Ct);
+        await RejectAsync(1);
+        await transaction.CommitAsync(Ct);
+        await live.Client.Admin.DeleteRecordsAsync(
+            _scene.Orders,
+            Position.AtOffsets(new Dictionary<int, long> { [0] = 1 }),
+            Ct
+        );
+
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "--unknown-outcome");
+        await _scene.DoAsync("queue redrive mailers --yes --unknown-outcome");
+
+        Assert.Equal(["a"], await ValuesAsync());
+    }
+
+    [Fact]
     public async Task Simultaneous_runs_send_each_letter_once_even_to_readers_of_aborted_records()
     {
         await WriteHostedLettersAsync(1000);

@@ -94,6 +94,10 @@ internal sealed class QueueCreate : Verb
             isNewQueue: !(isSetUp && (hasPosition || described?.Members.Count > 0))
         );
         CheckBackoff(topic, GroupConfig);
+        if (hasPosition && run.Has(_from))
+            run.Terminal.WriteInfo(
+                $"Group {group} keeps its position in {topic.Name}, because --from applies only to a new queue. To move it, use: raftlog group seek"
+            );
         var deadLetters = GroupConfig(GroupConfigs.DeadLetterTopic) is { Length: > 0 } name
             ? await PlanDeadLettersAsync(run, admin, name, isChosenNow: !isSetUp || run.Has(_deadLetters))
             : null;
@@ -219,7 +223,17 @@ internal sealed class QueueCreate : Verb
                 );
             }
         }
+        else if (topic[TopicConfigs.ShareRetentionPolicy] == "delete")
+        {
+            run.Terminal.WriteInfo(
+                $"Retention of topic {topic.Name} deletes unfinished records. To keep them, add --retention-policy wait."
+            );
+        }
 
+        if (topic[TopicConfigs.CleanupPolicy]?.Contains("compact", StringComparison.Ordinal) == true)
+            run.Terminal.WriteInfo(
+                $"Topic {topic.Name} is compacted, so an unfinished record is deleted once a later record has its key."
+            );
         return topic;
     }
 

@@ -44,6 +44,10 @@ internal sealed class QueueRedrive : Verb
     {
         Description = "Also send copies to a topic that was deleted and created again since the failure.",
     };
+    private readonly Option<bool> _unknownOutcome = new("--unknown-outcome")
+    {
+        Description = "Also send copies of deleted records whose transaction may have been aborted.",
+    };
     private readonly Option<bool> _discard = new("--discard")
     {
         Description = "Mark the selected letters as finished without sending them.",
@@ -62,7 +66,10 @@ internal sealed class QueueRedrive : Verb
         Add(_group, NameKind.Group);
         Add(_deadLetters, NameKind.Topic);
         Add(_topics, NameKind.Topic);
-        foreach (var option in (Option[])[_partitions, _offsets, _since, _until, _reason, _count, _recreated, _discard])
+        foreach (
+            var option in (Option[])
+                [_partitions, _offsets, _since, _until, _reason, _count, _recreated, _unknownOutcome, _discard]
+        )
             Add(option);
     }
 
@@ -81,6 +88,13 @@ internal sealed class QueueRedrive : Verb
         var topics = await client
             .Admin.DescribeTopicsAsync(run.Token)
             .ToDictionaryAsync(static t => t.Name, cancellationToken: run.Token);
+        if (!run.Get(_discard) && run.Get(_topics).FirstOrDefault(name => !topics.ContainsKey(name)) is { } missing)
+            throw new CliException(
+                ExitCode.NotFound,
+                "Nothing was sent.",
+                $"Topic {missing} does not exist, or you are not authorized to describe it.",
+                "raftlog topic list"
+            );
         var redrive = new DeadLetterRedrive(run, client, group, topic)
         {
             Selection = new(
@@ -91,7 +105,12 @@ internal sealed class QueueRedrive : Verb
                 run.Get(_until),
                 run.Get(_reason)
             ),
-            Sources = run.Get(_discard) ? null : new(client, topics, sourceTopics, run.Get(_recreated)),
+            Sources = run.Get(_discard)
+                ? null
+                : new(client, topics, sourceTopics, run.Get(_recreated))
+                {
+                    AllowsUnknownOutcome = run.Get(_unknownOutcome),
+                },
         };
 
         var count = run.Get(_count) ?? int.MaxValue;

@@ -122,6 +122,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
         );
         var next = progress.ToDictionary(static p => p.Key, static p => p.Value.FirstUnfinished);
         List<DeadLetter> chunk = [];
+        var (records, letters) = (0L, 0L);
         await using var reader = client.CreateReader<byte[], byte[]>(topic);
         await foreach (
             var record in reader.ReadAsync(
@@ -136,6 +137,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             var (finished, letter) = (progress[record.Partition], DeadLetter.Of(record, group));
             finished.Add(next[record.Partition], letter is null ? record.Offset + 1 : record.Offset);
             next[record.Partition] = record.Offset + 1;
+            (records, letters) = (records + 1, letter is null ? letters : letters + 1);
             if (letter is not null && !finished.Contains(record.Offset) && Selection.Includes(letter))
                 chunk.Add(letter);
             if (chunk.Count < Math.Min(LettersPerCommit, remaining()))
@@ -144,6 +146,10 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             chunk.Clear();
         }
 
+        if (records > 0 && letters == 0)
+            run.Terminal.WriteInfo(
+                $"Found no dead letter of group {group} among {DisplayFormat.Count(records, "record")} of {topic}. Check the group and --dead-letters."
+            );
         if (chunk.Count > 0)
             yield return await ResolveAsync(chunk);
     }

@@ -21,6 +21,9 @@ internal sealed class LetterSources(
 
     private readonly Dictionary<TopicPartition, string> _failed = [];
 
+    /// <summary>True to send a copy whose transaction was undecided, and whose original is gone.</summary>
+    internal bool AllowsUnknownOutcome { get; init; }
+
     /// <summary>Leaves out a partition's further letters, each of which would wait for the same timeout.</summary>
     internal void MarkFailed(TopicPartition source, string problem) => _failed[source] = problem;
 
@@ -64,8 +67,8 @@ internal sealed class LetterSources(
                         "The record's transaction was aborted, or is not decided yet.",
                     (false, { HasCopy: false }) =>
                         $"The letter has no copy (errors.deadletterqueue.copy.record.enable). {absence}",
-                    (false, { Transaction: not null }) =>
-                        $"The outcome of the record's transaction is unknown. {absence}",
+                    (false, { Transaction: not null }) when !AllowsUnknownOutcome =>
+                        $"The outcome of the record's transaction is unknown. {absence} --unknown-outcome sends the copy anyway.",
                     _ => null,
                 };
                 return new(letter, letter.HasCopy ? letter.Copy() : original, problem);
