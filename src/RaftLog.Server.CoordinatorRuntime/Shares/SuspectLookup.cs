@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RaftLog.Coordination.Configs;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
@@ -15,16 +16,41 @@ namespace RaftLog.Server.CoordinatorRuntime.Shares;
 /// </remarks>
 internal sealed class SuspectLookup(SuspectLocks local, IClusterMetadata cluster, IPeerCalls peers, TimeProvider time)
 {
+    /// <summary>Bounds the members that another broker has asked about, and that never fetch here.</summary>
+    private const int AskedAboutMax = 10_000;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>The members that may hold an isolated record on another broker.</summary>
+    private readonly ConcurrentDictionary<(string Group, string Member), bool> _askedAbout = new();
 
     internal void Register(PeerCallDispatcher dispatcher) =>
         dispatcher.Register(PeerCallKind.FindSuspectLocks, (_, request, _) =>
         {
             using var reader = new BinaryReader(new MemoryStream(request.ToArray()));
-            return new(new[] { (byte)local.Of(reader.ReadString(), reader.ReadString()) });
+            var (groupId, member) = (reader.ReadString(), reader.ReadString());
+            if (_askedAbout.Count >= AskedAboutMax)
+                _askedAbout.Clear();
+            _askedAbout[(groupId, member)] = true;
+            return new(new[] { (byte)local.Of(groupId, member) });
         });
 
     internal Suspicion FindHere(string groupId, string member) => local.Of(groupId, member);
+
+    /// <summary>
+    /// True if the member holds an isolated record on another broker. That broker has asked about the member, so the
+    /// fetches of all other members cost no call.
+    /// </summary>
+    internal async ValueTask<bool> IsIsolatedElsewhereAsync(string groupId, string member)
+    {
+        if (
+            !_askedAbout.TryRemove((groupId, member), out _)
+            || await FindElsewhereAsync(groupId, member) != Suspicion.Isolated
+        )
+            return false;
+        _askedAbout[(groupId, member)] = true;
+        return true;
+    }
 
     /// <summary>An unreachable broker counts as having no locks, so that it does not stop the deliveries.</summary>
     internal async Task<Suspicion> FindElsewhereAsync(string groupId, string member)

@@ -148,6 +148,9 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
         var isWatchingAll = false;
         while (true)
         {
+            if (await dependencies.States.Suspects.IsIsolatedElsewhereAsync(request.GroupId, request.MemberId))
+                _heldElsewhere = Suspicion.Isolated;
+
             // A new record wakes all idle members, so they retry only the partitions that have changed.
             _wait.Reset();
             var changed = isWatchingAll ? Array.FindAll(partitions, id => !_wait.IsUnchanged(id)) : [];
@@ -155,6 +158,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
             var isRestricted = HeldHere != Suspicion.None || _heldElsewhere != Suspicion.None;
             isWatchingAll =
                 pressure != MemoryPressure.Exhausted
+                && _heldElsewhere != Suspicion.Isolated
                 && await AcquireAllAsync(
                     fetch,
                     changed.Length > 0 ? changed : partitions,

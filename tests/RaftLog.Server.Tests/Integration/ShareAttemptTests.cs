@@ -25,7 +25,7 @@ public sealed class ShareAttemptTests
     }
 
     [Fact]
-    public async Task A_member_holds_one_isolated_record_across_brokers()
+    public async Task A_member_with_an_isolated_record_gets_no_other_record_from_any_broker()
     {
         await using var cluster = await TestCluster.FormedAsync(2, isSteady: true);
         using var admin = new RawShareMember(await ConnectAsync(cluster, 1), "g", "m", Guid.Empty);
@@ -57,6 +57,10 @@ public sealed class ShareAttemptTests
         Assert.Equal("", await other.CloseAsync());
         Assert.Equal("0-0#2", await TakeAsync(first));
         Assert.Equal("", await second.ReopenAsync());
+        Assert.Equal("0-0#2", await other.ReopenAsync());
+        Assert.Equal("", await other.SendAsync(Batches.Produce("t2", 0, Batches.Of("fresh")), 9));
+        Assert.Equal("", await second.ReopenAsync());
+        Assert.Equal("", await other.CloseAsync());
 
         Assert.Equal("", await first.AcknowledgeAsync(0, 0, 1));
 
