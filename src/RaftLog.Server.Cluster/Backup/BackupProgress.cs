@@ -9,7 +9,7 @@ namespace RaftLog.Server.Cluster.Backup;
 /// </summary>
 /// <param name="TimeMs">The time of the question, by the slowest clock.</param>
 /// <param name="IntervalMs">The cluster's upload interval.</param>
-/// <param name="Partitions">All partitions whose topics are uploaded.</param>
+/// <param name="Partitions">All partitions that existed at that time.</param>
 internal sealed record BackupProgress(
     long TimeMs,
     long IntervalMs,
@@ -37,11 +37,17 @@ internal sealed record BackupProgress(
         });
     }
 
-    /// <summary>True if both say that everything is uploaded, and agree on the offsets.</summary>
+    /// <summary>A partition that did not exist yet had no records to upload.</summary>
+    internal Item Of(RaftGroupId group) => Partitions.GetValueOrDefault(group, new Item(0, TimeMs));
+
+    /// <summary>True if each partition has either the same state, or still nothing to upload.</summary>
     internal bool IsIdleSince(BackupProgress earlier) =>
         Partitions.All(each =>
-            each.Value.CompleteMs == TimeMs
-            && earlier.Partitions.GetValueOrDefault(each.Key) == each.Value with { CompleteMs = earlier.TimeMs }
+            earlier.Of(each.Key) is var known
+            && (
+                known == each.Value
+                || (known.CompleteMs == earlier.TimeMs && each.Value == known with { CompleteMs = TimeMs })
+            )
         );
 
     /// <param name="EndOffset">The exclusive end of the records in the newest manifest.</param>

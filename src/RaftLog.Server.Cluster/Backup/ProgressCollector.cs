@@ -40,20 +40,18 @@ internal sealed class ProgressCollector(
             .SelectMany(static broker => broker.Leaders)
             .ToLookup(static each => each.Partition.Group);
         Dictionary<RaftGroupId, BackupProgress.Item> partitions = [];
-        foreach (
-            var topic in image.TopicsByName.Values.Where(topic =>
-                TieringConfigs.Of(cluster.Configs, image, topic).Uploads
-            )
-        )
+        foreach (var topic in image.TopicsByName.Values)
         {
+            var isUploaded = TieringConfigs.Of(cluster.Configs, image, topic).Uploads;
             foreach (var partition in topic.Partitions)
             {
                 var group = topic.GroupOf(partition.Index);
                 partitions[group] =
-                    leaders[group].MaxBy(static each => each.Term) is { End: { } end, AgeMs: { } ageMs } leader
+                    !isUploaded ? default
+                    : leaders[group].MaxBy(static each => each.Term) is { End: { } end, AgeMs: { } ageMs } leader
                     && leader.Term >= partition.State.LeaderEpoch.Value
                         ? new(end, timeMs - ageMs)
-                        : previous?.Partitions.GetValueOrDefault(group) ?? default;
+                    : previous?.Of(group) ?? default;
             }
         }
 

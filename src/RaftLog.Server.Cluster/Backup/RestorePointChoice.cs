@@ -84,7 +84,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
 
     private RestorePoint JudgeAge(RestorePoint point, PartitionBackup backup, bool hasCorruptSuccessor)
     {
-        var recorded = metadata.Progress?.Partitions.GetValueOrDefault(backup.Group);
+        var recorded = metadata.Progress?.Of(backup.Group);
         if (BeforeMs is not null || !point.IsUploaded)
             return point with { CompleteMs = backup.CompleteMs };
         if (recorded?.EndOffset > backup.EndOffset.Value || (hasCorruptSuccessor && recorded is null))
@@ -109,7 +109,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
     private long CompleteMsOf(PartitionBackup backup) =>
         Math.Max(
             backup.CompleteMs,
-            metadata.Progress?.Partitions.GetValueOrDefault(backup.Group) switch
+            metadata.Progress?.Of(backup.Group) switch
             {
                 null => backup.PendingRecords == 0 ? PromisedMs : 0,
                 { } recorded => recorded.EndOffset <= backup.EndOffset.Value ? recorded.CompleteMs : 0,

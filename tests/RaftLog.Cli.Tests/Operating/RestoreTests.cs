@@ -231,6 +231,22 @@ public class RestoreTests
     }
 
     [Fact]
+    public async Task A_new_topic_without_an_upload_counts_as_complete_until_the_previous_metadata()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var (backup, before) = (live.Cluster[1].Server!.Member.Backup!, DateTimeOffset.UtcNow.AddMinutes(-1));
+        var previous = await backup.Progress.CollectAsync(null, Ct);
+        await scene.CreateAsync(scene.Payments);
+
+        // No leader responds.
+        backup.Peers = null;
+        var progress = await backup.Progress.CollectAsync(previous, Ct);
+
+        Assert.DoesNotContain(progress.Partitions.Values, each => each.CompleteMs < before.ToUnixTimeMilliseconds());
+    }
+
+    [Fact]
     public async Task A_rejected_record_is_delivered_again_if_its_dead_letter_was_not_uploaded()
     {
         var (store, lost) = await LoseAsync(static async scene =>
