@@ -17,6 +17,10 @@ internal sealed record BackedUpMetadata(
     BackupProgress? Progress
 )
 {
+    /// <summary>A sentence that points to the cluster's previous folder, after a space; empty if it has none.</summary>
+    internal string PreviousFolderHint =>
+        Image.Backup?.PreviousId is { } id ? $" The cluster wrote backup {id} before: try --from {id}." : "";
+
     internal static BackedUpMetadata Read(byte[] bytes, long timeMs, ConfigLookup configs) =>
         RemoteFormat.Decode(RemoteKind.Metadata, bytes, reader =>
         {

@@ -18,8 +18,10 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
     {
         // For each id, newest first: its newest copy, or the newest copy before the time, or else its oldest copy.
         OrderedDictionary<Guid, (BackedUpMetadata Metadata, TopicImage Topic)> found = [];
+        var hint = "";
         await foreach (var copy in backup.Metadata.ReadAllAsync(backupId, []))
         {
+            hint = copy.PreviousFolderHint;
             if (
                 copy.Image.TopicsByName.TryGetValue(name, out var topic)
                 && topic.Id == (topicId ?? topic.Id)
@@ -33,7 +35,7 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
         if (found.Count == 0)
             throw new BackupException(
                 ErrorCode.ResourceNotFound,
-                $"Backup {backupId} has no topic '{name}'{(topicId is { } id ? $" with id {id.ToKafkaString()}" : "")}. A deleted topic stays in its backup for {DisplayFormat.Duration(backup.Storage.Options.LongDelay)}."
+                $"Backup {backupId} has no topic '{name}'{(topicId is { } id ? $" with id {id.ToKafkaString()}" : "")}. A deleted topic stays in its backup for {DisplayFormat.Duration(backup.Storage.Options.LongDelay)}.{hint}"
             );
         foreach (var each in beforeMs is null ? [] : found.Values.ToList())
         {

@@ -45,10 +45,12 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
                 ? JudgeAge(point with { Backup = complete }, complete, hasCorruptSuccessor: corrupt.Count > 0)
             : BeforeMs is { } beforeMs
                 ? point.WithProblem(
-                    $"No manifest from before {Format(beforeMs)} is left, so the partition is restored empty."
+                    $"No manifest from before {Format(beforeMs)} is left, so the partition is restored empty.{metadata.PreviousFolderHint}"
                 )
             : point.IsUploaded || corrupt.Count > 0
-                ? point.WithProblem("The backup has no manifest of the partition, so it is restored empty.")
+                ? point.WithProblem(
+                    $"The backup has no manifest of the partition, so it is restored empty.{metadata.PreviousFolderHint}"
+                )
             : point;
     }
 

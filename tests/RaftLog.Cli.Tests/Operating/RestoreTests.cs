@@ -164,6 +164,7 @@ public class RestoreTests
             await scratch.Administrator().DoAsync("cluster restore --take-over --yes");
 
         Assert.NotEqual(before, await IdAsync());
+        (await scene.RunAsync("topic restore payments")).Fails(ExitCode.NotFound, $"--from {before}");
         await scene.DoAsync("cluster verify");
 
         async Task<string?> IdAsync() =>
