@@ -21,6 +21,9 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
 
     internal ShareSettings Settings => settings;
 
+    /// <summary>The highest offset that a delivering leader had compacted, even if it has lost its log since.</summary>
+    internal Offset LeadersCleanedEnd { get; set; }
+
     internal static IEnumerable<Offset> OffsetsOf(ShareRange range) =>
         Enumerable.Range(0, (int)range.Count).Select(i => range.First + i);
 
@@ -104,6 +107,7 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
     /// </remarks>
     internal void RequireEnded(Partition leader, Offset start, Offset cleanedEnd)
     {
+        cleanedEnd = Offset.Max(cleanedEnd, LeadersCleanedEnd);
         Dictionary<string, Offset> withoutOutcome = [];
         for (var from = leader.Status.LogStartOffset; from < start; )
         {

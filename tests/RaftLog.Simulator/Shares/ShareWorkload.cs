@@ -174,7 +174,9 @@ internal sealed class ShareWorkload
         {
             if (node.WallOffset > workload._clockAheadMax)
                 workload._clockAheadMax = node.WallOffset;
-            return workload.LedgerOf(partition, groupId).Settings;
+            var ledger = workload.LedgerOf(partition, groupId);
+            ledger.LeadersCleanedEnd = Offset.Max(ledger.LeadersCleanedEnd, partition.Replica.CleanedEnd);
+            return ledger.Settings;
         }
 
         public void WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed)
