@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Reflection;
 using Avro;
 using Avro.Generic;
@@ -79,7 +80,7 @@ internal static class AvroSchemas
         return converted.ToArray();
     }
 
-    /// <summary>Returns the fields and enum symbols that schema resolution would silently drop.</summary>
+    /// <summary>Returns the fields, enum symbols and logical types that schema resolution would lose.</summary>
     private static IEnumerable<string> Dropped(Schema own, Schema selected, HashSet<string> seen) =>
         (own, selected) switch
         {
@@ -90,6 +91,7 @@ internal static class AvroSchemas
                 .SelectMany(branch => Dropped(own, branch, seen)),
             (ArraySchema from, ArraySchema to) => Dropped(from.ItemSchema, to.ItemSchema, seen),
             (MapSchema from, MapSchema to) => Dropped(from.ValueSchema, to.ValueSchema, seen),
+            (LogicalSchema from, LogicalSchema to) when !Holds(to, from) => [$"type that holds {from}"],
             (EnumSchema from, EnumSchema to) => from
                 .Symbols.Except(to.Symbols)
                 .Select(symbol => $"symbol {from.Name}.{symbol}"),
@@ -100,6 +102,17 @@ internal static class AvroSchemas
             ),
             _ => [],
         };
+
+    /// <summary>Returns whether every value of one logical type is unchanged in another.</summary>
+    private static bool Holds(LogicalSchema to, LogicalSchema from) =>
+        (from.LogicalTypeName, to.LogicalTypeName) is ("decimal", "decimal")
+            ? NumberOf(to, "scale") == NumberOf(from, "scale")
+                && NumberOf(to, "precision") >= NumberOf(from, "precision")
+            : to.LogicalTypeName == from.LogicalTypeName
+                || to.LogicalTypeName == from.LogicalTypeName.Replace("-millis", "-micros", StringComparison.Ordinal);
+
+    private static int NumberOf(Schema schema, string property) =>
+        int.TryParse(schema.GetProperty(property), CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     private static Assembly? TryLoad(AssemblyName name)
     {

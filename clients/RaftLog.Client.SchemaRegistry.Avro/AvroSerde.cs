@@ -127,7 +127,7 @@ public sealed class AvroSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, IAsyncR
     private DefaultReader ReaderOf(Schema written) =>
         IsGeneric
             ? new DefaultReader(written, written)
-            : new SpecificDefaultReader(written, _schema ?? AvroSchemas.OfClass(written.Fullname, typeof(T)));
+            : new ClassReader(written, _schema ?? AvroSchemas.OfClass(written.Fullname, typeof(T)));
 
     private async Task<Schema> ParseAsync(SchemaDefinition schema) =>
         AvroSchemas.Parse(await _registry.GetTextsAsync(schema).ConfigureAwait(false));
@@ -145,6 +145,23 @@ public sealed class AvroSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, IAsyncR
             return new(id, null);
         var selected = await _registered.GetAsync(new(id), CancellationToken.None).ConfigureAwait(false);
         return new(id, AvroSchemas.ConversionOf(Schema.Parse(own.Text), selected, id));
+    }
+
+    /// <summary>Reads a decimal with the scale that it was written with. Apache.Avro uses the class's scale.</summary>
+    private sealed class ClassReader(Schema written, Schema own) : SpecificDefaultReader(written, own)
+    {
+        protected override object ReadLogical(
+            object reuse,
+            LogicalSchema writerSchema,
+            Schema readerSchema,
+            Decoder d
+        ) =>
+            base.ReadLogical(
+                reuse,
+                writerSchema,
+                writerSchema.LogicalTypeName == "decimal" ? writerSchema : readerSchema,
+                d
+            );
     }
 
     /// <summary>The id to write, and the conversion to its schema; null if the value already has that schema.</summary>

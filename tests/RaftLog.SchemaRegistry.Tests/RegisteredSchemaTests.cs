@@ -1,5 +1,6 @@
 using Avro;
 using Avro.Generic;
+using Avro.Specific;
 using Google.Api;
 using Google.Type;
 using RaftLog.Client;
@@ -99,6 +100,60 @@ public class RegisteredSchemaTests : BrokerTest
         Assert.Contains(problem, failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("'bytes','logicalType':'decimal','precision':9,'scale':4", false)]
+    [InlineData("'bytes','logicalType':'decimal','precision':8,'scale':2", false)]
+    [InlineData("'bytes','logicalType':'decimal','precision':12,'scale':2", true)]
+    public async Task Avro_writes_a_decimal_unchanged_or_not_at_all(string selected, bool fits)
+    {
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf(ItemOf(selected)));
+        var serde = new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true });
+
+        var send = ProduceAsync("t", serde, ValueOf(ItemOf(Price.Cents), new AvroDecimal(12.34m)));
+
+        if (fits)
+        {
+            await send;
+            Assert.Equal(new AvroDecimal(12.34m), (await LastAsync("t", serde))["item"]);
+        }
+        else
+        {
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => send);
+            Assert.Contains("has no type that holds", failure.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Avro_converts_a_timestamp_only_to_a_finer_unit()
+    {
+        var (millis, micros) = (
+            ItemOf("'long','logicalType':'timestamp-millis'"),
+            ItemOf("'long','logicalType':'timestamp-micros'")
+        );
+        await RegisterAsync("coarse-value", SchemaFormat.Avro, OrderOf(millis));
+        await RegisterAsync("fine-value", SchemaFormat.Avro, OrderOf(micros));
+        var serde = new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true });
+        var time = System.DateTime.UnixEpoch.AddDays(1);
+
+        await ProduceAsync("fine", serde, ValueOf(millis, time));
+
+        Assert.Equal(time, (await LastAsync("fine", serde))["item"]);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => ProduceAsync("coarse", serde, ValueOf(micros, time)));
+    }
+
+    [Fact]
+    public async Task Avro_reads_a_decimal_with_the_scale_that_it_was_written_with()
+    {
+        var schema = Quoted(OrderOf(ItemOf("'bytes','logicalType':'decimal','precision':9,'scale':4")));
+        var record = new GenericRecord(
+            (RecordSchema)Schema.Parse(schema.Replace("Order", $"{typeof(Price)}", StringComparison.Ordinal))
+        );
+        record.Add("item", new AvroDecimal(0.1234m));
+        await ProduceAsync("t", new AvroSerde<GenericRecord>(Registry), record);
+
+        Assert.Equal(new AvroDecimal(0.1234m), (await LastAsync("t", new AvroSerde<Price>(Registry))).Item);
+    }
+
     [Fact]
     public async Task Protobuf_writes_the_position_that_its_message_has_in_the_registered_file()
     {
@@ -154,10 +209,29 @@ public class RegisteredSchemaTests : BrokerTest
 
     private static string OrderOf(string fields) => $"{{'type':'record','name':'Order','fields':[{fields}]}}";
 
+    private static string ItemOf(string type) => $"{{'name':'item','type':{{'type':{type}}}}}";
+
     private static GenericRecord ValueOf(string field, object item)
     {
         var record = new GenericRecord((RecordSchema)Schema.Parse(Quoted(OrderOf(field))));
         record.Add("item", item);
         return record;
     }
+}
+
+internal sealed record Price : ISpecificRecord
+{
+    internal const string Cents = "'bytes','logicalType':'decimal','precision':9,'scale':2";
+
+    private static readonly Schema Parsed = Schema.Parse(
+        Quoted($"{{'type':'record','name':'{typeof(Price)}','fields':[{{'name':'item','type':{{'type':{Cents}}}}}]}}")
+    );
+
+    public Schema Schema => Parsed;
+
+    public object Item { get; set; } = new AvroDecimal(0m);
+
+    public object Get(int fieldPos) => Item;
+
+    public void Put(int fieldPos, object fieldValue) => Item = fieldValue;
 }
