@@ -81,18 +81,11 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
     }
 
     /// <inheritdoc/>
-    public ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken ct)
-    {
-        try
-        {
-            return new(_strictJson.Deserialize(SchemaIds.Read(data, context).Payload.Span, context));
-        }
-        catch (NotSupportedException e) when (e.Message.Contains("discriminator", StringComparison.OrdinalIgnoreCase))
-        {
-            // System.Text.Json throws the same exception for a missing discriminator and for an unsupported type.
-            throw new JsonException(e.Message);
-        }
-    }
+    public ValueTask<T> DeserializeAsync(
+        ReadOnlyMemory<byte> data,
+        SerializationContext context,
+        CancellationToken ct
+    ) => new(_strictJson.Deserialize(SchemaIds.Read(data, context).Payload.Span, context));
 
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
@@ -21,6 +22,8 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
         "ProtoBuf.ProtoException",
     ];
 
+    private static readonly ConditionalWeakTable<Exception, object?> MarkedMalformed = [];
+
     /// <summary>True if the record may be valid. Such a record is neither skipped nor dead-lettered.</summary>
     internal bool IsTransient => Kind is FailureKind.Outage or FailureKind.Unknown;
 
@@ -30,11 +33,15 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
             ? $"waits for its deserializer to succeed. If the record is malformed, throw a FormatException. {Reason.Message}"
             : $"waits for a dependency: {Reason.Message}";
 
+    /// <summary>Makes an exception of any type prove a record malformed, unless it reports an outage.</summary>
+    internal static void MarkMalformed(Exception reason) => MarkedMalformed.AddOrUpdate(reason, null);
+
     internal static Failure OfDeserializer(Exception reason) =>
         new(
             reason,
             HasCause(reason, IsOutage) ? FailureKind.Outage
-                : HasCause(reason, IsMalformed) ? FailureKind.Malformed
+                : HasCause(reason, static e => IsMalformed(e) || MarkedMalformed.TryGetValue(e, out _))
+                    ? FailureKind.Malformed
                 : FailureKind.Unknown
         );
 

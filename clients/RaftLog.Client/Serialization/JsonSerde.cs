@@ -23,6 +23,40 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions write
 
     // The result may be null: a JSON null is returned as null.
     /// <exception cref="JsonException">The bytes are not JSON of this type.</exception>
-    public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
-        JsonSerializer.Deserialize(data, type)!;
+    public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(data, type)!;
+        }
+        catch (NotSupportedException e) when (LacksDiscriminator(e))
+        {
+            throw new JsonException(e.Message, e);
+        }
+        catch (Exception e) when (!IsProgramError(e))
+        {
+            // A constructor, setter or converter has rejected the data. Retry rules may name the exception's type.
+            Failure.MarkMalformed(e);
+            throw;
+        }
+    }
+
+    /// <summary>Returns whether the contract or the deployment is wrong, which fails valid records too.</summary>
+    private static bool IsProgramError(Exception e) =>
+        e
+            is NotSupportedException
+                or InvalidOperationException { Source: "System.Text.Json" }
+                or ObjectDisposedException
+                or TypeInitializationException
+                or TypeLoadException
+                or MemberAccessException
+                or OutOfMemoryException;
+
+    /// <summary>
+    /// System.Text.Json throws the same exception for a missing discriminator and for an unsupported type. On .NET 8,
+    /// the message only names the abstract type.
+    /// </summary>
+    private bool LacksDiscriminator(NotSupportedException e) =>
+        e.Message.Contains("discriminator", StringComparison.OrdinalIgnoreCase)
+        || (type.PolymorphismOptions is not null && e.Message.Contains($"'{typeof(T)}'", StringComparison.Ordinal));
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace RaftLog.Client.Tests.Serialization;
 
@@ -34,6 +35,25 @@ public class SerdesTests
         Assert.Equal("""{"item":"café","count":2}""", Encoding.UTF8.GetString(Serialize(serde, new Order("café", 2))));
     }
 
+    [Fact]
+    public void Json_that_the_type_rejects_is_malformed_unless_the_program_or_a_dependency_is_at_fault()
+    {
+        Assert.Equal(FailureKind.Malformed, FailureOf<Shape>("{}").Kind);
+        Assert.Equal(FailureKind.Malformed, FailureOf<Shape[]>("[{}]").Kind);
+        Assert.Equal(FailureKind.Malformed, FailureOf<Validated>("""{"Id":"state"}""").Kind);
+        var rejected = FailureOf<Validated>("""{"Id":""}""");
+        Assert.Equal((FailureKind.Malformed, typeof(ArgumentException)), (rejected.Kind, rejected.Reason.GetType()));
+
+        Assert.Equal(FailureKind.Outage, FailureOf<Validated>("""{"Id":"io"}""").Kind);
+        Assert.Equal(FailureKind.Unknown, FailureOf<IDisposable>("{}").Kind);
+        Assert.Equal(FailureKind.Unknown, FailureOf<Unbound>("{}").Kind);
+
+        static Failure FailureOf<T>(string json) =>
+            Failure.OfDeserializer(
+                Assert.ThrowsAny<Exception>(() => Serdes.Json<T>().Deserialize(Encoding.UTF8.GetBytes(json), Context))
+            );
+    }
+
     private static byte[] Serialize<T>(ISerde<T> serde, T value)
     {
         var writer = new ArrayBufferWriter<byte>();
@@ -42,4 +62,26 @@ public class SerdesTests
     }
 
     private sealed record Order(string Item, int Count);
+
+    [JsonDerivedType(typeof(Circle), "circle")]
+    private abstract record Shape;
+
+    private sealed record Circle : Shape;
+
+    private sealed class Validated(string id)
+    {
+        public string Id { get; } =
+            id switch
+            {
+                "" => throw new ArgumentException("The id is empty.", nameof(id)),
+                "io" => throw new IOException(),
+                _ => throw new InvalidOperationException(),
+            };
+    }
+
+    /// <summary>Has a constructor parameter that matches no property.</summary>
+    private sealed class Unbound(int other)
+    {
+        public int Count => other;
+    }
 }
