@@ -47,12 +47,12 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
 
     /// <summary>
     /// A handler's exception counts against its record, unless the schema registry is unavailable or a flush has
-    /// repeated an earlier failure.
+    /// reported a failure that may be another caller's.
     /// </summary>
     internal static Failure OfHandler(Exception reason) =>
         new(
             reason,
-            HasCause(reason, static e => e is RaftLogException { IsRepeated: true } || IsRegistryOutage(e))
+            HasCause(reason, static e => e is RaftLogException { IsUnattributed: true } || IsRegistryOutage(e))
                 ? FailureKind.Outage
                 : FailureKind.Handler
         );

@@ -65,8 +65,8 @@ public sealed class RaftLogException : Exception
     /// <summary>The error of the last attempt.</summary>
     internal Problem Problem { get; }
 
-    /// <summary>True if a flush repeats a failure that an earlier flush has reported.</summary>
-    internal bool IsRepeated { get; private init; }
+    /// <summary>True if a flush reports a failed record that may be another caller's.</summary>
+    internal bool IsUnattributed { get; private init; }
 
     /// <summary>Copies the exception for another waiter, so that each waiter throws its own instance.</summary>
     internal RaftLogException Copy() => new(this, Message);
@@ -74,8 +74,9 @@ public sealed class RaftLogException : Exception
     /// <summary>Copies the exception and appends a sentence to its message.</summary>
     internal RaftLogException WithDetail(string sentence) => new(this, $"{Message} {sentence}");
 
-    /// <summary>Like <see cref="WithDetail"/>, and sets <see cref="IsRepeated"/>.</summary>
-    internal RaftLogException AsRepeated(string sentence) => new(this, $"{Message} {sentence}") { IsRepeated = true };
+    /// <summary>Like <see cref="WithDetail"/>, and sets <see cref="IsUnattributed"/>.</summary>
+    internal RaftLogException AsUnattributed(string sentence) =>
+        new(this, $"{Message} {sentence}") { IsUnattributed = true };
 
     private static string Describe(string operation, Problem problem, TimeSpan elapsed)
     {

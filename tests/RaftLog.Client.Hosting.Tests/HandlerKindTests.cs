@@ -57,8 +57,56 @@ public sealed class HandlerKindTests
         var (journal, attempts) = (new Journal(), 0);
 
         await using var application = await AnyHandler.StartAsync(broker, kind, (order, _, ct) =>
-            ++attempts <= 3 ? new ValueTask(shared.FlushAsync(ct)) : journal.Write(order, ct)
+            ++attempts <= 3 ? new ValueTask(shared.FlushAsync(CancellationToken.None)) : journal.Write(order, ct)
         );
+
+        await journal.HasAsync("valid");
+        Assert.Empty(await broker.DeadLettersAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_refused_output_on_a_shared_producer_fails_only_its_own_record(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("refused", "valid");
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        var (shared, journal) = (client.CreateProducer<string, string>(), new Journal());
+        await using var application = await AnyHandler.StartAsync(broker, kind, async (order, _, ct) =>
+        {
+            await shared.EnqueueAsync(
+                "invoices",
+                "key",
+                order.Value == "refused" ? new string('x', 2 << 20) : order.Value!,
+                ct: ct
+            );
+            await shared.FlushAsync(ct);
+            await journal.Write(order, ct);
+        });
+        await Waiting.UntilAsync(async () => await AnyHandler.FinishedAsync(broker, kind) == 2);
+
+        await broker.SendAsync("orders", "next");
+        await journal.HasAsync("next");
+
+        Assert.Equal(["valid", "next"], journal.Values);
+        Assert.Equal(["valid", "next"], await broker.ReadAsync("invoices"));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_failure_of_a_background_caller_costs_no_attempt(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("valid");
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        var (shared, journal, attempts) = (client.CreateProducer<string, string>(), new Journal(), 0);
+
+        await using var application = await AnyHandler.StartAsync(broker, kind, async (order, _, ct) =>
+        {
+            var scope = shared.CreateFlushScope();
+            if (++attempts <= 3)
+                await shared.EnqueueAsync("invoices", "key", new string('x', 2 << 20), ct: CancellationToken.None);
+            await scope.FlushAsync(ct);
+            await journal.Write(order, ct);
+        });
 
         await journal.HasAsync("valid");
         Assert.Empty(await broker.DeadLettersAsync());

@@ -30,7 +30,13 @@ internal sealed class RecordProcessor<TKey, TValue>(
         RawRecord record,
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
         CancellationToken ct
-    ) => TryAsync(record, () => DeserializeAsync(record, ct), typed => telemetry.ProcessAsync(handler, typed, ct), ct);
+    ) =>
+        TryAsync(
+            record,
+            () => DeserializeAsync(record, ct),
+            (typed, token) => telemetry.ProcessAsync(handler, typed, token),
+            ct
+        );
 
     internal ValueTask<Failure?> TryBatchAsync(
         IReadOnlyList<RawRecord> batch,
@@ -40,7 +46,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
         TryAsync(
             batch[0],
             () => DeserializeAsync(batch, ct),
-            typed => telemetry.ProcessBatchAsync(handler, typed, ct),
+            (typed, token) => telemetry.ProcessBatchAsync(handler, typed, token),
             ct
         );
 
@@ -53,7 +59,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
         TryAsync(
             record,
             () => DeserializeAsync(record, ct),
-            typed =>
+            (typed, _) =>
             {
                 onRead(typed);
                 return ValueTask.CompletedTask;
@@ -64,7 +70,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
     private async ValueTask<Failure?> TryAsync<TInput>(
         RawRecord first,
         Func<ValueTask<TInput>> deserialize,
-        Func<TInput, ValueTask> handle,
+        Func<TInput, CancellationToken, ValueTask> handle,
         CancellationToken ct
     )
     {
@@ -74,7 +80,8 @@ internal sealed class RecordProcessor<TKey, TValue>(
         {
             var input = await deserialize().ConfigureAwait(false);
             isDeserialized = true;
-            await handle(input).ConfigureAwait(false);
+            using var attempt = new HandlerAttempt(ct);
+            await handle(input, attempt.Token).ConfigureAwait(false);
             return null;
         }
         catch (Exception e)

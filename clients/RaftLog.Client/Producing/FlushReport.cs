@@ -1,16 +1,19 @@
+using System.Runtime.CompilerServices;
+
 namespace RaftLog.Client.Producing;
 
 /// <summary>Counts the failures of enqueued records, and decides which flushes report them. Thread-safe.</summary>
 /// <remarks>
-/// A producer cannot tell its callers apart, so a flush never takes a failure away from the other flushes.
+/// A caller identifies itself with a flush scope, or with the token of a <see cref="HandlerAttempt"/>. A flush never
+/// takes a failure away from the other flushes.
 /// <list type="bullet">
 /// <item>
-/// A flush of the <see cref="Shared"/> scope reports its failures, and those that other scopes have not reported. It
-/// repeats them until the retention has passed since a new failure was last reported.
+/// The flush of an identified caller reports all failures of that caller. It also reports, as unattributed, a failure
+/// since the caller began whose record the caller may have enqueued under another identity or under none.
 /// </item>
 /// <item>
-/// A flush of another scope reports all failures of that scope. It also reports the failures in the shared scope since
-/// the scope was created, because the caller may have enqueued through a helper that has the shared producer.
+/// Any other flush reports the failures that no identified caller has reported as its own. It repeats them until the
+/// retention has passed since a new failure was last reported.
 /// </item>
 /// </list>
 /// </remarks>
@@ -21,22 +24,26 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
 
     private readonly Lock _gate = new();
 
-    /// <summary>The failures that the shared scope reports.</summary>
-    private readonly FlushScope _all = new(earlierSharedFailures: 0);
+    /// <summary>The failures of records whose caller is not identified.</summary>
+    private readonly FlushScope _shared = new();
+
+    /// <summary>The failures that the flush of an unidentified caller reports.</summary>
+    private readonly FlushScope _all = new();
+
+    /// <summary>The failures in all of <see cref="_attemptScopes"/>.</summary>
+    private readonly FlushScope _allAttempts = new();
+    private readonly ConditionalWeakTable<HandlerAttempt, FlushScope> _attemptScopes = [];
 
     /// <summary>The failures of other scopes that no flush has reported.</summary>
     private readonly Dictionary<FlushScope, (int Records, RaftLogException First)> _unflushed = [];
     private long _reportedAt;
     private long _forgotten;
 
-    /// <summary>The scope of the producer that the client has created.</summary>
-    internal FlushScope Shared { get; } = new(earlierSharedFailures: 0);
-
-    internal FlushScope CreateScope()
-    {
-        lock (_gate)
-            return new FlushScope(Shared.Failed);
-    }
+    /// <summary>Returns the scope of a record that is enqueued on the shared producer with the given token.</summary>
+    internal FlushScope ScopeOf(CancellationToken ct) =>
+        HandlerAttempt.Of(ct) is { } attempt
+            ? _attemptScopes.GetValue(attempt, static _ => new() { IsOfAttempt = true })
+            : _shared;
 
     /// <summary>Notes the failure of a batch's enqueued records.</summary>
     internal void RecordFailure(ProducerBatch batch, RaftLogException failure)
@@ -46,7 +53,9 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
             foreach (var (scope, records) in batch.CountByScope())
             {
                 scope.Add(records, failure);
-                if (scope == Shared)
+                if (scope.IsOfAttempt)
+                    _allAttempts.Add(records, failure);
+                if (scope == _shared)
                     _all.Add(records, failure);
                 else if (!_unflushed.TryAdd(scope, (records, failure)))
                     _unflushed[scope] = (_unflushed[scope].Records + records, _unflushed[scope].First);
@@ -57,9 +66,15 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
         }
     }
 
+    /// <summary>Waits, and reports the failures of a scope or, if it is null, of the shared producer.</summary>
     /// <exception cref="RaftLogException">A record could not be delivered.</exception>
-    internal async Task FlushAsync(FlushScope scope, Func<CancellationToken, Task> waitForResults, CancellationToken ct)
+    internal async Task FlushAsync(
+        FlushScope? scope,
+        Func<CancellationToken, Task> waitForResults,
+        CancellationToken ct
+    )
     {
+        var attempt = HandlerAttempt.Of(ct);
         long forgotten,
             reported;
         lock (_gate)
@@ -72,7 +87,8 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
         await waitForResults(ct).ConfigureAwait(false);
         lock (_gate)
         {
-            if ((scope == Shared ? ReportAll(forgotten, reported) : Report(scope)) is { } failure)
+            var failure = scope is null && attempt is null ? ReportAll(forgotten, reported) : Report(scope, attempt);
+            if (failure is not null)
                 throw failure;
         }
     }
@@ -103,12 +119,35 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
         _unflushed.Clear();
     }
 
-    private RaftLogException? Report(FlushScope scope)
+    private RaftLogException? Report(FlushScope? scope, HandlerAttempt? attempt)
     {
+        var ofAttempt = attempt is not null && _attemptScopes.TryGetValue(attempt, out var found) ? found : null;
+        return ReportOwn(scope)
+            ?? ReportOwn(ofAttempt)
+            ?? FindUnattributed(scope, attempt)
+                ?.AsUnattributed(
+                    "The record may be another caller's. Enqueue and flush through one CreateFlushScope, or pass the handler's cancellation token to both calls."
+                );
+    }
+
+    private RaftLogException? ReportOwn(FlushScope? scope)
+    {
+        if (scope?.Example is not { } own)
+            return null;
         _unflushed.Remove(scope);
-        if (scope.Example is { } own)
-            return Describe(own, scope.Failed);
-        return Shared.Failed > scope.EarlierSharedFailures ? Shared.Example?.Copy() : null;
+        return Describe(own, scope.Failed);
+    }
+
+    /// <summary>Finds a failure that is not known to be the caller's, but cannot be ruled out.</summary>
+    private RaftLogException? FindUnattributed(FlushScope? scope, HandlerAttempt? attempt)
+    {
+        var begunAt = Math.Min(scope?.BegunAt ?? long.MaxValue, attempt?.BegunAt ?? long.MaxValue);
+        if (scope is not null)
+            return _shared.FailureAfter(begunAt) ?? (attempt is null ? _allAttempts.FailureAfter(begunAt) : null);
+        var failure = _all.FailureAfter(begunAt);
+        foreach (var other in _unflushed.Keys)
+            failure ??= other.IsOfAttempt ? null : other.FailureAfter(begunAt);
+        return failure;
     }
 
     /// <param name="forgotten">The number of failures that had expired when the flush began.</param>
@@ -119,13 +158,12 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
         if (_all.Example is not { } example || _all.Failed == forgotten)
             return null;
         if (_all.Failed == reported)
-            return example.AsRepeated(
+            return example.AsUnattributed(
                 "An earlier flush has reported this failure, so the record may be another caller's. To flush only your own records, use CreateFlushScope. See also FlushFailureRetention."
             );
         if (_all.Failed > _all.Reported)
             _reportedAt = time.GetTimestamp();
         _all.MarkReported();
-        Shared.MarkReported();
         return Describe(example, _all.Failed - reported);
     }
 }

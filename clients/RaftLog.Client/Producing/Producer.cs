@@ -44,8 +44,6 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>, IDi
         (_scope, _isBorrowed) = (scope, true);
     }
 
-    private FlushScope Scope => _scope ?? Writer.Records.Report.Shared;
-
     private RecordWriter<TKey, TValue> Writer =>
         _writer
         ?? throw new InvalidOperationException(
@@ -107,13 +105,14 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>, IDi
         TValue value,
         RecordOptions options = default,
         CancellationToken ct = default
-    ) => Writer.EnqueueAsync(topic, key, value, options, Scope, ct);
+    ) => Writer.EnqueueAsync(topic, key, value, options, _scope ?? Writer.Records.Report.ScopeOf(ct), ct);
 
     /// <summary>Sends all previously enqueued records without linger and waits for their results.</summary>
     /// <remarks>
     /// A producer cannot tell its callers apart. Every flush therefore reports a failed record, whichever caller
     /// enqueued it, until <see cref="ProducerOptions{TKey,TValue}.FlushFailureRetention"/> after the first report. To
-    /// get only your own failures, enqueue and flush through <see cref="CreateFlushScope"/>.
+    /// get only your own failures, enqueue and flush through <see cref="CreateFlushScope"/>. In a hosted handler or
+    /// a queue handler, passing the handler's cancellation token to both calls has the same effect.
     /// </remarks>
     /// <param name="ct">Cancels the wait, but not the deliveries.</param>
     /// <exception cref="RaftLogException">
@@ -121,7 +120,7 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>, IDi
     /// failed records.
     /// </exception>
     public Task FlushAsync(CancellationToken ct = default) =>
-        _session?.FlushAsync(ct) ?? Writer.Records.FlushAsync(Scope, ct);
+        _session?.FlushAsync(ct) ?? Writer.Records.FlushAsync(_scope, ct);
 
     /// <summary>
     /// Returns a view of this producer for one unit of work, such as a request. It shares the producer's batches and
@@ -130,9 +129,9 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>, IDi
     /// </summary>
     /// <remarks>
     /// A scope does not report the failures of other scopes. It does report a record that was enqueued without a scope
-    /// and failed after the scope was created.
+    /// and failed after the scope was created, because that record may be the caller's.
     /// </remarks>
-    public Producer<TKey, TValue> CreateFlushScope() => new(this, _writer?.Records.Report.CreateScope());
+    public Producer<TKey, TValue> CreateFlushScope() => new(this, new FlushScope());
 
     IRaftLogProducer<TKey, TValue> IRaftLogProducer<TKey, TValue>.CreateFlushScope() => CreateFlushScope();
 

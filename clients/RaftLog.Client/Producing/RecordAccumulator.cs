@@ -142,7 +142,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     }
 
     /// <summary>Sends all previously added records and waits for their results.</summary>
-    internal Task FlushAsync(FlushScope scope, CancellationToken ct) =>
+    internal Task FlushAsync(FlushScope? scope, CancellationToken ct) =>
         Report.FlushAsync(scope, WaitForResultsAsync, ct);
 
     /// <summary>

@@ -28,9 +28,9 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => refused.IsCompleted);
         clock.Advance(retention);
 
-        Assert.False((await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct))).IsRepeated);
+        Assert.False((await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct))).IsUnattributed);
         clock.Advance(retention / 2);
-        Assert.True((await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct))).IsRepeated);
+        Assert.True((await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct))).IsUnattributed);
         clock.Advance(retention / 2);
         await producer.FlushAsync(Ct);
     }
@@ -63,8 +63,56 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await producer.EnqueueAsync(topic, "k", TooLarge, ct: Ct);
         await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
 
-        await Assert.ThrowsAsync<RaftLogException>(() => earlier.FlushAsync(Ct));
+        Assert.True((await Assert.ThrowsAsync<RaftLogException>(() => earlier.FlushAsync(Ct))).IsUnattributed);
         await producer.CreateFlushScope().FlushAsync(Ct);
+    }
+
+    [Fact]
+    public async Task An_attempt_gets_its_failure_however_it_mixes_scopes_and_tokens()
+    {
+        await using var client = broker.Connect();
+        var topic = await CreateTopicAsync(client);
+        (bool HasScope, bool HasToken)[] calls = [(false, false), (false, true), (true, false), (true, true)];
+        foreach (var (enqueue, flush) in calls.SelectMany(_ => calls, static (first, second) => (first, second)))
+        {
+            await using var producer = client.CreateProducer<string, byte[]>();
+            using var attempt = new HandlerAttempt(Ct);
+            var scope = producer.CreateFlushScope();
+            await (enqueue.HasScope ? scope : producer).EnqueueAsync(
+                topic,
+                "k",
+                TooLarge,
+                ct: enqueue.HasToken ? attempt.Token : Ct
+            );
+
+            // Another caller flushes first.
+            await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
+
+            await Assert.ThrowsAsync<RaftLogException>(() =>
+                (flush.HasScope ? scope : producer).FlushAsync(flush.HasToken ? attempt.Token : Ct)
+            );
+        }
+    }
+
+    [Fact]
+    public async Task An_attempt_gets_no_failure_of_another_attempt_or_from_before_it_began()
+    {
+        await using var client = broker.Connect();
+        var topic = await CreateTopicAsync(client);
+        await using var producer = client.CreateProducer<string, byte[]>();
+        await producer.EnqueueAsync(topic, "k", TooLarge, ct: Ct);
+        await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
+        using var healthy = new HandlerAttempt(Ct);
+        using var failing = new HandlerAttempt(Ct);
+        var scope = producer.CreateFlushScope();
+
+        await producer.EnqueueAsync(topic, "k", TooLarge, ct: failing.Token);
+        await producer.FlushAsync(healthy.Token);
+        await scope.FlushAsync(healthy.Token);
+
+        Assert.False(
+            (await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(failing.Token))).IsUnattributed
+        );
     }
 
     [Fact]
