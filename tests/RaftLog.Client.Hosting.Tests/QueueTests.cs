@@ -94,6 +94,46 @@ public sealed class QueueTests
     }
 
     [Fact]
+    public async Task A_busy_worker_leaves_the_surplus_of_its_long_polls_to_an_idle_worker()
+    {
+        await using var cluster = await TestCluster.StartAsync(cancellationToken: Ct);
+        await using var client = await PrepareAsync(cluster.BootstrapServers);
+        await client.Admin.CreatePartitionsAsync("jobs", 3, Ct);
+        var producer = client.CreateProducer<string, string>();
+        var busy = client.CreateShareConsumer<string, string>(
+            new()
+            {
+                GroupId = "workers",
+                Topics = ["jobs"],
+                MaxConcurrency = 1,
+            }
+        );
+        await using var jobs = busy.ReadAsync(Ct).GetAsyncEnumerator(Ct);
+
+        // The consumer has a session with every broker after it has read from every partition.
+        await SendToAllAsync();
+        for (var i = 0; i < 3 && await jobs.MoveNextAsync(); i++)
+            await jobs.Current.AcceptAsync();
+        var next = jobs.MoveNextAsync();
+        await Waiting.UntilAsync(async () =>
+            (await client.Admin.ListShareOffsetsAsync("workers", Ct)).Values.All(static p => p.Lag == 0)
+        );
+        await SendToAllAsync();
+        Assert.True(await next);
+
+        var others = await Consumer(client).ReadAsync(Ct).Take(2).ToListAsync(Ct);
+
+        Assert.Equal([1, 1], others.Select(static job => job.DeliveryCount));
+
+        Task SendToAllAsync() =>
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, 3)
+                    .Select(p => producer.SendAsync("jobs", "k", "job", new() { Partition = p }, Ct).AsTask())
+            );
+    }
+
+    [Fact]
     public async Task Due_times_and_pending_dead_letters_survive_a_failover()
     {
         await using var cluster = await TestCluster.StartAsync(cancellationToken: Ct);

@@ -20,7 +20,7 @@ public sealed class ShareConsumerOptions<TKey, TValue>
     /// <summary>
     /// The number of records to acquire before the application can start them; 0 by default. Prefetching saves round
     /// trips, but keeps the records from other members. Without it the consumer acquires ahead only the first record
-    /// that reaches each idle broker.
+    /// that reaches each idle broker, and releases a first delivery that it cannot start within a second.
     /// </summary>
     /// <remarks>
     /// When the reading ends, the prefetched records are released. On Apache Kafka that costs each a delivery attempt.

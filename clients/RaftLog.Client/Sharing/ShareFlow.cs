@@ -14,6 +14,7 @@ internal sealed class ShareFlow : IAsyncDisposable
 {
     internal static readonly TimeSpan FetchWait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SurplusTimeMax = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
     private static readonly Problem NoLeader = new(ErrorCode.LeaderNotAvailable);
 
@@ -36,6 +37,7 @@ internal sealed class ShareFlow : IAsyncDisposable
     private Action<Exception>? _onFailure;
     private volatile bool _needsMetadata;
     private TimeSpan _refreshAt;
+    private TimeSpan? _surplusSince;
     private int _demand;
     private volatile bool _isClosing;
 
@@ -180,6 +182,7 @@ internal sealed class ShareFlow : IAsyncDisposable
                 if (IsReading)
                 {
                     Dispatch();
+                    ReleaseSurplus();
                     StartFetches(assigned);
                 }
 
@@ -225,6 +228,26 @@ internal sealed class ShareFlow : IAsyncDisposable
             _occupying.Add(record);
             if (!_ready.Writer.TryWrite(record))
                 record.TryAcknowledge(Acknowledgement.Untried);
+        }
+    }
+
+    /// <summary>
+    /// Releases the records beyond <see cref="Prefetch"/> that long polls have returned, once they have waited for a
+    /// busy reader. Apache Kafka counts the release as an attempt, so only a first delivery is released.
+    /// </summary>
+    private void ReleaseSurplus()
+    {
+        _surplusSince = _prefetched.Count > Prefetch ? _surplusSince ?? Now : null;
+        if (_surplusSince is not { } since || Now - since < SurplusTimeMax)
+            return;
+        _surplusSince = null;
+        for (var (i, count) = (0, _prefetched.Count); i < count; i++)
+        {
+            var record = _prefetched.Dequeue();
+            if (i >= Prefetch && record.DeliveryCount == 1)
+                record.TryAcknowledge(Acknowledgement.Untried);
+            else
+                _prefetched.Enqueue(record);
         }
     }
 
