@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Producing;
 
@@ -17,10 +18,12 @@ namespace RaftLog.Client.Producing;
 /// </item>
 /// </list>
 /// </remarks>
-internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
+internal sealed class FlushReport(TimeSpan retention, TimeProvider time, ILogger log)
 {
     /// <summary>Bounds the memory for scopes that are never flushed.</summary>
     private const int UnflushedScopesMax = 1024;
+
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
 
@@ -38,6 +41,7 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
     private readonly Dictionary<FlushScope, (int Records, RaftLogException First)> _unflushed = [];
     private long _reportedAt;
     private long _forgotten;
+    private long? _loggedAt;
 
     /// <summary>Returns the scope of a record that is enqueued on the shared producer with the given token.</summary>
     internal FlushScope ScopeOf(CancellationToken ct) =>
@@ -52,6 +56,7 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
         {
             foreach (var (scope, records) in batch.CountByScope())
             {
+                Log(failure);
                 scope.Add(records, failure);
                 if (scope.IsOfAttempt)
                     _allAttempts.Add(records, failure);
@@ -111,6 +116,16 @@ internal sealed class FlushReport(TimeSpan retention, TimeProvider time)
                 $"That is the first of {records} records that were not delivered. To identify them, await the Delivery of each."
             )
             : example.Copy();
+
+    private void Log(RaftLogException failure)
+    {
+        if (_loggedAt is { } last && time.GetElapsedTime(last) < LogInterval)
+            return;
+        _loggedAt = time.GetTimestamp();
+
+        // The caller holds a partition's lock, and a log provider may use the producer.
+        _ = Task.Run(() => ProducerLog.DeliveryFailed(log, failure.Message));
+    }
 
     private void AdoptUnflushed()
     {

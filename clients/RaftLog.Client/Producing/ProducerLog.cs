@@ -14,4 +14,11 @@ internal static partial class ProducerLog
         "{Records} enqueued records were not delivered before the producer was disposed. First failure: {Reason}"
     )]
     internal static partial void Undelivered(ILogger logger, long records, string reason);
+
+    [LoggerMessage(
+        51,
+        LogLevel.Warning,
+        "Delivery of an enqueued record failed. Unless its caller flushes or awaits the Delivery, the record is lost. {Reason}"
+    )]
+    internal static partial void DeliveryFailed(ILogger logger, string reason);
 }

@@ -46,7 +46,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     {
         (_client, _settings) = (client, settings);
         Sends = new PendingSends(lingers: settings.Linger > TimeSpan.Zero);
-        Report = new FlushReport(settings.FlushFailureRetention, client.Options.TimeProvider);
+        Report = new FlushReport(settings.FlushFailureRetention, client.Options.TimeProvider, ProducerLog.Of(client));
         _builders = new BuilderPool(settings);
         _waiting = new AdmissionQueues(client, settings, this);
         _sender = new BatchSender(client, settings, connections, _builders, Report, Sends);

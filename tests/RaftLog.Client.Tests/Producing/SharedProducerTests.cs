@@ -36,6 +36,24 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     }
 
     [Fact]
+    public async Task A_failure_is_logged_without_a_flush()
+    {
+        var logs = new RecordingLogs();
+        await using var client = broker.Connect(o => o.LoggerFactory = logs);
+        var topic = await CreateTopicAsync(client);
+        await using var producer = client.CreateProducer<string, byte[]>();
+
+        await producer.CreateFlushScope().EnqueueAsync(topic, "k", TooLarge, ct: Ct);
+
+        await Waiting.UntilAsync(() => logs.Lines.Any(static line => line.Event == 51));
+        Assert.Contains(
+            topic,
+            Assert.Single(logs.Lines, static line => line.Event == 51).Text,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_scope_keeps_its_failure_although_the_shared_producer_has_reported_and_forgotten_it()
     {
         await using var client = broker.Connect();
