@@ -305,7 +305,11 @@ public sealed class HandlerKindTests
     private static Task UntilAsync(Application application, HealthStatus status) =>
         Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == status);
 
-    private sealed class DriverException() : DbException("The command failed.");
+    /// <summary>Has a null message, which must not keep a record from being given up.</summary>
+    private sealed class DriverException : DbException
+    {
+        public override string Message => null!;
+    }
 
     private sealed class Registry : IDeserializer<string>
     {

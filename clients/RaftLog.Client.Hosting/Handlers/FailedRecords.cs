@@ -80,7 +80,10 @@ internal sealed class FailedRecords(
             AddOrigin(headers, record);
         }
 
-        var message = reason.Message.Length > MessageLengthMax ? reason.Message[..MessageLengthMax] : reason.Message;
+        // An override of Message may return null.
+        var message = reason.Message is { Length: > MessageLengthMax } text
+            ? text[..MessageLengthMax]
+            : reason.Message ?? "";
         headers.Add(Header(DeadLetterHeaders.Attempts, attempts));
         headers.Add(RecordHeaders.Text(DeadLetterHeaders.Exception, reason.GetType().FullName));
         headers.Add(RecordHeaders.Text(DeadLetterHeaders.Message, message));

@@ -68,7 +68,7 @@ public sealed class ShareDelivery<TKey, TValue>
     /// The time until the next delivery; null for the group's retry backoff. Apache Kafka ignores it.
     /// </param>
     /// <param name="reason">
-    /// The failure, for the dead letter. It is cut to 1,000 characters. Apache Kafka ignores it.
+    /// The failure, for the dead letter. The broker keeps 512 bytes of it. Apache Kafka ignores it.
     /// </param>
     /// <exception cref="RaftLogException">The delay exceeds the topic's retention.</exception>
     /// <inheritdoc cref="AcceptAsync"/>
@@ -83,7 +83,7 @@ public sealed class ShareDelivery<TKey, TValue>
 
     /// <summary>Sends the record to the group's dead-letter topic, or discards it if the group has none.</summary>
     /// <param name="reason">
-    /// The failure, for the dead letter. It is cut to 1,000 characters. Apache Kafka ignores it.
+    /// The failure, for the dead letter. The broker keeps 512 bytes of it. Apache Kafka ignores it.
     /// </param>
     /// <inheritdoc cref="AcceptAsync"/>
     public Task<bool> RejectAsync(string? reason) =>
