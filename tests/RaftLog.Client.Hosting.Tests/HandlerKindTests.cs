@@ -302,6 +302,41 @@ public sealed class HandlerKindTests
         }
     }
 
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Batch)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task Due_records_of_a_retry_topic_do_not_wait_for_another_partition(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync();
+        await broker.CreateTopicAsync("retry", partitions: 2, cancellationToken: Ct);
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        var (producer, journal) = (client.CreateProducer<string, string>(), new Journal());
+        var (now, delay) = (TimeProvider.System.GetUtcNow(), TimeSpan.FromHours(1));
+        foreach (var partition in new[] { 0, 1 })
+        {
+            await EnqueueAsync(partition, "overdue", now - (2 * delay));
+            await EnqueueAsync(partition, "soon", now - delay + TimeSpan.FromSeconds(4));
+            for (var i = 0; i < 20; i++)
+                await EnqueueAsync(partition, "fresh", now);
+        }
+
+        await producer.FlushAsync(Ct);
+        await using var application = await AnyHandler.StartAsync(
+            broker,
+            kind,
+            (order, _, ct) => journal.Write(order, ct),
+            configure: o => o.RetryTopics = [new("retry", delay)]
+        );
+
+        await Waiting.UntilAsync(() => journal.Values.Length == 4);
+        await application.StopAsync();
+        Assert.Equal(["overdue", "overdue", "soon", "soon"], journal.Values.Order(StringComparer.Ordinal));
+
+        ValueTask<Delivery> EnqueueAsync(int partition, string value, DateTimeOffset timestamp) =>
+            producer.EnqueueAsync("retry", "key", value, new() { Partition = partition, Timestamp = timestamp }, Ct);
+    }
+
     private static Task UntilAsync(Application application, HealthStatus status) =>
         Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == status);
 

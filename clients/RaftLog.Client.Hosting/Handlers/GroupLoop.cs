@@ -28,6 +28,9 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         (_client, _handler) = (client, handler);
         _left = CancellationTokenSource.CreateLinkedTokenSource(shutdownTimeout);
         _consumer = client.CreateConsumer(ConsumerOptionsOf(stage.Source, shutdownTimeout));
+        var time = client.Options.TimeProvider;
+        if (stage.Source is not null)
+            _consumer.DueTimes = new(_consumer.Flow, timestamp => stage.DelayOf(timestamp, time.GetUtcNow()));
         var failedRecords = new FailedRecords(
             new(() => CreateProducer(CompressionCodec.None)),
             new(() => CreateProducer(CompressionCodec.Zstd)),
@@ -48,7 +51,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
             ),
             Committer = _committer,
             FailedRecords = failedRecords,
-            Time = client.Options.TimeProvider,
+            Time = time,
             ShutdownTimeout = shutdownTimeout,
         };
         if (handler.Batching is { } batching)

@@ -8,7 +8,8 @@ internal sealed class BatchCollector<TKey, TValue>(
     ConsumerFlow flow,
     ConsumerDecoder<TKey, TValue> decoder,
     ConsumerTelemetry telemetry,
-    BatchOptions options
+    BatchOptions options,
+    DueTimes? dueTimes
 )
 {
     private readonly Dictionary<PartitionFetchState, List<ConsumedRecord<TKey, TValue>>> _collected = [];
@@ -108,19 +109,21 @@ internal sealed class BatchCollector<TKey, TValue>(
 
     private void TakeDecoded()
     {
-        if (_taken == _decoded.Count)
-            return;
-        if (!_fetched.IsCurrent)
-        {
-            _taken = _decoded.Count;
-            return;
-        }
-
-        if (!_collected.TryGetValue(_fetched.FetchState, out var records))
-            _collected[_fetched.FetchState] = records = [];
-        _fetched.FetchState.IsCollected = true;
+        List<ConsumedRecord<TKey, TValue>>? records = null;
         for (; _taken < _decoded.Count && _count < options.MaxRecords; _count++)
-            records.Add(_decoded[_taken++]);
+        {
+            var (fetchState, record) = (_fetched.FetchState, _decoded[_taken++]);
+            if (!_fetched.IsCurrent || dueTimes?.TryDefer(fetchState, record.Offset, record.Timestamp) == true)
+            {
+                _taken = _decoded.Count;
+                return;
+            }
+
+            if (records is null && !_collected.TryGetValue(fetchState, out records))
+                _collected[fetchState] = records = [];
+            fetchState.IsCollected = true;
+            records.Add(record);
+        }
     }
 
     private void DropEndedOrPaused()

@@ -114,6 +114,6 @@ public sealed partial class Consumer<TKey, TValue>
     {
         options = options is null ? new BatchOptions() : options with { };
         options.Check();
-        return new BatchCollector<TKey, TValue>(_flow, NewDecoder(), _telemetry, options);
+        return new BatchCollector<TKey, TValue>(_flow, NewDecoder(), _telemetry, options, DueTimes);
     }
 }

@@ -58,6 +58,9 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// </summary>
     internal Func<bool>? IsBackpressured { get; set; }
 
+    /// <summary>Set for the consumer of a retry topic.</summary>
+    internal DueTimes? DueTimes { get; set; }
+
     /// <summary>
     /// Reads one record at a time, joining the group first if needed. Runs until <paramref name="ct"/> is cancelled or
     /// an exception occurs. A later call resumes at the first unacknowledged record. Concurrent reads are not allowed.
@@ -416,6 +419,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                 + fetchState.Partition.Id.Partition;
             for (var i = 0; i < records.Count && batch.IsCurrent; i++)
             {
+                if (DueTimes?.TryDefer(fetchState, records[i].Offset, records[i].Timestamp) == true)
+                    break;
                 if (
                     fetchState.Partition.IsPaused
                     || !fetchState.TryBegin(records[i].Offset, _flow.Wake, alone: IsBackpressured?.Invoke() == true)

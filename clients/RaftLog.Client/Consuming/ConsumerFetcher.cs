@@ -152,6 +152,7 @@ internal sealed class ConsumerFetcher(
                 || partition.IsRevoking
                 || !partition.IsAnnounced
                 || fetchState.IsBlocked
+                || fetchState.IsDeferred
                 || fetchState.IsFull
                 || fetchState.Cursor.IsFetching
             )

@@ -15,6 +15,7 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     private long _delivered = start;
     private volatile bool _isEnded;
     private CancellationTokenSource? _ending;
+    private PartitionCursor? _deferred;
 
     internal OwnedPartition Partition => partition;
 
@@ -48,6 +49,9 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
 
     /// <summary>True while fetching waits for a metadata refresh.</summary>
     internal bool IsBlocked { get; set; }
+
+    /// <summary>True while the record at the fetch position is not due.</summary>
+    internal bool IsDeferred => ReferenceEquals(Volatile.Read(ref _deferred), Cursor);
 
     /// <summary>True when no more of the partition's records may be delivered.</summary>
     internal bool IsEnded => _isEnded;
@@ -135,6 +139,15 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
         Cursor = partition.NewCursor(offset);
         if (offset < _delivered)
             MarkDelivered(offset);
+    }
+
+    /// <summary>Rewinds, and stops fetching until the returned action is called or until the next rewind.</summary>
+    internal Action Defer(long offset)
+    {
+        Rewind(offset);
+        var cursor = Cursor;
+        Volatile.Write(ref _deferred, cursor);
+        return () => Interlocked.CompareExchange(ref _deferred, null, cursor);
     }
 
     /// <summary>
