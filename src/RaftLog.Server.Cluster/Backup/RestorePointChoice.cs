@@ -66,7 +66,10 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
         PartitionBackup? complete
     )
     {
-        var (newest, isLastUpload) = (incomplete[0], incomplete[^1].TimeMs >= (BeforeMs ?? PromisedMs));
+        var (newest, isLastUpload) = (
+            incomplete[0],
+            incomplete is [var only] && only.TimeMs >= (BeforeMs ?? PromisedMs)
+        );
         if (complete is null || complete.EndOffset <= complete.StartOffset || !(isLastUpload || point.Downloads))
             return point.WithProblem($"{newest.Loss} A restore skips those offsets.") with
             {
@@ -80,7 +83,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
         {
             Backup = complete,
             CompleteMs = complete.CompleteMs,
-            NeedsAcceptance = !isLastUpload || point.Problems.Count > 0 || incomplete.Count > 1,
+            NeedsAcceptance = !isLastUpload || point.Problems.Count > 0,
         };
     }
 

@@ -66,10 +66,13 @@ public class RestoreTests
     {
         var (store, lost) = await LoseAsync(static async scene =>
         {
-            await scene.DoAsync("produce orders --partition 0", "later\n");
-            await BackupTests.BackUpAsync(scene);
+            foreach (var value in (string[])["middle\n", "later\n"])
+            {
+                await scene.DoAsync("produce orders --partition 0", value);
+                await BackupTests.BackUpAsync(scene);
+            }
         });
-        store.Store.Objects.TryRemove(KeysWith(store, "order 0").Single(), out _);
+        store.Store.Objects.TryRemove(KeysWith(store, "middle").Single(), out _);
         await using var live = await LiveCluster.StartAsync(1, store: store);
         var shell = live.Administrator();
 
@@ -77,7 +80,10 @@ public class RestoreTests
         (await shell.RunAsync("cluster restore")).Fails(ExitCode.Conflict, $"--accept {lost.Orders}-0");
         await shell.DoAsync(lost.Own("cluster restore --accept orders-0"));
 
-        Assert.Equal("later\n", (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+        Assert.Equal(
+            FirstPartition + "later\n",
+            (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out
+        );
     }
 
     [Fact]
