@@ -1,5 +1,6 @@
 using RaftLog.Cli.Tests.Explaining;
 using RaftLog.Cli.Tests.Operating;
+using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests;
 
@@ -128,6 +129,22 @@ public class QueueTests(LiveCluster live)
         var outcome = await scene.DoAsync($"queue create mailers payments {options}".TrimEnd());
 
         Assert.Contains(report, outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Create_reports_that_a_group_with_an_earlier_position_may_have_skipped_records()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await live.Client.Admin.AlterShareOffsetsAsync(
+            scene.Own("mailers"),
+            new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 1 },
+            Ct
+        );
+
+        var outcome = await scene.DoAsync("queue create mailers orders");
+
+        Assert.Contains(scene.Own("group seek mailers -t orders --to start"), outcome.Error, StringComparison.Ordinal);
+        await scene.DoAsync("group seek mailers -t orders --to start --yes");
     }
 
     [Fact]

@@ -94,9 +94,9 @@ internal sealed class QueueCreate : Verb
             isNewQueue: !(isSetUp && (hasPosition || described?.Members.Count > 0))
         );
         CheckBackoff(topic, GroupConfig);
-        if (hasPosition && run.Has(_from))
+        if (hasPosition && (run.Has(_from) || !isSetUp))
             run.Terminal.WriteInfo(
-                $"Group {group} keeps its position in {topic.Name}, because --from applies only to a new queue. To move it, use: raftlog group seek"
+                $"Group {group} keeps its position in {topic.Name}, and --from has no effect. Workers that ran before the setup may have skipped the earlier records. To deliver all records, stop the workers and run: raftlog group seek {group} -t {topic.Name} --to start"
             );
         var deadLetters = GroupConfig(GroupConfigs.DeadLetterTopic) is { Length: > 0 } name
             ? await PlanDeadLettersAsync(run, admin, name, isChosenNow: !isSetUp || run.Has(_deadLetters))
