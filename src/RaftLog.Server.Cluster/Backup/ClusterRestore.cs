@@ -103,6 +103,12 @@ internal sealed class ClusterRestore(
 
     private static IEnumerable<string> WarningsOf(BackupHistory? source, BackupHistories histories)
     {
+        if (
+            source?.PreviousId is { } previous
+            && !source.TakenOver.Contains(previous)
+            && histories.Others.Any(each => each.Id == previous)
+        )
+            yield return $"Backup {source.Id} began with a rollback or a metadata recovery. Backup {previous} may have records that it lacks; --from selects that one.";
         if (source is not null && histories.FindSuccessor(source) is { } successor)
             yield return $"The cluster left backup {source.Id}, and continued in {successor.Id}, which has its later records.";
         else if (source is not null && histories.FindTaker(source.Id) is { } taker)
