@@ -23,13 +23,14 @@ internal sealed class DelaysSuite(IReadOnlyList<string> broker, int waiting, Ver
         await MeasureLatenessAsync(cluster, client);
     }
 
-    private static ShareConsumer<int, int> ConsumerOf(RaftLogClient client, TestQueue queue) =>
+    private static ShareConsumer<int, int> ConsumerOf(RaftLogClient client, TestQueue queue, int prefetch = 0) =>
         client.CreateShareConsumer<int, int>(
             new()
             {
                 GroupId = queue.Name,
                 Topics = [queue.Name],
                 MaxConcurrency = 500,
+                Prefetch = prefetch,
             }
         );
 
@@ -53,7 +54,7 @@ internal sealed class DelaysSuite(IReadOnlyList<string> broker, int waiting, Ver
         async Task<TimeSpan> TimeAsync(TestQueue queue)
         {
             await queue.SendAsync(Enumerable.Range(0, 2 * waiting));
-            await using var consumer = ConsumerOf(client, queue);
+            await using var consumer = ConsumerOf(client, queue, prefetch: 500);
             var clock = new Stopwatch();
             await foreach (var delivery in consumer.ReadAsync().Take(2 * waiting))
             {
