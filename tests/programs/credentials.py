@@ -101,7 +101,7 @@ class Cloud(BaseHTTPRequestHandler):
             self.respond(status=201 if is_azure else 200)
         elif self.command == "DELETE":
             self.respond(status=202 if is_azure else 204)
-        elif "prefix" in self.fields:
+        elif "list-type" in self.fields or self.fields.get("comp") == "list":
             self.respond("<EnumerationResults><Blobs/><NextMarker/></EnumerationResults>" if is_azure else "<ListBucketResult/>")
         else:
             code = "BlobNotFound" if is_azure else "NoSuchKey"
