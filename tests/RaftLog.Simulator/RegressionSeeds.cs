@@ -96,6 +96,8 @@ internal static class RegressionSeeds
         13,
         // A rollback refills a folder that the operator has deleted, with names that sort before the deleted ones.
         785,
+        // A skipped object has a corrupt footer, so the leader keeps its term.
+        734989,
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

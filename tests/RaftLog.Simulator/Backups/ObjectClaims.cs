@@ -51,7 +51,7 @@ internal static class ObjectClaims
             var garbage = keys.Key.Kind switch
             {
                 _ when !folders.Contains(keys.Key.Folder) => keys,
-                "topics" => keys.Except(needed),
+                "topics" => keys.Except(needed).Where(key => !MayHoldLostRecords(key)),
                 "metadata" or "history" => keys.Skip(RecentCopiesMax),
                 _ => [],
             };
@@ -60,5 +60,15 @@ internal static class ObjectClaims
         }
 
         return null;
+
+        // An unreadable footer cannot show where its object ends, so the leader keeps the object's term (ADR 0035).
+        bool MayHoldLostRecords(string key) =>
+            bucket.Keys.Any(each =>
+                Path.GetDirectoryName(each) == Path.GetDirectoryName(key)
+                && each.EndsWith(".log", StringComparison.Ordinal)
+                && !needed.Contains(each)
+                && !bucket.IsIntact(each)
+                && RemoteKeys.TermOf(Path.GetFileName(each)) >= RemoteKeys.TermOf(Path.GetFileName(key))
+            );
     }
 }
