@@ -3,7 +3,7 @@ using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests.Operating;
 
-/// <summary>Restores topics and clusters from backups that are old, damaged or shared.</summary>
+/// <summary>Restores topics and clusters from backups that are old, corrupt or shared.</summary>
 public class RestoreTests
 {
     private const string FirstPartition = "order 0\norder 3\n";
