@@ -114,7 +114,7 @@ public class PeerFrameBenchmarks : IFrameSink
 
     void IFrameSink.OnNodeHeartbeat(NodeHeartbeat heartbeat) => throw new NotSupportedException();
 
-    void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
+    void IFrameSink.OnQuiesce(QuiesceStep step, in QuiescePoint point) => throw new NotSupportedException();
 
     void IFrameSink.OnPing(ulong number) => throw new NotSupportedException();
 

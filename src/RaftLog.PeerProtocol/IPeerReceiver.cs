@@ -22,7 +22,7 @@ public interface IPeerReceiver
     void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>
-    void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie);
+    void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in QuiescePoint point);
 
     /// <summary>Reports that messages to a broker were dropped, or that the connection to that broker broke.</summary>
     void PeerUnreachable(NodeId peer);

@@ -32,5 +32,5 @@ public interface IPeerTransport
     bool IsBacklogged(NodeId peer);
 
     /// <summary>Sends one step of the quiescence protocol.</summary>
-    void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie);
+    void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point);
 }

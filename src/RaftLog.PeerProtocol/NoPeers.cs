@@ -19,9 +19,9 @@ public sealed class NoPeers : IPeerTransport
         throw new InvariantBrokenException($"Cannot send a heartbeat to node {to}: this broker has no peers.");
 
     /// <inheritdoc/>
-    public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie) =>
+    public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point) =>
         throw new InvariantBrokenException(
-            $"Group {tie.Group} has a quiescence message for node {to}, but this broker has no peers."
+            $"Group {point.Group} has a quiescence message for node {to}, but this broker has no peers."
         );
 
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ namespace RaftLog.PeerProtocol;
 
 /// <summary>A broker's periodic message to each other broker, which shows that the sender is alive.</summary>
 /// <param name="Digest">
-/// The quiesced groups that the sender leads and the recipient follows (<see cref="Dormancy.DigestTowards"/>).
+/// The quiesced groups that the sender leads and the recipient follows (<see cref="QuiescedGroups.DigestTowards"/>).
 /// </param>
 /// <param name="Disk">The sender's disk. A release that does not measure its disk reports the default.</param>
-public readonly record struct NodeHeartbeat(SleepDigest Digest, DiskReport Disk = default);
+public readonly record struct NodeHeartbeat(QuiesceDigest Digest, DiskReport Disk = default);

@@ -186,10 +186,10 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
+    public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point)
     {
         if (Links.TryGetValue(to.Value, out var link))
-            link.SendQuiesce(step, tie);
+            link.SendQuiesce(step, point);
     }
 
     /// <inheritdoc/>

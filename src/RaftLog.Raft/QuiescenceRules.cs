@@ -4,7 +4,7 @@ namespace RaftLog.Raft;
 
 /// <summary>
 /// Decides when a replica may quiesce. A quiesced replica gets no ticks and exchanges no messages;
-/// <see cref="Dormancy"/> monitors broker liveness on its behalf.
+/// <see cref="QuiescedGroups"/> monitors broker liveness on its behalf.
 /// </summary>
 internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
 {

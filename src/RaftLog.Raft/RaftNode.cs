@@ -175,20 +175,20 @@ public sealed class RaftNode
     public long UncommittedBytes => IsLeader ? _leader.UncommittedTotal : 0;
 
     /// <summary>True while quiesced. The replica then needs no ticks, and new input wakes it.</summary>
-    public bool IsAsleep => _quiescence.IsQuiesced;
+    public bool IsQuiesced => _quiescence.IsQuiesced;
 
     /// <summary>
     /// True for an idle leader that may quiesce: every responsive member holds the whole log durably and has been sent
-    /// the final commit index. See <see cref="Dormancy"/> for the protocol.
+    /// the final commit index. See <see cref="QuiescedGroups"/> for the protocol.
     /// </summary>
-    public bool MaySleep => _reads.IsIdle && !IsTransferring && _quiescence.LeaderMayQuiesce(HasEffects());
+    public bool MayQuiesce => _reads.IsIdle && !IsTransferring && _quiescence.LeaderMayQuiesce(HasEffects());
 
     /// <summary>
     /// Quiesces a leader whose followers have agreed, or a follower whose leader requests it with the given term and
     /// last index.
     /// </summary>
     /// <returns>False if this replica's state does not match; it then stays awake.</returns>
-    public bool TryFallAsleep(NodeId leader, Term term, LogIndex lastIndex)
+    public bool TryQuiesce(NodeId leader, Term term, LogIndex lastIndex)
     {
         Enter();
         return _reads.IsIdle && !IsTransferring && _quiescence.TryQuiesce(leader, term, lastIndex, HasEffects());
@@ -348,7 +348,7 @@ public sealed class RaftNode
     {
         ArgumentOutOfRangeException.ThrowIfNegative(overdueTicks);
         index = default;
-        return !IsAsleep && _reads.TryLease(overdueTicks, _transfer.IsLeaseReleased, out index);
+        return !IsQuiesced && _reads.TryLease(overdueTicks, _transfer.IsLeaseReleased, out index);
     }
 
     /// <summary>
@@ -373,7 +373,7 @@ public sealed class RaftNode
     public void StepDownIfDispensable()
     {
         Enter();
-        if (IsDispensable && !IsTransferring && !IsAsleep)
+        if (IsDispensable && !IsTransferring && !IsQuiesced)
             _leader.StepDown();
     }
 
@@ -580,6 +580,18 @@ public sealed class RaftNode
     /// <summary>The same as <see cref="CountVotersHolding"/>.</summary>
     [Obsolete("Use CountVotersHolding")]
     public int CountVotersFlushed(LogIndex index) => CountVotersHolding(index);
+
+    /// <summary>The same as <see cref="IsQuiesced"/>.</summary>
+    [Obsolete("Use IsQuiesced")]
+    public bool IsAsleep => IsQuiesced;
+
+    /// <summary>The same as <see cref="MayQuiesce"/>.</summary>
+    [Obsolete("Use MayQuiesce")]
+    public bool MaySleep => MayQuiesce;
+
+    /// <summary>The same as <see cref="TryQuiesce"/>.</summary>
+    [Obsolete("Use TryQuiesce")]
+    public bool TryFallAsleep(NodeId leader, Term term, LogIndex lastIndex) => TryQuiesce(leader, term, lastIndex);
 
     /// <summary>Checks the invariants that hold between calls.</summary>
     /// <exception cref="InvariantBrokenException">An invariant is broken: the group must stop.</exception>

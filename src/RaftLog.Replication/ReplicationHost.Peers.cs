@@ -29,13 +29,13 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>Handles a message of the quiescence protocol. Thread-safe.</summary>
-    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
+    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in QuiescePoint point)
     {
         // If both a full replica and a witness are open, at most one is a member; the other ignores the message.
-        if (Find(tie.Group) is { } copy)
-            DeliverQuiesceStep(copy, from, incarnation, step, tie);
-        if (_witnesses.Find(tie.Group) is { } witness)
-            DeliverQuiesceStep(witness, from, incarnation, step, tie);
+        if (Find(point.Group) is { } copy)
+            DeliverQuiesceStep(copy, from, incarnation, step, point);
+        if (_witnesses.Find(point.Group) is { } witness)
+            DeliverQuiesceStep(witness, from, incarnation, step, point);
     }
 
     private static void DeliverQuiesceStep(
@@ -43,19 +43,19 @@ public sealed partial class ReplicationHost
         NodeId from,
         Guid incarnation,
         QuiesceStep step,
-        in SleepTie tie
+        in QuiescePoint point
     )
     {
         switch (step)
         {
             case QuiesceStep.Offer:
-                group.Quiescence.Offered(from, incarnation, tie);
+                group.Quiescence.Offered(from, incarnation, point);
                 break;
             case QuiesceStep.Agreed:
-                group.Quiescence.Agreed(from, tie);
+                group.Quiescence.Agreed(from, point);
                 break;
             case QuiesceStep.Woke:
-                group.Quiescence.FollowerWoke(tie);
+                group.Quiescence.FollowerWoke(point);
                 break;
             default:
                 break; // Ignore a step from a later version; the group stays awake.

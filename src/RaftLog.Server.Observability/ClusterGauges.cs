@@ -96,6 +96,6 @@ internal sealed class ClusterGauges(MetricFactory factory)
         _peers.Set(sample.Peers);
         _connected.Set(sample.ConnectedPeers);
         _index.Set(sample.MetadataIndex);
-        _quiesced.Set(sample.SleepingGroups);
+        _quiesced.Set(sample.QuiescedGroups);
     }
 }

@@ -85,7 +85,7 @@ public enum ReplicaRole
 /// <param name="ConnectedPeers">The number of connected peers.</param>
 /// <param name="MetadataIndex">This broker's metadata commit index.</param>
 /// <param name="MetadataRole">This broker's role in the metadata group.</param>
-/// <param name="SleepingGroups">The number of quiesced Raft groups on this broker.</param>
+/// <param name="QuiescedGroups">The number of quiesced Raft groups on this broker.</param>
 public readonly record struct ClusterSample(
     int ControllerId,
     bool IsController,
@@ -95,7 +95,7 @@ public readonly record struct ClusterSample(
     int ConnectedPeers,
     long MetadataIndex,
     ReplicaRole MetadataRole,
-    int SleepingGroups
+    int QuiescedGroups
 )
 {
     /// <summary>The number of partitions led by this broker that are being reassigned.</summary>

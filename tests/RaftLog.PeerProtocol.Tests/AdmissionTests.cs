@@ -77,7 +77,7 @@ public class AdmissionTests
             "both lanes of members"
         );
         await b.UntilConnectedAsync();
-        a.Transport.SendHeartbeat(b.Node, new NodeHeartbeat(new SleepDigest(1, 1)));
+        a.Transport.SendHeartbeat(b.Node, new NodeHeartbeat(new QuiesceDigest(1, 1)));
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat");
         await a.Transport.CallAsync(b.Node, 3, default, Token);
 
@@ -221,13 +221,13 @@ public class AdmissionTests
             .GetStream()
             .WriteAsync(
                 Frames.Write(static buffer =>
-                    FrameEncoder.WriteNodeHeartbeat(buffer, new NodeHeartbeat(new SleepDigest(5, 6)))
+                    FrameEncoder.WriteNodeHeartbeat(buffer, new NodeHeartbeat(new QuiesceDigest(5, 6)))
                 ),
                 Token
             );
 
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "the heartbeat behind it");
-        Assert.Equal(new SleepDigest(5, 6), b.Heartbeats[0].Digest);
+        Assert.Equal(new QuiesceDigest(5, 6), b.Heartbeats[0].Digest);
     }
 
     [Fact]

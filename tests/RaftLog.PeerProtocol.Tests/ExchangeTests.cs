@@ -63,14 +63,14 @@ public class ExchangeTests
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
-        var tie = new SleepTie(Group, new Term(4), new LogIndex(99));
+        var point = new QuiescePoint(Group, new Term(4), new LogIndex(99));
 
-        a.Transport.SendHeartbeat(b.Node, new NodeHeartbeat(new SleepDigest(3, 0xFEDCBA9876543210)));
-        a.Transport.SendQuiesce(b.Node, QuiesceStep.Offer, tie);
+        a.Transport.SendHeartbeat(b.Node, new NodeHeartbeat(new QuiesceDigest(3, 0xFEDCBA9876543210)));
+        a.Transport.SendQuiesce(b.Node, QuiesceStep.Offer, point);
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length > 0 && b.Steps.Length > 0, "heartbeat and step");
 
-        Assert.Equal((a.Node, a.Options.Incarnation, new SleepDigest(3, 0xFEDCBA9876543210)), b.Heartbeats[0]);
-        Assert.Equal((a.Node, a.Options.Incarnation, QuiesceStep.Offer, tie), b.Steps[0]);
+        Assert.Equal((a.Node, a.Options.Incarnation, new QuiesceDigest(3, 0xFEDCBA9876543210)), b.Heartbeats[0]);
+        Assert.Equal((a.Node, a.Options.Incarnation, QuiesceStep.Offer, point), b.Steps[0]);
     }
 
     [Fact]

@@ -223,7 +223,7 @@ public class LinkTests
         );
         proxy.Heal();
         await a.UntilConnectedAsync();
-        a.Transport.SendHeartbeat(again.Node, new NodeHeartbeat(new SleepDigest(3, 4)));
+        a.Transport.SendHeartbeat(again.Node, new NodeHeartbeat(new QuiesceDigest(3, 4)));
 
         await again.Pulse.UntilAsync(() => again.Heartbeats.Length == 1, "a heartbeat for the present self");
     }

@@ -18,7 +18,7 @@ namespace RaftLog.Raft.Tests;
 /// <term>25</term><description>holds by construction here: the core has no clock (banned symbols); the driver owns the
 /// rest.</description>
 /// </item>
-/// <item><term>32</term><description>quiesced groups: <see cref="DormancyTests"/>.</description></item>
+/// <item><term>32</term><description>quiesced groups: <see cref="QuiescedGroupsTests"/>.</description></item>
 /// <item><term>33</term><description>the group's pump; here <see cref="ReadyContractTests"/>.</description></item>
 /// <item><term>34</term><description>the high watermark served to clients: the group.</description></item>
 /// <item>

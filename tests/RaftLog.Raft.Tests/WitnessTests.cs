@@ -58,8 +58,8 @@ public class WitnessTests
         cluster.Tick(20);
 
         Assert.Equal(cluster[1].Node.LastIndex, cluster[3].Node.CommitIndex);
-        Assert.True(cluster[1].Node.MaySleep);
-        Assert.True(cluster[3].Node.TryFallAsleep(new NodeId(1), cluster[1].Node.Term, cluster[1].Node.LastIndex));
+        Assert.True(cluster[1].Node.MayQuiesce);
+        Assert.True(cluster[3].Node.TryQuiesce(new NodeId(1), cluster[1].Node.Term, cluster[1].Node.LastIndex));
     }
 
     [Fact]

@@ -24,7 +24,7 @@ internal static class BrokerSettings
             TickInterval = TimeSpan.FromMilliseconds(TickMs),
             FreeDiskBytesMin = 0,
             MaintenanceInterval = TimeSpan.FromSeconds(swarm.Tiering is null ? 2 : 0.2),
-            QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
+            QuiesceAfter = TimeSpan.FromMilliseconds(swarm.QuiesceAfterMs),
             ScrubBytesPerSecond = swarm.Scrubs ? 8 << 20 : 0,
             ScrubInterval = TimeSpan.FromSeconds(1),
             SlowDiskThreshold = swarm.HasFlakyDisks ? new StorageOptions().SlowDiskThreshold : TimeSpan.Zero,

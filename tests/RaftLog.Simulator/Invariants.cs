@@ -295,11 +295,11 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             world.Note("leads", node.Id, at, core.Term.Value, group.Store.LastIndex.Value);
         }
 
-        if (core.IsAsleep)
+        if (core.IsQuiesced)
             seen.LedSince = world.Now;
-        if (core.IsAsleep != seen.IsAsleep)
-            world.Statistics.Sometimes(core.IsAsleep ? "leader fell asleep" : "leader woke");
-        seen.IsAsleep = core.IsAsleep;
+        if (core.IsQuiesced != seen.IsQuiesced)
+            world.Statistics.Sometimes(core.IsQuiesced ? "leader fell asleep" : "leader woke");
+        seen.IsQuiesced = core.IsQuiesced;
         CheckQuorum(node, core, at, seen);
     }
 
@@ -412,7 +412,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             seen.LedSince > since
             || seen.ConfiguredAt > since
             || node.TicksResumeAt > since
-            || core.IsAsleep
+            || core.IsQuiesced
             || node.Partitions[at].Replica.Health == ReplicaHealth.Failed
         )
             return;
@@ -524,6 +524,6 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
         internal bool IsInDoubt { get; set; }
 
-        internal bool IsAsleep { get; set; }
+        internal bool IsQuiesced { get; set; }
     }
 }

@@ -258,9 +258,9 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             );
         }
 
-        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point)
         {
-            var (incarnation, agreed) = (node.IncarnationId, tie);
+            var (incarnation, agreed) = (node.IncarnationId, point);
             network.SendBare(node, to, counts: true, peer =>
                 peer.Host?.QuiesceReceived(new NodeId(node.Id), incarnation, step, agreed)
             );

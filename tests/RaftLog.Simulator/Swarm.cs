@@ -74,7 +74,7 @@ internal sealed class Swarm
         ChunkBytes = 16 + random.Next(400);
         TailBytes = random.Chance(0.5) ? 1 + random.Next(4000) : 1 << 20;
         JournalGarbage = random.Chance(0.5) ? random.Next(8) : 16 * 1024;
-        SleepAfterMs = random.Chance(0.7) ? 50 + random.Next(1500) : -1;
+        QuiesceAfterMs = random.Chance(0.7) ? 50 + random.Next(1500) : -1;
         MinInSync = random.Chance(0.3) ? 1 + random.Next(InitialVoters) : 1;
         Checkpoints = random.Chance(0.5);
         FirstStartsMs = random.Chance(0.5) ? 1 + random.Next(6000) : 0;
@@ -217,7 +217,7 @@ internal sealed class Swarm
     internal int JournalGarbage { get; }
 
     /// <summary>The idle time after which a group quiesces. A negative value disables quiescing.</summary>
-    internal int SleepAfterMs { get; }
+    internal int QuiesceAfterMs { get; }
 
     internal int MinInSync { get; }
 

@@ -21,8 +21,8 @@ internal sealed class LateReceiver : IPeerReceiver
     public void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat) =>
         Receiver.HeartbeatReceived(from, incarnation, heartbeat);
 
-    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie) =>
-        Receiver.QuiesceReceived(from, incarnation, step, tie);
+    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in QuiescePoint point) =>
+        Receiver.QuiesceReceived(from, incarnation, step, point);
 
     public void PeerUnreachable(NodeId peer) => Receiver.PeerUnreachable(peer);
 

@@ -212,14 +212,14 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         return true;
     }
 
-    internal bool TrySendQuiesce(QuiesceStep step, in SleepTie tie)
+    internal bool TrySendQuiesce(QuiesceStep step, in QuiescePoint point)
     {
         bool isFirst;
         lock (_gate)
         {
             if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
                 return Reject();
-            FrameEncoder.WriteQuiesce(Control(), step, tie);
+            FrameEncoder.WriteQuiesce(Control(), step, point);
             CountControlMessage();
             isFirst = BeginWriting();
         }

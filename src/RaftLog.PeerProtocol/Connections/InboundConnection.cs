@@ -149,11 +149,11 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, heartbeat);
     }
 
-    void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie)
+    void IFrameSink.OnQuiesce(QuiesceStep step, in QuiescePoint point)
     {
         if (Handshake.IsCallsOnly)
             throw CallsOnly();
-        _context.Receiver.QuiesceReceived(Peer.Node, Peer.Incarnation, step, tie);
+        _context.Receiver.QuiesceReceived(Peer.Node, Peer.Incarnation, step, point);
     }
 
     void IFrameSink.OnPing(ulong number) => _sender.SendPong(number);

@@ -210,7 +210,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     void IFrameSink.OnNodeHeartbeat(NodeHeartbeat heartbeat) => throw Unexpected("a heartbeat");
 
-    void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie) => throw Unexpected("a quiescence message");
+    void IFrameSink.OnQuiesce(QuiesceStep step, in QuiescePoint point) => throw Unexpected("a quiescence message");
 
     void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) =>
         throw Unexpected("a request");

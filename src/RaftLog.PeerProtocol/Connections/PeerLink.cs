@@ -88,11 +88,11 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             CountDropped(1);
     }
 
-    internal void SendQuiesce(QuiesceStep step, in SleepTie tie)
+    internal void SendQuiesce(QuiesceStep step, in QuiescePoint point)
     {
         if (Urgent.RaftConnection is not { } urgent)
             CountDropped(1);
-        else if (!urgent.Sender.TrySendQuiesce(step, tie))
+        else if (!urgent.Sender.TrySendQuiesce(step, point))
             OnDropped();
     }
 

@@ -48,7 +48,7 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
                 return TryBeats(ref reader, sink);
             case FrameType.NodeHeartbeat:
                 return TryNodeHeartbeat(ref reader, sink);
-            case FrameType.Sleep:
+            case FrameType.Quiesce:
                 return TryQuiesce(ref reader, sink);
             case FrameType.Ping:
                 if (!reader.TryUInt64(out var ping))
@@ -129,7 +129,7 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
         var disk = default(DiskReport);
         if (reader.Remaining >= 1 + sizeof(int) && reader.TryByte(out var state) && reader.TryInt32(out var latencyMs))
             disk = new DiskReport((DiskState)state, TimeSpan.FromMilliseconds(latencyMs));
-        sink.OnNodeHeartbeat(new NodeHeartbeat(new SleepDigest(count, sum), disk));
+        sink.OnNodeHeartbeat(new NodeHeartbeat(new QuiesceDigest(count, sum), disk));
         return true;
     }
 
@@ -141,7 +141,7 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
             return false;
         sink.OnQuiesce(
             (QuiesceStep)step,
-            new SleepTie(new RaftGroupId(topic, partition), new Term(term), new LogIndex((long)lastIndex))
+            new QuiescePoint(new RaftGroupId(topic, partition), new Term(term), new LogIndex((long)lastIndex))
         );
         return true;
     }

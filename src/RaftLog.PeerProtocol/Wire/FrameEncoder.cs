@@ -16,14 +16,14 @@ internal static class FrameEncoder
         buffer.Close(FrameFlags.Trailing);
     }
 
-    internal static void WriteQuiesce(FrameBuffer buffer, QuiesceStep step, in SleepTie tie)
+    internal static void WriteQuiesce(FrameBuffer buffer, QuiesceStep step, in QuiescePoint point)
     {
-        Begin(buffer, FrameType.Sleep);
+        Begin(buffer, FrameType.Quiesce);
         buffer.WriteByte((byte)step);
-        buffer.WriteGuid(tie.Group.TopicId);
-        buffer.WriteInt32(tie.Group.Partition);
-        buffer.WriteInt32(tie.Term.Value);
-        buffer.WriteUInt64((ulong)tie.LastIndex.Value);
+        buffer.WriteGuid(point.Group.TopicId);
+        buffer.WriteInt32(point.Group.Partition);
+        buffer.WriteInt32(point.Term.Value);
+        buffer.WriteUInt64((ulong)point.LastIndex.Value);
         buffer.Close();
     }
 

@@ -19,7 +19,7 @@ internal enum FrameType : byte
     NodeHeartbeat = 4,
 
     /// <summary>One step of the quiescence protocol.</summary>
-    Sleep = 5,
+    Quiesce = 5,
 
     /// <summary>
     /// Requests a <see cref="Pong"/> with the same number, which confirms that all earlier frames were read.

@@ -14,7 +14,7 @@ internal interface IFrameSink
     void OnNodeHeartbeat(NodeHeartbeat heartbeat);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>
-    void OnQuiesce(QuiesceStep step, in SleepTie tie);
+    void OnQuiesce(QuiesceStep step, in QuiescePoint point);
 
     /// <summary>Handles a ping, which requires a pong.</summary>
     void OnPing(ulong number);

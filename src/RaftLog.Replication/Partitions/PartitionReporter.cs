@@ -69,9 +69,9 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         }
 
         // Recompute once on quiescing: ticks stop, and a member may have responded since the last tick.
-        if (node.IsAsleep && !_wasQuiesced)
+        if (node.IsQuiesced && !_wasQuiesced)
             _isDue = true;
-        _wasQuiesced = node.IsAsleep;
+        _wasQuiesced = node.IsQuiesced;
         if (
             !_isDue
             && _report is { } known

@@ -111,7 +111,7 @@ internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue que
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Node.IsLeader || replica.Node.LeaderId != broker || replica.Node.IsAsleep)
+            if (replica.Node.IsLeader || replica.Node.LeaderId != broker || replica.Node.IsQuiesced)
                 return;
             campaigns.LeaderLost(broker);
         }

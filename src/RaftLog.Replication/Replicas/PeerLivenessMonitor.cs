@@ -7,7 +7,7 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Tracks broker liveness from node heartbeats, and the quiesced groups that depend on it (ADR 0010). There is one
-/// instance per broker, wrapping one <see cref="Dormancy"/>.
+/// instance per broker, wrapping one <see cref="QuiescedGroups"/>.
 /// </summary>
 /// <remarks>
 /// Thread-safe. No message is sent and no pump runs under the lock: actions are collected under it and executed after
@@ -18,12 +18,12 @@ internal sealed class PeerLivenessMonitor
     private readonly Lock _gate = new();
     private readonly IPeerTransport _transport;
     private readonly ReplicationOptions _options;
-    private readonly Dormancy _dormancy;
+    private readonly QuiescedGroups _groups;
     private readonly Dictionary<RaftGroupId, (RaftReplica Group, long Nap)> _quiesced = [];
     private readonly Dictionary<NodeId, long> _disconnectedSince = [];
     private readonly Dictionary<NodeId, Guid> _incarnations = [];
     private readonly ConcurrentDictionary<NodeId, long> _stableAtTick = [];
-    private readonly List<(NodeId To, SleepDigest Digest)> _heartbeats = [];
+    private readonly List<(NodeId To, QuiesceDigest Digest)> _heartbeats = [];
     private NodeId[] _peers = [];
     private NodeId[] _alive = [];
     private bool _isWatching;
@@ -34,10 +34,10 @@ internal sealed class PeerLivenessMonitor
     {
         _transport = transport;
         _options = options;
-        _dormancy = new Dormancy(
-            new DormancyOptions
+        _groups = new QuiescedGroups(
+            new QuiescenceOptions
             {
-                LapseTicks = options.ElectionTimeoutTicks,
+                TimeoutTicks = options.ElectionTimeoutTicks,
                 JitterTicks = 0,
                 MismatchWakes = options.AwakeGroupsPerTick,
             },
@@ -64,7 +64,7 @@ internal sealed class PeerLivenessMonitor
         get
         {
             lock (_gate)
-                return _dormancy.SleepingCount;
+                return _groups.Count;
         }
     }
 
@@ -120,23 +120,22 @@ internal sealed class PeerLivenessMonitor
         lock (_gate)
         {
             Volatile.Write(ref _now, _now + 1);
-            _dormancy.TimeoutFactor =
-                1 + ((unquiescedReplicas + _dormancy.SleepingCount) / _options.ReplicasPerTimeout);
-            _dormancy.Tick();
+            _groups.TimeoutFactor = 1 + ((unquiescedReplicas + _groups.Count) / _options.ReplicasPerTimeout);
+            _groups.Tick();
             ExpireDisconnected();
             changed = RefreshAlive(ref lost);
             TakeWakes(ref wakes);
             GatherHeartbeats();
         }
 
-        var factor = _dormancy.TimeoutFactor;
+        var factor = _groups.TimeoutFactor;
         _transport.ExtendReadTimeout(factor > 1 ? factor * _options.ElectionTimeout : TimeSpan.Zero);
         foreach (var (to, digest) in _heartbeats)
             _transport.SendHeartbeat(to, new NodeHeartbeat(digest, disk));
         Notify(wakes, lost, changed);
     }
 
-    internal void OnHeartbeat(NodeId from, Guid incarnation, SleepDigest digest)
+    internal void OnHeartbeat(NodeId from, Guid incarnation, QuiesceDigest digest)
     {
         List<Wake>? wakes = null;
         List<NodeId>? lost = null;
@@ -145,8 +144,8 @@ internal sealed class PeerLivenessMonitor
         {
             _disconnectedSince.Remove(from);
 
-            // A restarted broker has lost all its leaderships, however brief the outage. Dormancy wakes the quiesced
-            // groups.
+            // A restarted broker has lost all its leaderships, however brief the outage. QuiescedGroups wakes the
+            // quiesced groups.
             var isRestarted = _incarnations.TryGetValue(from, out var known) && known != incarnation;
             if (isRestarted)
             {
@@ -155,7 +154,7 @@ internal sealed class PeerLivenessMonitor
             }
 
             _incarnations[from] = incarnation;
-            _dormancy.Heard(from, incarnation, digest);
+            _groups.OnHeartbeat(from, incarnation, digest);
             changed = RefreshAlive(ref lost);
             TakeWakes(ref wakes);
         }
@@ -182,25 +181,30 @@ internal sealed class PeerLivenessMonitor
         long quiesceEpoch,
         NodeId leader,
         Guid incarnation,
-        in SleepTie tie
+        in QuiescePoint point
     )
     {
         lock (_gate)
         {
-            if (!_isWatching || !_dormancy.FollowerSleeps(leader, incarnation, tie))
+            if (!_isWatching || !_groups.TryAddFollower(leader, incarnation, point))
                 return false;
-            _quiesced[tie.Group] = (group, quiesceEpoch);
+            _quiesced[point.Group] = (group, quiesceEpoch);
             return true;
         }
     }
 
     /// <summary>Registers a quiesced leader, from its pump.</summary>
-    internal void QuiesceLeader(RaftReplica group, long quiesceEpoch, in SleepTie tie, IReadOnlyList<NodeId> followers)
+    internal void QuiesceLeader(
+        RaftReplica group,
+        long quiesceEpoch,
+        in QuiescePoint point,
+        IReadOnlyList<NodeId> followers
+    )
     {
         lock (_gate)
         {
-            _dormancy.LeaderSleeps(tie, followers);
-            _quiesced[tie.Group] = (group, quiesceEpoch);
+            _groups.AddLeader(point, followers);
+            _quiesced[point.Group] = (group, quiesceEpoch);
         }
     }
 
@@ -209,7 +213,7 @@ internal sealed class PeerLivenessMonitor
     {
         lock (_gate)
         {
-            _dormancy.Forget(group);
+            _groups.Forget(group);
             _quiesced.Remove(group);
         }
     }
@@ -218,18 +222,18 @@ internal sealed class PeerLivenessMonitor
     internal void Validate()
     {
         lock (_gate)
-            _dormancy.Validate();
+            _groups.Validate();
     }
 
     private void ExpireDisconnected()
     {
-        var timeoutTicks = _options.DisconnectTimeoutTicks * Math.Max(1, _dormancy.TimeoutFactor / 2);
+        var timeoutTicks = _options.DisconnectTimeoutTicks * Math.Max(1, _groups.TimeoutFactor / 2);
         foreach (var (peer, since) in _disconnectedSince)
         {
             if (_now - since < timeoutTicks)
                 continue;
             _disconnectedSince.Remove(peer);
-            _dormancy.Lose(peer);
+            _groups.Lose(peer);
         }
     }
 
@@ -240,7 +244,7 @@ internal sealed class PeerLivenessMonitor
         var count = 0;
         foreach (var peer in _peers)
         {
-            var isAlive = _dormancy.IsAlive(peer);
+            var isAlive = _groups.IsAlive(peer);
             if (isAlive)
                 count++;
             var was = Array.IndexOf(before, peer) >= 0;
@@ -256,13 +260,13 @@ internal sealed class PeerLivenessMonitor
 
         if (isSame && count == before.Length)
             return false;
-        Volatile.Write(ref _alive, Array.FindAll(_peers, _dormancy.IsAlive));
+        Volatile.Write(ref _alive, Array.FindAll(_peers, _groups.IsAlive));
         return true;
     }
 
     private void TakeWakes(ref List<Wake>? wakes)
     {
-        var taken = _dormancy.TakeWakes();
+        var taken = _groups.TakeWakes();
         if (taken.Count == 0)
             return;
         wakes ??= [];
@@ -280,7 +284,7 @@ internal sealed class PeerLivenessMonitor
             return;
         _heartbeatAt = _now;
         foreach (var peer in _peers)
-            _heartbeats.Add((peer, _dormancy.DigestTowards(peer)));
+            _heartbeats.Add((peer, _groups.DigestTowards(peer)));
     }
 
     private void Notify(List<Wake>? wakes, List<NodeId>? lost, bool changed)
@@ -301,7 +305,7 @@ internal sealed class PeerLivenessMonitor
             LivenessChanged?.Invoke();
     }
 
-    private readonly record struct Wake(RaftReplica Group, long QuiesceEpoch, SleepWakeCause Cause);
+    private readonly record struct Wake(RaftReplica Group, long QuiesceEpoch, WakeCause Cause);
 
     private sealed class NodeOrder : IComparer<NodeId>
     {

@@ -13,8 +13,8 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
 {
     private readonly RaftNode _node = replica.Node;
     private readonly List<NodeId> _agreed = [];
-    private SleepTie? _offer;
-    private SleepTie _tie;
+    private QuiescePoint? _offer;
+    private QuiescePoint _point;
     private NodeId _leader = NodeId.None;
     private bool _isQuiesced;
     private long _quiesceEpoch;
@@ -22,19 +22,19 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     private int _ticksSinceHeartbeat;
 
     /// <summary>Handles a leader's offer to quiesce. Thread-safe.</summary>
-    internal void Offered(NodeId from, Guid incarnation, in SleepTie tie) =>
-        replica.Post(new OfferedOperation(this, from, incarnation, tie));
+    internal void Offered(NodeId from, Guid incarnation, in QuiescePoint point) =>
+        replica.Post(new OfferedOperation(this, from, incarnation, point));
 
     /// <summary>Handles a follower's confirmation that it has quiesced. Thread-safe.</summary>
-    internal void Agreed(NodeId from, in SleepTie tie) => replica.Post(new AgreedOperation(this, from, tie));
+    internal void Agreed(NodeId from, in QuiescePoint point) => replica.Post(new AgreedOperation(this, from, point));
 
     /// <summary>Handles a follower's notice that it has woken. Thread-safe.</summary>
-    internal void FollowerWoke(in SleepTie tie) => replica.Post(new FollowerWokeOperation(this, tie));
+    internal void FollowerWoke(in QuiescePoint point) => replica.Post(new FollowerWokeOperation(this, point));
 
     /// <summary>
     /// Wakes the replica if it is still in the quiescent period numbered <c>quiesceEpoch</c>. Thread-safe.
     /// </summary>
-    internal void WakeUp(long quiesceEpoch, SleepWakeCause cause) =>
+    internal void WakeUp(long quiesceEpoch, WakeCause cause) =>
         replica.Post(new WakeUpOperation(this, quiesceEpoch, cause));
 
     /// <summary>Called at the start of a tick. This and the following members are used only on the pump.</summary>
@@ -51,7 +51,7 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     /// </summary>
     internal void TickEnded()
     {
-        if (!_node.IsLeader || !services.Liveness.IsWatching || !_node.MaySleep || !replica.MayQuiesce)
+        if (!_node.IsLeader || !services.Liveness.IsWatching || !_node.MayQuiesce || !replica.MayQuiesce)
         {
             _idleTicks = 0;
             _offer = null;
@@ -66,13 +66,13 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
             || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2
         )
             return;
-        var tie = new SleepTie(replica.Id, _node.Term, _node.LastIndex);
-        _offer = tie;
+        var point = new QuiescePoint(replica.Id, _node.Term, _node.LastIndex);
+        _offer = point;
         _agreed.Clear();
         foreach (var member in _node.Configuration.AllMembers())
         {
             if (IsExpectedToAgree(member))
-                services.Transport.SendQuiesce(member.Node, QuiesceStep.Offer, tie);
+                services.Transport.SendQuiesce(member.Node, QuiesceStep.Offer, point);
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     /// </summary>
     internal void RoundEnded()
     {
-        if (!_isQuiesced || (_node.IsAsleep && replica.Health < ReplicaHealth.Failed))
+        if (!_isQuiesced || (_node.IsQuiesced && replica.Health < ReplicaHealth.Failed))
             return;
         _isQuiesced = false;
         _idleTicks = 0;
@@ -89,25 +89,25 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
 
         // A failed replica also notifies its leader, which would otherwise keep counting on it.
         if (!_leader.IsNone && replica.Health != ReplicaHealth.Closed)
-            services.Transport.SendQuiesce(_leader, QuiesceStep.Woke, _tie);
+            services.Transport.SendQuiesce(_leader, QuiesceStep.Woke, _point);
     }
 
     private bool IsExpectedToAgree(Member member) =>
         member.Node != _node.SelfId && services.Liveness.IsAlive(member.Node);
 
-    private void QuiesceAsFollower(NodeId from, Guid incarnation, in SleepTie tie)
+    private void QuiesceAsFollower(NodeId from, Guid incarnation, in QuiescePoint point)
     {
-        if (!replica.MayQuiesce || !_node.TryFallAsleep(from, tie.Term, tie.LastIndex))
+        if (!replica.MayQuiesce || !_node.TryQuiesce(from, point.Term, point.LastIndex))
             return;
         _quiesceEpoch++;
-        if (!services.Liveness.TryQuiesceFollower(replica, _quiesceEpoch, from, incarnation, tie))
+        if (!services.Liveness.TryQuiesceFollower(replica, _quiesceEpoch, from, incarnation, point))
         {
             _node.Wake();
             return;
         }
 
-        (_isQuiesced, _tie, _leader) = (true, tie, from);
-        services.Transport.SendQuiesce(from, QuiesceStep.Agreed, tie);
+        (_isQuiesced, _point, _leader) = (true, point, from);
+        services.Transport.SendQuiesce(from, QuiesceStep.Agreed, point);
     }
 
     /// <summary>
@@ -115,9 +115,9 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     /// enough replicas notice a leader failure. The core must also see them as active; otherwise a member whose broker
     /// just returned would stay out of the ISR until the group wakes.
     /// </summary>
-    private void QuiesceAsLeader(NodeId from, in SleepTie tie)
+    private void QuiesceAsLeader(NodeId from, in QuiescePoint point)
     {
-        if (_offer != tie || !replica.MayQuiesce)
+        if (_offer != point || !replica.MayQuiesce)
             return;
         if (!_agreed.Contains(from))
             _agreed.Add(from);
@@ -140,18 +140,18 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         if (voters <= configuration.Voters.Count / 2)
             return;
         _offer = null;
-        if (!_node.TryFallAsleep(_node.SelfId, tie.Term, tie.LastIndex))
+        if (!_node.TryQuiesce(_node.SelfId, point.Term, point.LastIndex))
             return;
         _quiesceEpoch++;
-        (_isQuiesced, _tie, _leader) = (true, tie, NodeId.None);
-        services.Liveness.QuiesceLeader(replica, _quiesceEpoch, tie, followers);
+        (_isQuiesced, _point, _leader) = (true, point, NodeId.None);
+        services.Liveness.QuiesceLeader(replica, _quiesceEpoch, point, followers);
     }
 
-    private void Unquiesce(long quiesceEpoch, SleepWakeCause cause)
+    private void Unquiesce(long quiesceEpoch, WakeCause cause)
     {
         if (!_isQuiesced || quiesceEpoch != _quiesceEpoch)
             return;
-        if (cause == SleepWakeCause.LeaderLost)
+        if (cause == WakeCause.LeaderLost)
         {
             _isQuiesced = false;
             replica.Campaigns.LeaderLost(_leader);
@@ -162,26 +162,31 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         }
     }
 
-    private sealed class OfferedOperation(QuiescenceProtocol protocol, NodeId from, Guid incarnation, SleepTie tie)
+    private sealed class OfferedOperation(
+        QuiescenceProtocol protocol,
+        NodeId from,
+        Guid incarnation,
+        QuiescePoint point
+    ) : ReplicaOperation
+    {
+        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsFollower(from, incarnation, point);
+
+        internal override void Abandon(RaftReplica replica) { }
+    }
+
+    private sealed class AgreedOperation(QuiescenceProtocol protocol, NodeId from, QuiescePoint point)
         : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsFollower(from, incarnation, tie);
+        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsLeader(from, point);
 
         internal override void Abandon(RaftReplica replica) { }
     }
 
-    private sealed class AgreedOperation(QuiescenceProtocol protocol, NodeId from, SleepTie tie) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsLeader(from, tie);
-
-        internal override void Abandon(RaftReplica replica) { }
-    }
-
-    private sealed class FollowerWokeOperation(QuiescenceProtocol protocol, SleepTie tie) : ReplicaOperation
+    private sealed class FollowerWokeOperation(QuiescenceProtocol protocol, QuiescePoint point) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Node.IsLeader && replica.Node.IsAsleep && replica.Node.Term == tie.Term)
+            if (replica.Node.IsLeader && replica.Node.IsQuiesced && replica.Node.Term == point.Term)
                 replica.Node.Wake();
             protocol._offer = null;
         }
@@ -189,7 +194,7 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         internal override void Abandon(RaftReplica replica) { }
     }
 
-    private sealed class WakeUpOperation(QuiescenceProtocol protocol, long quiesceEpoch, SleepWakeCause cause)
+    private sealed class WakeUpOperation(QuiescenceProtocol protocol, long quiesceEpoch, WakeCause cause)
         : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica) => protocol.Unquiesce(quiesceEpoch, cause);

@@ -43,7 +43,7 @@ internal sealed partial class RaftReplica
             Volatile.Write(ref _isQueued, 0);
 
             // Drop the tick if the group has quiesced since it was posted.
-            if (replica.Node.IsAsleep)
+            if (replica.Node.IsQuiesced)
                 return;
             replica.Quiescence.TickBegan();
             replica.Node.Tick();

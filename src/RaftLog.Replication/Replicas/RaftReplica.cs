@@ -559,7 +559,7 @@ internal sealed partial class RaftReplica : ILogObserver
         _isLeaderWithPeers = Health < ReplicaHealth.Failed && Node.IsLeader && !Node.IsLoneVoter();
         var needs =
             Health < ReplicaHealth.Failed
-            && !Node.IsAsleep
+            && !Node.IsQuiesced
             && !Campaigns.AwaitsAdmission
             && (!Node.IsLeader || _isLeaderWithPeers || _listener.NeedsTicks);
         if (needs == _needsTicks)

@@ -163,9 +163,9 @@ internal sealed class MemoryPeers
                 Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, heartbeat));
         }
 
-        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point)
         {
-            var copy = tie;
+            var copy = point;
             if (network.Reach(this, to, isCall: false) is { } port)
                 Enqueue(port, () => port._receiver!.QuiesceReceived(Self.Node, Self.Incarnation, step, copy));
         }

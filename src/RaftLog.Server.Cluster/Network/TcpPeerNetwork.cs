@@ -129,7 +129,8 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat) => _transport?.SendHeartbeat(to, heartbeat);
 
     /// <inheritdoc/>
-    public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie) => _transport?.SendQuiesce(to, step, tie);
+    public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point) =>
+        _transport?.SendQuiesce(to, step, point);
 
     /// <inheritdoc/>
     public Task<ReadOnlyMemory<byte>> CallAsync(

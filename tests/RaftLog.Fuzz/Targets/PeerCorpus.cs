@@ -35,14 +35,14 @@ internal static class PeerCorpus
             case FrameType.NodeHeartbeat:
                 FrameEncoder.WriteNodeHeartbeat(
                     buffer,
-                    new NodeHeartbeat(new SleepDigest(random.Next(100), random.NextUInt64()))
+                    new NodeHeartbeat(new QuiesceDigest(random.Next(100), random.NextUInt64()))
                 );
                 break;
-            case FrameType.Sleep:
+            case FrameType.Quiesce:
                 FrameEncoder.WriteQuiesce(
                     buffer,
                     QuiesceStep.Offer,
-                    new SleepTie(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))
+                    new QuiescePoint(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))
                 );
                 break;
             case FrameType.Ping:

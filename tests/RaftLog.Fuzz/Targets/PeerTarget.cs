@@ -253,7 +253,7 @@ internal sealed class PeerTarget : FuzzTarget
 
         public void OnNodeHeartbeat(NodeHeartbeat heartbeat) { }
 
-        public void OnQuiesce(QuiesceStep step, in SleepTie tie) { }
+        public void OnQuiesce(QuiesceStep step, in QuiescePoint point) { }
 
         public void OnPing(ulong number) { }
 

@@ -133,7 +133,7 @@ public class FrameLoopTests
 
         public void OnNodeHeartbeat(NodeHeartbeat heartbeat) => throw new NotSupportedException();
 
-        public void OnQuiesce(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
+        public void OnQuiesce(QuiesceStep step, in QuiescePoint point) => throw new NotSupportedException();
 
         public void OnPing(ulong number) => throw new NotSupportedException();
 

@@ -67,7 +67,7 @@ public sealed class FrameSenderTests : IDisposable
         for (var i = 0; i < 40; i++)
             Assert.True(Append(sender, i, 100_000));
         sender.TrySend(Frames.Group, Vote);
-        sender.TrySendHeartbeat(new NodeHeartbeat(new SleepDigest(1, 2)));
+        sender.TrySendHeartbeat(new NodeHeartbeat(new QuiesceDigest(1, 2)));
         _output.Let(2);
         await UntilAsync(() => _output.Begun == 3);
         sender.TrySend(Frames.Group, Vote);

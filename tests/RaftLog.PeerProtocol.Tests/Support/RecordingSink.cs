@@ -35,8 +35,8 @@ internal sealed class RecordingSink : IFrameSink
             $"heartbeat {heartbeat.Digest.Count} {heartbeat.Digest.Sum:x} {heartbeat.Disk.State} {heartbeat.Disk.Latency}"
         );
 
-    public void OnQuiesce(QuiesceStep step, in SleepTie tie) =>
-        Others.Add($"sleep {step} {tie.Group.TopicId} {tie.Group.Partition} {tie.Term} {tie.LastIndex}");
+    public void OnQuiesce(QuiesceStep step, in QuiescePoint point) =>
+        Others.Add($"sleep {step} {point.Group.TopicId} {point.Group.Partition} {point.Term} {point.LastIndex}");
 
     public void OnPing(ulong number) => Others.Add($"ping {number}");
 

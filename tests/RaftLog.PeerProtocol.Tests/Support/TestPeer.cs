@@ -16,8 +16,8 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     private readonly WebApplication _server;
     private readonly Lock _gate = new();
     private readonly List<Received> _received = [];
-    private readonly List<(NodeId From, Guid Incarnation, SleepDigest Digest)> _heartbeats = [];
-    private readonly List<(NodeId From, Guid Incarnation, QuiesceStep Step, SleepTie Tie)> _steps = [];
+    private readonly List<(NodeId From, Guid Incarnation, QuiesceDigest Digest)> _heartbeats = [];
+    private readonly List<(NodeId From, Guid Incarnation, QuiesceStep Step, QuiescePoint Point)> _steps = [];
     private int _unreachable;
 
     private TestPeer(PeerTransportOptions options, RecordingLogs logs)
@@ -72,7 +72,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         }
     }
 
-    internal (NodeId From, Guid Incarnation, SleepDigest Digest)[] Heartbeats
+    internal (NodeId From, Guid Incarnation, QuiesceDigest Digest)[] Heartbeats
     {
         get
         {
@@ -81,7 +81,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         }
     }
 
-    internal (NodeId From, Guid Incarnation, QuiesceStep Step, SleepTie Tie)[] Steps
+    internal (NodeId From, Guid Incarnation, QuiesceStep Step, QuiescePoint Point)[] Steps
     {
         get
         {
@@ -188,10 +188,10 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         Pulse.Beat();
     }
 
-    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
+    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in QuiescePoint point)
     {
         lock (_gate)
-            _steps.Add((from, incarnation, step, tie));
+            _steps.Add((from, incarnation, step, point));
         Pulse.Beat();
     }
 

@@ -12,7 +12,7 @@ public class CorruptionTests
         Golden.Appends,
         Golden.Beats,
         Golden.NodeHeartbeat,
-        Golden.Sleep,
+        Golden.Quiesce,
         Golden.Ping,
         Golden.Pong,
         Golden.CallRequest,

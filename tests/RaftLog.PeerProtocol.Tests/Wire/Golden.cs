@@ -24,7 +24,7 @@ internal static class Golden
     /// <summary>As release 0.2.0 sends it, without a disk report.</summary>
     internal const string NodeHeartbeat = "0c00000004000000e95a255571be74c2030000001032547698badcfe";
 
-    internal const string Sleep =
+    internal const string Quiesce =
         "2100000005000000862f0daf65e70747011111111122223333444455555555555507000000040000006300000000000000";
 
     internal const string Ping = "08000000060000000c64537634bbf2800201000000000000";

@@ -177,7 +177,7 @@ public class GoldenFrameTests
     public void Small_frames()
     {
         var pool = new PayloadPool();
-        var tie = new SleepTie(Frames.Group, new Term(4), new LogIndex(99));
+        var point = new QuiescePoint(Frames.Group, new Term(4), new LogIndex(99));
 
         Check(
             Golden.NodeHeartbeatWithDisk,
@@ -185,15 +185,15 @@ public class GoldenFrameTests
                 FrameEncoder.WriteNodeHeartbeat(
                     buffer,
                     new NodeHeartbeat(
-                        new SleepDigest(3, 0xFEDCBA9876543210),
+                        new QuiesceDigest(3, 0xFEDCBA9876543210),
                         new DiskReport(DiskState.Failed, TimeSpan.FromMilliseconds(5250))
                     )
                 ),
             "heartbeat 3 fedcba9876543210 Failed 00:00:05.2500000"
         );
         Check(
-            Golden.Sleep,
-            buffer => FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, tie),
+            Golden.Quiesce,
+            buffer => FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, point),
             "sleep Offer 11111111-2222-3333-4444-555555555555 7 4 99"
         );
         Check(Golden.Ping, buffer => FrameEncoder.WritePing(buffer, 258), "ping 258");

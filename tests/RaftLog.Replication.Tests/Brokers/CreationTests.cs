@@ -140,6 +140,6 @@ public sealed class CreationTests
                 (cluster.Leader(p)!.Id.Value, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value)
             )
         );
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 300), 8000, "all asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 300), 8000, "all quiesced");
     }
 }

@@ -241,7 +241,7 @@ public sealed class FailedDiskTests
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster[3].Flushes = false;
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log", Times: int.MaxValue));
-        cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 8000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 8000, "quiesced");
 
         cluster[3].Flushes = true;
         cluster.RunUntil(

@@ -12,7 +12,7 @@ public sealed class LeadershipTests
     {
         using var cluster = Ready(partitions: 12);
         if (sleeps)
-            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 12), 5000, "asleep");
+            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 12), 5000, "quiesced");
 
         var drained = cluster[1].Host!.DrainAsync(TimeSpan.FromSeconds(5));
         cluster.RunUntil(() => drained.IsCompleted, 1000, "drained");
@@ -164,7 +164,7 @@ public sealed class LeadershipTests
             "led by the preferred"
         );
 
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 3), 5000, "asleep again");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 3), 5000, "quiesced again");
     }
 
     [Theory]

@@ -8,7 +8,7 @@ public sealed class QuiescenceTests
     [Fact]
     public void An_idle_group_quiesces_on_all_replicas_and_stops_sending_and_ticking()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
 
         cluster.ForgetTraffic();
         cluster.Run(5000);
@@ -21,7 +21,7 @@ public sealed class QuiescenceTests
     [Fact]
     public void A_produce_wakes_its_group_without_an_extra_round_trip()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
         var responses = new RecordingProduceObserver();
 
         cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
@@ -30,13 +30,13 @@ public sealed class QuiescenceTests
         Assert.Equal(ProduceStatus.Ok, responses[0].Status);
         cluster.Run(300);
         Assert.All(cluster.Nodes, node => Assert.Equal(1, node.Partition().Status.HighWatermark.Value));
-        AssertFallsAsleepAgain(cluster);
+        AssertQuiescesAgain(cluster);
     }
 
     [Fact]
     public async Task A_confirmed_read_of_a_quiesced_group_gets_responses_from_a_quorum()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
 
         var read = cluster.Leader()!.Partition().ConfirmReadAsync();
         cluster.Settle();
@@ -48,7 +48,7 @@ public sealed class QuiescenceTests
     [Fact]
     public async Task A_leader_that_was_replaced_while_it_slept_cut_off_confirms_no_read()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
         var old = cluster.Leader()!;
         CutOff(cluster, old);
         cluster.RunUntil(() => cluster.Leader() != old, 3000, "another leader");
@@ -67,7 +67,7 @@ public sealed class QuiescenceTests
         int millisecondsMax
     )
     {
-        using var cluster = Asleep(partitions: 30);
+        using var cluster = Quiesced(partitions: 30);
         var victim = cluster.Leader()!;
 
         victim.Kill(connectionsBreak);
@@ -84,7 +84,7 @@ public sealed class QuiescenceTests
     [Fact]
     public void A_leader_that_restarts_faster_than_anyone_notices_leads_nothing_and_its_groups_wake()
     {
-        using var cluster = Asleep(partitions: 5);
+        using var cluster = Quiesced(partitions: 5);
         var victim = cluster.Leader()!;
 
         victim.Kill();
@@ -96,13 +96,13 @@ public sealed class QuiescenceTests
         );
 
         Assert.All(Partitions(5), p => Assert.True(cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value > 1));
-        AssertFallsAsleepAgain(cluster, 5);
+        AssertQuiescesAgain(cluster, 5);
     }
 
     [Fact]
     public void A_broker_that_can_receive_but_not_send_loses_leadership_and_follows_after_the_network_heals()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
         var old = cluster.Leader()!;
         foreach (var other in cluster.Nodes)
             cluster.Cut(old.Id.Value, other.Id.Value);
@@ -114,13 +114,13 @@ public sealed class QuiescenceTests
 
         Assert.False(old.Partition().Status.IsLeader);
         Assert.Equal(1, old.Partition().Status.HighWatermark.Value);
-        AssertFallsAsleepAgain(cluster);
+        AssertQuiescesAgain(cluster);
     }
 
     [Fact]
     public void A_follower_cut_off_from_its_leader_does_not_disrupt_the_others()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
         var leader = cluster.Leader()!;
         var follower = cluster.Nodes.First(n => n != leader);
         cluster.Cut(leader.Id.Value, follower.Id.Value);
@@ -130,14 +130,14 @@ public sealed class QuiescenceTests
         Assert.Equal((leader, 1), (cluster.Leader(), leader.Partition().Status.LeaderEpoch.Value));
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Heal();
-        AssertFallsAsleepAgain(cluster);
+        AssertQuiescesAgain(cluster);
         Assert.Equal(1, leader.Partition().Status.LeaderEpoch.Value);
     }
 
     [Fact]
     public void A_group_whose_leader_stopped_on_a_living_broker_is_found_by_the_digest_and_elects_another()
     {
-        using var cluster = Asleep(partitions: 3);
+        using var cluster = Quiesced(partitions: 3);
         var leader = cluster.Leader(1)!;
 
         leader.Host!.DeletePartition(ReplicationTestCluster.Group(1));
@@ -150,7 +150,7 @@ public sealed class QuiescenceTests
     [Fact]
     public void A_dead_follower_wakes_nothing_and_its_return_is_one_probe_per_group()
     {
-        using var cluster = Asleep(partitions: 20);
+        using var cluster = Quiesced(partitions: 20);
         var follower = cluster.Nodes.First(n => n != cluster.Leader(0));
         foreach (var p in Partitions(20))
             Assert.NotEqual(follower, cluster.Leader(p));
@@ -167,14 +167,14 @@ public sealed class QuiescenceTests
         );
 
         Assert.False(cluster.Traffic.ContainsKey("PreVoteRequest"));
-        AssertFallsAsleepAgain(cluster, 20);
+        AssertQuiescesAgain(cluster, 20);
         Assert.All(Partitions(20), p => Assert.Equal(1, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value));
     }
 
     [Fact]
     public void A_restarted_follower_catches_up_although_its_group_is_quiesced()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
         var follower = cluster.Nodes.First(n => n != cluster.Leader());
         follower.Kill(isNoticed: true);
         cluster.Run(1000);
@@ -189,13 +189,13 @@ public sealed class QuiescenceTests
             "the follower holds what it missed"
         );
 
-        AssertFallsAsleepAgain(cluster);
+        AssertQuiescesAgain(cluster);
     }
 
     [Fact]
     public void A_late_message_that_wakes_one_replica_wakes_its_group_and_no_other()
     {
-        using var cluster = Asleep(partitions: 10);
+        using var cluster = Quiesced(partitions: 10);
         var leader = cluster.Leader(3)!;
         var follower = cluster.Nodes.First(n => n != leader);
         cluster.ForgetTraffic();
@@ -220,7 +220,7 @@ public sealed class QuiescenceTests
         Assert.InRange(cluster.Traffic["Woke"], 1, 2); // The leader, once awake, wakes the other follower.
         Assert.False(cluster.Traffic.ContainsKey("PreVoteRequest"));
         Assert.InRange(cluster.Traffic["Offer"], 2, 4);
-        AssertFallsAsleepAgain(cluster, 10);
+        AssertQuiescesAgain(cluster, 10);
     }
 
     [Fact]
@@ -261,7 +261,7 @@ public sealed class QuiescenceTests
     [Fact]
     public void Appends_replace_heartbeats()
     {
-        using var cluster = Asleep();
+        using var cluster = Quiesced();
         cluster.Produce();
         Assert.Contains("Heartbeat", cluster.Traffic.Keys);
         cluster.ForgetTraffic();
@@ -293,7 +293,7 @@ public sealed class QuiescenceTests
     [Fact]
     public void Ticks_slow_to_a_third_at_most_with_a_long_election_timeout()
     {
-        using var cluster = Asleep(partitions: 5);
+        using var cluster = Quiesced(partitions: 5);
         var awake = new Replication.Replicas.AwakeReplicas(
             new ReplicationOptions { AwakeGroupsPerTick = 1, ElectionTimeout = TimeSpan.FromSeconds(5) }
         );
@@ -338,7 +338,7 @@ public sealed class QuiescenceTests
         cluster.Run(300);
         foreach (var p in Partitions(4))
             cluster.Open(p);
-        AssertFallsAsleepAgain(cluster, 4);
+        AssertQuiescesAgain(cluster, 4);
 
         cluster[1].Kill();
         cluster.Run(1000);
@@ -350,18 +350,22 @@ public sealed class QuiescenceTests
 
     private static IEnumerable<int> Partitions(int count) => Enumerable.Range(0, count);
 
-    private static ReplicationTestCluster Asleep(int partitions = 1)
+    private static ReplicationTestCluster Quiesced(int partitions = 1)
     {
         var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         foreach (var p in Partitions(partitions))
             cluster.Open(p);
-        AssertFallsAsleepAgain(cluster, partitions);
+        AssertQuiescesAgain(cluster, partitions);
         return cluster;
     }
 
-    private static void AssertFallsAsleepAgain(ReplicationTestCluster cluster, int partitions = 1) =>
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == partitions), 8000, "all groups asleep");
+    private static void AssertQuiescesAgain(ReplicationTestCluster cluster, int partitions = 1) =>
+        cluster.RunUntil(
+            () => cluster.Nodes.All(n => n.Host!.QuiescedCount == partitions),
+            8000,
+            "all groups quiesced"
+        );
 
     private static void CutOff(ReplicationTestCluster cluster, TestNode node)
     {

@@ -31,7 +31,7 @@ public sealed class ReassignmentTests
         cluster.RunUntil(
             () => new[] { 1, 2, 4 }.All(id => cluster[id].Host!.QuiescedCount == 1),
             8000,
-            "asleep after the move"
+            "quiesced after the move"
         );
     }
 

@@ -40,7 +40,7 @@ public sealed class ReportTests
     {
         using var cluster = Ready(out _);
         if (sleeps)
-            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
+            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "quiesced");
         else
             cluster.Produce();
 
@@ -65,7 +65,7 @@ public sealed class ReportTests
             cluster[3].Kill(isNoticed: true);
             cluster.Run(millisecondsAway);
             cluster[3].Start();
-            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
+            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "quiesced");
             if (cluster[1].Partition().InSyncCount != 3)
                 lost.Add(millisecondsAway);
         }
@@ -109,7 +109,7 @@ public sealed class ReportTests
         cluster.Run(300);
         cluster.Open(0);
         cluster.Open(1);
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 2), 5000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 2), 5000, "quiesced");
         var awake = 0;
         cluster.Sending = (from, to, what) =>
         {
@@ -118,7 +118,7 @@ public sealed class ReportTests
             if (from != cluster[1].Id || to != cluster[3].Id || what != "Heartbeat" || ++awake < 2)
                 return;
             cluster.Sending = null;
-            cluster.RunUntil(() => cluster[1].Host!.QuiescedCount == 1, 5000, "asleep again");
+            cluster.RunUntil(() => cluster[1].Host!.QuiescedCount == 1, 5000, "quiesced again");
         };
 
         cluster[3].Kill();
@@ -164,7 +164,7 @@ public sealed class ReportTests
         cluster.Run(300);
         int[] nodes = [.. Enumerable.Range(1, replicas)];
         cluster.Open(nodes: nodes);
-        cluster.RunUntil(() => nodes.All(id => cluster[id].Host!.QuiescedCount == 1), 5000, "asleep");
+        cluster.RunUntil(() => nodes.All(id => cluster[id].Host!.QuiescedCount == 1), 5000, "quiesced");
         cluster[replicas].Kill();
         cluster.Run(900);
         var reports = Take(cluster[1]);
@@ -270,7 +270,7 @@ public sealed class ReportTests
     public void A_produce_that_wakes_its_group_finds_its_followers_in_sync()
     {
         using var cluster = Ready(out _, settings: new PartitionSettings { MinInSyncReplicas = 3 });
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "quiesced");
 
         var responses = new RecordingProduceObserver();
         cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);

@@ -232,7 +232,7 @@ public class SurvivorTests
     public void A_quiesced_leader_does_not_report_leadership_after_losing_its_majority()
     {
         using var cluster = WithRecords(2);
-        cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 30_000, "the group asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 30_000, "the group quiesced");
         var leader = cluster.Leader()!;
 
         foreach (var node in cluster.Nodes.Where(n => n != leader))

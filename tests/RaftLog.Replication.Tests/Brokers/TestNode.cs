@@ -273,9 +273,9 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
                 );
         }
 
-        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point)
         {
-            var copy = tie;
+            var copy = point;
             if (IsAlive)
                 cluster.Transmit(node.Id, to, step.ToString(), host =>
                     host.QuiesceReceived(node.Id, Incarnation, step, copy)

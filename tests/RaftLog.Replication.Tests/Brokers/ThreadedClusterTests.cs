@@ -242,9 +242,9 @@ public sealed class ThreadedClusterTests
         public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat) =>
             _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, heartbeat));
 
-        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point)
         {
-            var copy = tie;
+            var copy = point;
             _network.Post(to, host => host.QuiesceReceived(Id, _incarnation, step, copy));
         }
 

@@ -196,7 +196,7 @@ public sealed class WitnessTests
         cluster.RunUntil(
             () => leader.Host!.QuiescedCount == 1 && leader.Partition().HasUnhealthyWitness,
             5000,
-            "asleep without the witness"
+            "quiesced without the witness"
         );
 
         cluster[3].Start();
@@ -270,7 +270,7 @@ public sealed class WitnessTests
     {
         using var cluster = Ready();
         Produce(cluster);
-        cluster.RunUntil(() => cluster.Nodes.All(node => node.Host!.QuiescedCount == 1), 5000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(node => node.Host!.QuiescedCount == 1), 5000, "quiesced");
 
         cluster.Leader()!.Kill(isNoticed: true);
         cluster.RunUntil(() => cluster.Leader() is not null, 2000, "another leader");

@@ -477,7 +477,7 @@ public class BrokerMetricsTests
                 ConnectedPeers: 1,
                 MetadataIndex: 77,
                 MetadataRole: ReplicaRole.Follower,
-                SleepingGroups: 5
+                QuiescedGroups: 5
             )
             {
                 Moves = 4,

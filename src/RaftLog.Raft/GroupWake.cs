@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 namespace RaftLog.Raft;
 
 /// <summary>The reason for waking a quiesced group.</summary>
-public enum SleepWakeCause : byte
+public enum WakeCause : byte
 {
     /// <summary>The leader's broker timed out or restarted. Call <c>Wake(leaderLost: true, jitter)</c>.</summary>
     LeaderLost,
@@ -22,4 +22,4 @@ public enum SleepWakeCause : byte
 /// <param name="Group">The group.</param>
 /// <param name="Cause">The reason for waking the group.</param>
 /// <param name="JitterTicks">The delay before campaigning, so that many groups do not campaign at once.</param>
-public readonly record struct SleepWake(RaftGroupId Group, SleepWakeCause Cause, int JitterTicks);
+public readonly record struct GroupWake(RaftGroupId Group, WakeCause Cause, int JitterTicks);

@@ -6,4 +6,4 @@ namespace RaftLog.Raft;
 /// <param name="Group">The group.</param>
 /// <param name="Term">Its leader's term.</param>
 /// <param name="LastIndex">The last index, which is committed and durable on every quiesced replica.</param>
-public readonly record struct SleepTie(RaftGroupId Group, Term Term, LogIndex LastIndex);
+public readonly record struct QuiescePoint(RaftGroupId Group, Term Term, LogIndex LastIndex);
