@@ -8,13 +8,22 @@ namespace RaftLog.Replication;
 /// </summary>
 internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeSpan settlingTime)
 {
+    /// <summary>The tolerated skew between clocks; Kafka's default for <c>message.timestamp.after.max.ms</c>.</summary>
+    internal const long SkewMsMax = 3600 * 1000;
+
     /// <summary>The threshold for a large forward jump, and also the minimum settling time after such a jump.</summary>
     private static readonly TimeSpan LargeJump = TimeSpan.FromDays(1);
 
+    private volatile bool _isTrusted = true;
     private Reading _trusted = Reading.Of(time);
 
     /// <summary>The reading after the last jump; null while the clock is trusted.</summary>
     private Reading? _jumped;
+
+    /// <summary>
+    /// The result of the last <see cref="Observe"/>. Nothing may be deleted by age while false. Thread-safe.
+    /// </summary>
+    internal bool IsTrusted => _isTrusted;
 
     /// <summary>The amount by which the wall clock is ahead of the time that the monotonic clock predicts.</summary>
     internal TimeSpan Deviation => _trusted.Deviation(time);
@@ -26,7 +35,12 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
             : settlingTime;
 
     /// <summary>Samples both clocks. Returns true if the wall clock is trusted.</summary>
-    internal bool Observe()
+    internal bool Observe() => _isTrusted = Sample();
+
+    /// <summary>Returns the time, or null while the wall clock is not trusted. Thread-safe.</summary>
+    internal long? IfTrusted(long nowMs) => IsTrusted ? nowMs : null;
+
+    private bool Sample()
     {
         if (IsStable(_trusted))
         {

@@ -1,18 +1,19 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
+using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;
 
-/// <summary>
-/// Closes and removes the files of deleted partitions on an I/O thread. A failed deletion is retried and does not block
-/// the others.
-/// </summary>
-/// <param name="environment">Provides the data directory and the state journal.</param>
-/// <param name="logger">Logs failures.</param>
-/// <param name="onDeleted">Called on an I/O thread after replicas have been removed.</param>
-internal sealed class Deletions(ReplicationEnvironment environment, ILogger logger, Action onDeleted)
+/// <summary>Deletes the replicas of topics whose deletion is committed. Thread-safe.</summary>
+/// <remarks>
+/// First a partition is unregistered, rejects new requests and fails waiting requests. Then an I/O thread closes and
+/// removes its files, a few partitions per job. A failed deletion is retried and does not block the others. After a
+/// crash the state journal still lists the replica, so the deletion can be repeated.
+/// </remarks>
+internal sealed class Deletions(ReplicaRegistry registry, ReplicaStorage storage, IIoScheduler io, ILogger logger)
 {
     /// <summary>
     /// The number of partition directories renamed per job. They share fsyncs, and a job occupies the disk for a few
@@ -29,6 +30,9 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     private bool _isDeleting;
     private bool _isStopped;
 
+    /// <summary>Raised on an I/O thread after replicas have been removed. Handlers must not block.</summary>
+    internal event Action? Deleted;
+
     /// <summary>The number of deleted replicas whose files have not been removed yet.</summary>
     internal int Count
     {
@@ -40,10 +44,28 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     }
 
     /// <summary>
-    /// Stops a replica and queues its files for <see cref="ScheduleBatch"/>. Ignores a replica that is already queued.
+    /// Deletes partitions, whether open or left by an earlier run. They are unregistered on return, and their
+    /// directories move to the trash soon after. Partitions that are unknown or already being deleted are skipped.
     /// </summary>
-    internal void Add(PendingReplicaDeletion replica)
+    internal void Delete(IEnumerable<(RaftGroupId Id, TopicPartition Name)> partitions)
     {
+        foreach (var (id, name) in partitions)
+        {
+            Add(id.ForWitness, ReplicaFolders.OfWitness(name, id), registry.DetachWitness(id));
+            Add(id, ReplicaFolders.Of(name, id), registry.Detach(id)?.Replica);
+        }
+
+        ScheduleBatch();
+    }
+
+    /// <summary>Empties the trash in the background, including replicas left by an earlier process.</summary>
+    internal void ScheduleTrashPurge() => io.TryRun(new DelegateIoJob(() => storage.Directory.PurgeTrash()));
+
+    private void Add(RaftGroupId key, string folder, RaftReplica? open)
+    {
+        if (open is null && !storage.Journal.TryGet(key, out _))
+            return;
+        var replica = new PendingReplicaDeletion(key, folder, open);
         lock (_pendingGate)
         {
             if (!_pendingIds.Add(replica.Id))
@@ -68,7 +90,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     }
 
     /// <summary>Starts a deletion job on an I/O thread, unless the queue is empty or a job is running.</summary>
-    internal void ScheduleBatch()
+    private void ScheduleBatch()
     {
         lock (_pendingGate)
         {
@@ -77,8 +99,8 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
             _isDeleting = true;
         }
 
-        // If the I/O queue is full, the next maintenance round retries.
-        if (environment.Io.TryRun(new DelegateIoJob(DeleteBatch)))
+        // If the I/O queue is full, the next maintenance retries.
+        if (io.TryRun(new DelegateIoJob(DeleteBatch)))
             return;
         lock (_pendingGate)
             _isDeleting = false;
@@ -130,7 +152,11 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         }
 
         if (deleted.Count > 0)
-            onDeleted();
+        {
+            ScheduleTrashPurge();
+            Deleted?.Invoke();
+        }
+
         ScheduleBatch();
     }
 
@@ -141,7 +167,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         var closed = replicas.FindAll(replica => TryStep(replica, failures, () =>
             {
                 replica.CloseFiles();
-                environment.Checkpoint?.Forget(replica.Id, LogIndex.Zero);
+                storage.ForgetCheckpoint(replica.Id);
             }));
 
         // Move the directories together to share fsyncs. If that fails, move them one by one to isolate the failure.
@@ -149,15 +175,13 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         if (
             closed.Count > 0
             && !TryStep(closed[0], [], () =>
-                environment.Directory.MoveToTrash([.. closed.Select(static replica => replica.Directory)])
+                storage.Directory.MoveToTrash([.. closed.Select(static replica => replica.Directory)])
             )
         )
             moved = closed.FindAll(replica =>
-                TryStep(replica, failures, () => environment.Directory.MoveToTrash(replica.Directory))
+                TryStep(replica, failures, () => storage.Directory.MoveToTrash(replica.Directory))
             );
-        var deleted = moved.FindAll(replica =>
-            TryStep(replica, failures, () => environment.Journal.Delete(replica.Id))
-        );
+        var deleted = moved.FindAll(replica => TryStep(replica, failures, () => storage.Journal.Delete(replica.Id)));
         LogNewFailures(failures);
         return deleted;
     }

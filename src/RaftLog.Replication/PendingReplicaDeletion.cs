@@ -23,7 +23,7 @@ internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, R
     internal bool IsReported { get; set; }
 
     /// <summary>Stops the replica on its pump, which may run on this thread.</summary>
-    internal void StopReplica() => replica?.Post(new CloseOperation(_stopped, savesState: false));
+    internal void StopReplica() => replica?.BeginClose(_stopped, savesState: false);
 
     /// <summary>Waits for the pump to stop appending, then closes the files. Idempotent.</summary>
     internal void CloseFiles()

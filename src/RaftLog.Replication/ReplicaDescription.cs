@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
 
@@ -48,22 +47,6 @@ public sealed record ReplicaDescription(Member Self)
     /// <summary>The newest configuration the replica knows; null if the replica is not open.</summary>
     public RaftConfiguration? Configuration { get; init; }
 
-    /// <summary>Describes an open replica. Must run on its pump.</summary>
-    internal static ReplicaDescription Of(RaftReplica replica)
-    {
-        var node = replica.Node;
-        return new ReplicaDescription(new Member(node.SelfId, node.ReplicaUuid))
-        {
-            IsLeader = replica.Members.IsLeaderWithLiveQuorum,
-            IsCorrupt = replica.Health >= ReplicaHealth.Failed,
-            IsSuspect = node.IsSuspect,
-            IsRefilling = node.IsRefilling,
-            HasMissedConfiguration = node.HasMissedConfiguration,
-            Term = node.Term,
-            LastTerm = replica.Store.LastTerm,
-            LastIndex = replica.Store.LastIndex,
-            EndOffset = replica.Store.EndOffset,
-            Configuration = node.Configuration,
-        };
-    }
+    /// <summary>The log index of <see cref="Configuration"/>.</summary>
+    internal LogIndex ConfigurationIndex { get; init; }
 }

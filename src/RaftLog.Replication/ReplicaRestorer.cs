@@ -11,16 +11,28 @@ namespace RaftLog.Replication;
 
 /// <summary>Creates replicas from a backup, before they are opened for the first time (ADR 0035).</summary>
 /// <remarks>The journal record is written last, so an interrupted restore starts again.</remarks>
-public sealed class ReplicaRestorer(ReplicationHost host)
+public sealed class ReplicaRestorer
 {
-    private readonly ReplicationEnvironment _environment = host.Dependencies;
+    private readonly ReplicaStorage _storage;
+    private readonly RollbackState _rollback;
+    private readonly Deletions _deletions;
+    private readonly IIoScheduler _io;
+    private readonly TimeProvider _calendar;
+
+    internal ReplicaRestorer(
+        ReplicaStorage storage,
+        RollbackState rollback,
+        Deletions deletions,
+        IIoScheduler io,
+        TimeProvider calendar
+    ) => (_storage, _rollback, _deletions, _io, _calendar) = (storage, rollback, deletions, io, calendar);
 
     /// <summary>True if this broker has restored or opened the replica before.</summary>
-    public bool Exists(RaftGroupId id) => _environment.Journal.TryGet(id, out _);
+    public bool Exists(RaftGroupId id) => _storage.Journal.TryGet(id, out _);
 
     /// <summary>Removes what an interrupted restore has left of a replica that does not exist. Blocks.</summary>
     public void DiscardPartial(RaftGroupId id, TopicPartition name) =>
-        _environment.Directory.MoveToTrash(ReplicaFolders.Of(name, id));
+        _storage.Directory.MoveToTrash(ReplicaFolders.Of(name, id));
 
     /// <summary>Writes the log and the journal record of a replica that does not exist.</summary>
     /// <param name="backup">The partition's backup.</param>
@@ -38,41 +50,34 @@ public sealed class ReplicaRestorer(ReplicationHost host)
         IEnumerable<byte[]> appended
     )
     {
-        var (io, folder) = (_environment.Io, ReplicaFolders.Of(name, backup.Group));
+        var folder = ReplicaFolders.Of(name, backup.Group);
         PartitionLog log = null!; // set by the first job
-        await io.RunAsync(folder, () =>
+        await _io.RunAsync(folder, () =>
         {
             DiscardPartial(backup.Group, name);
-            host.ScheduleTrashPurge();
-            log = PartitionLog
-                .Open(
-                    _environment.Directory.Disk,
-                    folder,
-                    backup.Group,
-                    settings.ToLogOptions(),
-                    checkpoint: null,
-                    ReplicaRecovery.ServicesOf(_environment)
-                )
-                .Log;
+            _deletions.ScheduleTrashPurge();
+            log = _storage.OpenLog(backup.Group, folder, settings.ToLogOptions()).Log;
         });
         try
         {
-            var nowMs = (_environment.Calendar ?? _environment.Time).GetUtcNow().ToUnixTimeMilliseconds();
-            var writer = new RestoredLogWriter(log, backup.Manifest, downloads, _environment.Payloads, nowMs);
+            var nowMs = _calendar.GetUtcNow().ToUnixTimeMilliseconds();
+            var writer = new RestoredLogWriter(log, backup.Manifest, downloads, _storage.Logs.Pool, nowMs);
             if (downloads)
-                await backup.ReadAllAsync((block, aborted) => io.RunAsync(folder, () => writer.Append(block, aborted)));
-            await io.RunAsync(folder, () =>
+                await backup.ReadAllAsync(
+                    (block, aborted) => _io.RunAsync(folder, () => writer.Append(block, aborted))
+                );
+            await _io.RunAsync(folder, () =>
             {
                 writer.Finish(appended);
                 var flags =
                     ReplicaFlags.HasLog
                     | (settings.SyncsBeforeAck ? ReplicaFlags.None : ReplicaFlags.MemoryDurability)
-                    | (host.Rollback.MayHaveLostReplicas ? ReplicaFlags.Suspect : ReplicaFlags.None);
-                _environment.Journal.Save(
+                    | (_rollback.MayHaveLostReplicas ? ReplicaFlags.Suspect : ReplicaFlags.None);
+                _storage.Journal.Save(
                     backup.Group,
-                    new JournaledReplica(writer.Term, NodeId.None, _environment.Directory.NodeUuid, flags)
+                    new JournaledReplica(writer.Term, NodeId.None, _storage.Directory.NodeUuid, flags)
                 );
-                _environment.Journal.MakeDurable();
+                _storage.Journal.MakeDurable();
             });
         }
         finally

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Log.Wal;
@@ -81,4 +82,44 @@ public sealed class ReplicationEnvironment
 
     /// <summary>The limits and timeouts.</summary>
     public ReplicationOptions Options { get; init; } = new();
+
+    internal ReplicaStorage CreateStorage() =>
+        new(
+            Directory,
+            Journal,
+            new LogServices(Flusher, Payloads, TailBudget, Checkpoint, Directory.Folders)
+            {
+                FreeDiskBytesMin = Options.FreeDiskBytesMin,
+                Reserve = Directory.Reserve,
+                Wal = Wal,
+            },
+            Checkpoints
+        );
+
+    internal ReplicationServices CreateServices(IReplicaReopener reopener, ILogger logger)
+    {
+        var (disk, admission) = (
+            new DiskMonitor(Options, DiskProbe),
+            new DiskAdmission(Directory.Reserve, Options.UnwrittenBytesTotalMax)
+        );
+        return new(Options)
+        {
+            Directory = Directory,
+            Journal = Journal,
+            Transport = Transport,
+            Io = Io,
+            Truncations = Truncations,
+            Random = Random,
+            Time = Time,
+            Calendar = Calendar ?? Time,
+            Payloads = Payloads,
+            Logger = logger,
+            Observer = Observer,
+            Reopener = reopener,
+            Liveness = new(Transport, Options, Random),
+            Disk = disk,
+            Admission = admission,
+            Leadership = new(Options.HandoversMax, admission, disk),
+        };
+    }
 }

@@ -4,9 +4,12 @@ using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Partitions.Delivery;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Shares;
+using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Time;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
@@ -15,94 +18,100 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// Hosts all Raft groups of a broker: opens, closes and ticks them, enforces retention, and monitors disk space and the
-/// clock.
+/// Hosts all Raft groups of a broker. It assembles the parts in <c>Hosting</c>, and runs them on each tick and each
+/// maintenance.
 /// </summary>
 /// <remarks>
-/// Lookups and message delivery are thread-safe. Opening and closing do disk I/O, so call them only on threads that may
-/// block.
+/// Members are thread-safe. Opening and closing do disk I/O, so call them only on threads that may block.
 /// </remarks>
-public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
+public sealed class ReplicationHost : IDisposable
 {
-    private readonly ReplicationEnvironment _environment;
+    /// <summary>Each multiple of this many partitions skips a maintenance between the checks that can wait.</summary>
+    private const int PartitionsPerMaintenance = 5000;
+
+    private readonly ReplicaRegistry _registry = new();
     private readonly ReplicationServices _services;
     private readonly PartitionServices _partitionServices;
-    private readonly ILogger _logger;
-    private readonly ConcurrentDictionary<RaftGroupId, Partition> _partitions = new();
-    private readonly ConcurrentDictionary<TopicPartition, Partition> _byName = new();
-    private readonly ConcurrentDictionary<RaftGroupId, StateMachineReplica> _stateMachineReplicas = new();
-    private readonly ConcurrentDictionary<
-        RaftGroupId,
-        Func<LogCorruption?, PartitionLog?, RecoveredReplica>
-    > _reopenings = new();
-    private readonly ProducerLimits _producerLimits;
-    private readonly ExcludedReplicas _excluded;
-    private readonly PeerLivenessMonitor _liveness;
-    private readonly MaintenanceScheduler _maintenance;
-    private readonly IDisposable _ticks;
-    private readonly Lock _spaceLock = new();
+    private readonly ReplicaStorage _storage;
+    private readonly ReplicaOpener _opener;
+    private readonly ReplicaReopener _reopener;
+    private readonly Deletions _deletions;
     private readonly LeadershipDrains _drains;
 
-    // Held while a replica is closed and opened. Only threads that may block take it.
-    private readonly IoLock _replaceLock = new();
-    private DiskSpace? _space;
-    private long _retentionInterval;
+    private readonly RetentionCheck _retention;
+
+    private readonly MaintenanceScheduler _maintenance;
+    private readonly IDisposable _ticks;
     private int _isTicking;
-    private bool _isStopped;
+    private int _skippedScans;
     private volatile bool _hasLeftUnsynced;
 
     /// <summary>Creates the host; no group is open yet.</summary>
     public ReplicationHost(ReplicationEnvironment environment)
     {
         ArgumentNullException.ThrowIfNull(environment);
-        _environment = environment;
-        _reopenBackoff = new ReopenBackoff(environment.Time);
-        _logger = environment.Loggers.CreateLogger("raft");
-        _liveness = new PeerLivenessMonitor(environment.Transport, environment.Options, environment.Random);
-        _liveness.LivenessChanged += OnLivenessChanged;
-        _liveness.BrokerLost += OnBrokerLost;
-        _partitionServices = new PartitionServices
+        var (options, io, time) = (environment.Options, environment.Io, environment.Time);
+        var logger = environment.Loggers.CreateLogger("raft");
+        _reopener = new((replica, corruption) => _opener!.Reopen(replica, corruption), io, time, logger);
+        _services = environment.CreateServices(_reopener, logger);
+        _storage = environment.CreateStorage();
+        _partitionServices = new(_services)
         {
             Remote = environment.Remote,
-            Cleaner = new Cleaner(environment, () => Partitions, _logger),
-            Unopened = new UnopenedPartitionRejections(environment.Time),
+            Cleaner = new(
+                options.Cleaner,
+                () => Partitions.Select(static each => each.Compaction),
+                io,
+                time,
+                _services.Calendar,
+                environment.Observer,
+                logger
+            ),
         };
-        _services = new ReplicationServices(environment.Options)
-        {
-            Liveness = _liveness,
-            Disk = new DiskMonitor(environment.Options, environment.DiskProbe),
-            Observer = environment.Observer,
-            Refill = ScheduleRefill,
-            ReopenLater = ReopenLater,
-            ReopenNow = replica => Reopen(replica, corruption: null),
-            Directory = environment.Directory,
-            CatchUpBytesPerTick = environment.Options.PerTick(environment.Options.CatchUpBytesPerSecond),
-            Journal = environment.Journal,
-            Transport = environment.Transport,
-            Io = environment.Io,
-            Truncations = environment.Truncations,
-            Random = environment.Random,
-            Time = environment.Time,
-            Calendar = environment.Calendar ?? environment.Time,
-            Payloads = environment.Payloads,
-            Logger = _logger,
-        };
-        _retentionInterval = environment.Options.RetentionInterval.Ticks;
-        _producerLimits = new ProducerLimits((long)environment.Options.ProducerExpiration.TotalMilliseconds)
-        {
-            AbortedMax = environment.Options.AbortedTransactionsMax,
-        };
-        Deadlines = new DeadlineWheel(environment.Time);
-        Rollback = new RollbackState(environment.Journal, _replaceLock, AllReplicas);
-        _drains = new LeadershipDrains(environment.Time, CountLeadersWithPeers);
-        _excluded = new ExcludedReplicas(environment);
-        _witnesses = new Witnesses(environment, _services, Rollback, _logger);
-        _deletions = new Deletions(environment, _logger, ReportDeletions);
-        _maintenance = new MaintenanceScheduler(this, environment, _services, _partitionServices, _logger);
-        Scrubber = new Scrubber(environment, Find, _logger);
-        UncleanRecovery = new UncleanRecovery(this, environment, _replaceLock, _logger);
-        _ticks = TickThread.Start(environment.Time, Tick, environment.Options.TickInterval);
+
+        Deadlines = new(time);
+        Rollback = new(environment.Journal, _registry);
+        _opener = new(_registry, _storage, Rollback, _partitionServices);
+        _deletions = new(_registry, _storage, io, logger);
+        Witnesses = new(_registry, _storage, _opener, _deletions);
+        Restorer = new(_storage, Rollback, _deletions, io, _services.Calendar);
+        UncleanRecovery = new(_registry, _storage, Rollback, time, logger);
+        Peers = new(environment.Directory.NodeId, _registry, _services.Awake, _services.Liveness, Disk);
+
+        // Single-replica groups do not count, because their leadership cannot be transferred.
+        _drains = new(time, () => _registry.All.Count(static replica => replica.IsLeaderWithPeers));
+        SpaceCheck = new(_registry, _storage, _services.Admission, options.FreeDiskBytesMin, logger);
+        _retention = new(
+            _registry,
+            _partitionServices.Shares,
+            _partitionServices.Clock,
+            options.RetentionInterval,
+            logger
+        );
+        Checkpoints = new(_registry, environment.Checkpoint, options.CheckpointInterval, time);
+        _maintenance = new(Maintain, options.MaintenanceInterval, io, time);
+        Scrubber = new(options, _registry, _storage, io, time, logger);
+        _ticks = TickThread.Start(time, Tick, options.TickInterval);
     }
+
+    /// <summary>
+    /// Raised on an I/O thread when replicas passed to <see cref="DeletePartitions"/> are removed. Handlers must not
+    /// block.
+    /// </summary>
+    public event Action? PartitionsDeleted
+    {
+        add => _deletions.Deleted += value;
+        remove => _deletions.Deleted -= value;
+    }
+
+    /// <summary>Receives the other brokers' messages.</summary>
+    public PeerEvents Peers { get; }
+
+    /// <summary>The witnesses, which do not appear in the lists of partitions or full replicas.</summary>
+    public Witnesses Witnesses { get; }
+
+    /// <summary>Creates replicas from a backup.</summary>
+    public ReplicaRestorer Restorer { get; }
 
     /// <summary>The deadlines of delayed requests, such as long-polling fetches.</summary>
     public DeadlineWheel Deadlines { get; }
@@ -122,33 +131,25 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>Checks the logs for corruption in the background.</summary>
     public Scrubber Scrubber { get; }
 
-    internal ReplicationEnvironment Dependencies => _environment;
+    /// <summary>The suspect records that share group members have locked on this broker.</summary>
+    public SuspectLocks SuspectLocks => _partitionServices.Shares.Suspects;
+
+    internal DiskSpaceCheck SpaceCheck { get; }
+
+    internal CheckpointWriter Checkpoints { get; }
 
     /// <summary>Runs the periodic disk, clock and retention checks immediately. For tests.</summary>
     public Task RunMaintenanceAsync() => _maintenance.RunAsync();
 
     /// <summary>The open partitions, in no particular order.</summary>
-    public IEnumerable<Partition> Partitions => _partitions.Select(p => p.Value);
-
-    internal int PartitionCount => _partitions.Count;
+    public IEnumerable<Partition> Partitions => _registry.Partitions;
 
     /// <summary>The replicas of internal state machines.</summary>
-    public IEnumerable<StateMachineReplica> StateMachineReplicas => _stateMachineReplicas.Select(g => g.Value);
+    public IEnumerable<StateMachineReplica> StateMachineReplicas =>
+        _registry.StateMachines.Select(static each => each.Value);
 
     /// <summary>The space on the data directory's file system at the last check; null before the first check.</summary>
-    public DiskSpace? Space
-    {
-        get
-        {
-            lock (_spaceLock)
-                return _space;
-        }
-        internal set
-        {
-            lock (_spaceLock)
-                _space = value;
-        }
-    }
+    public DiskSpace? Space => SpaceCheck.Space;
 
     /// <summary>
     /// Raised when reports become available from <see cref="TakeReports"/>. May be raised on any thread, including a
@@ -164,20 +165,20 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// False after a wall-clock jump or system suspend, until the clock jumps back or runs steadily for
     /// <see cref="ReplicationOptions.ClockSettlingTime"/>. Nothing may be deleted by age while this is false.
     /// </summary>
-    public bool IsClockTrusted => _services.IsClockTrusted;
+    public bool IsClockTrusted => _partitionServices.Clock.IsTrusted;
 
-    /// <summary>The interval between retention checks, initialized from the options. Thread-safe.</summary>
+    /// <summary>The interval between retention checks, initialized from the options.</summary>
     public TimeSpan RetentionInterval
     {
-        get => new(Volatile.Read(ref _retentionInterval));
-        set => Volatile.Write(ref _retentionInterval, value.Ticks);
+        get => _retention.Interval;
+        set => _retention.Interval = value;
     }
 
     /// <summary>The number of quiesced groups, which get no ticks and send no messages.</summary>
-    public int QuiescedCount => _liveness.QuiescedCount;
+    public int QuiescedCount => _services.Liveness.QuiescedCount;
 
     /// <summary>The number of locally led partitions that are being reassigned.</summary>
-    public int ReassignmentsInProgress => _services.Reassignments;
+    public int ReassignmentsInProgress => _partitionServices.CatchUp.Reassignments;
 
     /// <summary>Each follower broker's total lag in entries for locally led partitions, as of the last tick.</summary>
     public IReadOnlyList<(NodeId Follower, long Entries)> FollowerLags => _partitionServices.Lags.List();
@@ -185,25 +186,25 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <summary>The number of groups that get ticks.</summary>
     public int AwakeCount => _services.Awake.Count;
 
-    /// <summary>The other brokers whose heartbeats are current, sorted by id.</summary>
-    public IReadOnlyList<NodeId> AlivePeers => _liveness.Alive;
+    /// <inheritdoc cref="Deletions.Count"/>
+    public int PendingDeletionCount => _deletions.Count;
 
     /// <summary>
     /// True once <see cref="Stop"/> has made all logs durable. Otherwise the clean-shutdown marker must not be written,
     /// because replicas that acknowledge from memory may have lost entries.
     /// </summary>
-    public bool IsStoppedDurably => _isStopped && !_hasLeftUnsynced;
+    public bool IsStoppedDurably => _registry.IsStopped && !_hasLeftUnsynced;
 
     /// <summary>False while produces are rejected because of low disk space.</summary>
-    public bool AcceptsProduces => !_services.IsOutOfDiskSpace;
+    public bool AcceptsProduces => !_services.Admission.IsOutOfSpace;
 
     /// <summary>Finds an open partition by name.</summary>
     public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>
-        _byName.TryGetValue(name, out partition);
+        (partition = _registry.FindPartition(name)) is not null;
 
     /// <summary>Finds an open partition by its group's id.</summary>
     public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition) =>
-        _partitions.TryGetValue(id, out partition);
+        (partition = _registry.FindPartition(id)) is not null;
 
     /// <summary>
     /// Records that a batch is about to get a retriable error because its partition is not open. Once the partition
@@ -248,19 +249,12 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     )
     {
         ArgumentNullException.ThrowIfNull(settings);
-        var marker = Rollback.Latest;
-        var recovery = new ReplicaRecovery(_environment, _logger)
-        {
-            MarksNewAsSuspect = Rollback.MayHaveLostReplicas,
-            Reported = ReportedMembers.Of(reported, reportedIndex),
-            ElectionFloor = electionFloor,
-        };
-        var partition = Open(recovery, id, name, voters, settings, corruption: null, out var isInitialCandidate);
-        Invariant.Check(_partitions.TryAdd(id, partition));
-        _byName[name] = partition;
-        Rollback.ApplyMissedMarker(partition.Replica, marker);
-        partition.Replica.Start(isInitialCandidate);
-        return partition;
+        return _opener.OpenPartition(
+            new(id, name, settings),
+            voters,
+            ReportedMembers.Of(reported, reportedIndex),
+            electionFloor
+        );
     }
 
     /// <summary>Opens the replica of a group whose log holds commands to <paramref name="state"/>. Blocks.</summary>
@@ -270,71 +264,60 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         IReadOnlyList<Member> voters,
         IReplicatedState state,
         StateMachineReplicaSettings settings
-    )
-    {
-        ArgumentNullException.ThrowIfNull(settings);
-        var options = new LogOptions { SegmentBytes = settings.SegmentBytes };
-        RecoveredReplica Reopen(LogCorruption? corruption, PartitionLog? failed) =>
-            new ReplicaRecovery(_environment, _logger)
-            {
-                MarksNewAsSuspect = Rollback.MayHaveLostReplicas,
-                Failed = failed,
-            }.Open(id, directory, voters, options, state, acksFromMemory: false, corruption);
-        var marker = Rollback.Latest;
-        var recovered = Reopen(corruption: null, failed: null);
-        var replica = new StateMachineReplica(
-            id,
-            ReplicaSettings.Of(_environment, acksFromMemory: false, announcesCommits: true),
-            _services,
-            recovered,
-            state,
-            settings
+    ) => _opener.OpenStateMachine(id, directory, voters, state, settings);
+
+    /// <summary>Describes the partition's local replica and witness, if open. Does not wake the group.</summary>
+    public Task<ReplicaDescription[]> DescribeOpenAsync(RaftGroupId id) =>
+        Task.WhenAll(
+            new[] { _registry.FindPartition(id)?.Replica, Witnesses.Find(id) }
+                .OfType<RaftReplica>()
+                .Select(static replica => replica.DescribeAsync())
         );
-        Invariant.Check(_stateMachineReplicas.TryAdd(id, replica));
-        _reopenings[id] = Reopen;
-        Rollback.ApplyMissedMarker(replica.Replica, marker);
-        replica.Replica.Start(IsInitialCandidate(recovered, voters));
-        return replica;
-    }
 
     /// <summary>
     /// Adds the leader reports for the controller queued since the last call. Returns false if there are none.
-    /// Thread-safe.
     /// </summary>
-    public bool TakeReports(List<PartitionReport> reports)
-    {
-        ArgumentNullException.ThrowIfNull(reports);
-        return _partitionServices.Reports.Take(reports);
-    }
+    public bool TakeReports(List<PartitionReport> reports) => _partitionServices.Reports.Take(reports);
 
-    /// <summary>Resends the leader and ISR of every locally led partition, for a new controller. Thread-safe.</summary>
+    /// <summary>Resends the leader and ISR of every locally led partition, for a new controller.</summary>
     public void ReportAll()
     {
-        foreach (var (_, partition) in _partitions)
+        foreach (var partition in Partitions)
             partition.ReportAgain();
     }
 
-    /// <summary>Applies a topic's changed configuration.</summary>
-    public static void Configure(Partition partition, PartitionSettings settings)
+    /// <summary>
+    /// Prepares for shutdown: transfers all leaderships to in-sync replicas, and declines new leaderships until the
+    /// host is disposed. Reads and writes continue. A group with no other in-sync replica keeps its leader.
+    /// </summary>
+    /// <returns>The number of multi-replica groups that this broker still leads.</returns>
+    public Task<int> DrainAsync(TimeSpan timeout)
     {
-        ArgumentNullException.ThrowIfNull(partition);
-        partition.Configure(settings);
+        _services.Leadership.IsDraining = true;
+        _registry.ReconsiderLeading();
+        return _drains.WaitAsync(timeout);
+    }
+
+    /// <summary>Sets the broker that leads only as a last resort (ADR 0032), or none. One thread at a time.</summary>
+    public void SetBrokerInMaintenance(NodeId broker)
+    {
+        if (_services.Leadership.BrokerInMaintenance == broker)
+            return;
+        _services.Leadership.BrokerInMaintenance = broker;
+        _registry.ReconsiderLeading();
     }
 
     /// <summary>
     /// Sets the total bytes per second that local leaders may send to lagging new replicas; null restores the
-    /// configured value. Also applies to reassignments in progress. Thread-safe.
+    /// configured value. Also applies to reassignments in progress.
     /// </summary>
-    public void ThrottleCatchUp(long? bytesPerSecond) =>
-        _services.CatchUpBytesPerTick = _environment.Options.PerTick(
-            bytesPerSecond ?? _environment.Options.CatchUpBytesPerSecond
-        );
+    public void ThrottleCatchUp(long? bytesPerSecond) => _partitionServices.CatchUp.SetRate(bytesPerSecond);
 
     /// <summary>
-    /// Overrides the idle time after which producer state expires (<c>producer.id.expiration.ms</c>). Thread-safe.
+    /// Overrides the idle time after which producer state expires (<c>producer.id.expiration.ms</c>).
     /// </summary>
     public void ExpireProducersAfter(TimeSpan expiration) =>
-        _producerLimits.ExpirationMs = (long)expiration.TotalMilliseconds;
+        _partitionServices.ProducerLimits.ExpirationMs = (long)expiration.TotalMilliseconds;
 
     /// <summary>
     /// Closes a partition and moves its directory to the trash, because the leader reported a committed configuration
@@ -350,13 +333,30 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// </returns>
     public bool DeleteExcluded(RaftGroupId id, Term reportedIn, LogIndex excludedAt)
     {
-        if (!_partitions.TryGetValue(id, out var partition))
+        var own = _registry.FindPartition(id)?.Replica.DescribeAsync().GetAwaiter().GetResult();
+        if (own is null || (own.Configuration!.IsMember(own.Self) && own.ConfigurationIndex > excludedAt))
             return false;
-        var (index, isMember) = partition.Replica.Members.DescribeOwnAsync().GetAwaiter().GetResult();
-        if (isMember && index > excludedAt)
-            return false;
-        DeleteReplica(id, reportedIn);
+        using (_registry.ReplaceLock.EnterScope())
+        {
+            if (_registry.Detach(id) is not { } partition)
+                return true;
+            partition.Replica.Close(savesState: false);
+            _storage.DeleteExcluded(id, ReplicaFolders.Of(partition.Name, id), reportedIn);
+        }
+
+        ScheduleTrashPurge();
         return true;
+    }
+
+    /// <inheritdoc cref="Deletions.Delete"/>
+    public void DeletePartitions(IEnumerable<(RaftGroupId Id, TopicPartition Name)> partitions) =>
+        _deletions.Delete(partitions);
+
+    /// <summary>Deletes one partition, if it is open.</summary>
+    public void DeletePartition(RaftGroupId id)
+    {
+        if (TryGet(id, out var partition))
+            DeletePartitions([(id, partition.Name)]);
     }
 
     /// <summary>
@@ -364,55 +364,41 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// deleted.
     /// </summary>
     public IEnumerable<RaftGroupId> ListReplicas() =>
-        _environment
-            .Journal.ListReplicas()
-            .Select(static r => r.Key.IsForWitness ? r.Key.ForWitness : r.Key)
-            .Distinct();
+        _storage.Journal.ListReplicas().Select(static r => r.Key.IsForWitness ? r.Key.ForWitness : r.Key).Distinct();
 
     /// <summary>Lists the full replicas that are not open and may still have data on disk.</summary>
     public IReadOnlyList<RaftGroupId> ListLeftovers() =>
-        [
-            .. _environment
-                .Journal.ListReplicas()
-                .Where(r =>
-                    !r.Key.IsForWitness
-                    && !ExcludedReplicas.IsEmptied(r.Value)
-                    && !_partitions.ContainsKey(r.Key)
-                    && !_stateMachineReplicas.ContainsKey(r.Key)
-                )
-                .Select(static r => r.Key),
-        ];
+        [.. _storage.ListStored().Where(key => !key.IsForWitness && _registry.Find(key) is null)];
 
-    /// <summary>Empties the trash in the background, including replicas left by an earlier process.</summary>
-    public void ScheduleTrashPurge() =>
-        _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
+    /// <inheritdoc cref="Deletions.ScheduleTrashPurge"/>
+    public void ScheduleTrashPurge() => _deletions.ScheduleTrashPurge();
 
     /// <summary>Runs the retention check on all partitions now. Completes when the trims are committed.</summary>
-    public Task EnforceRetentionAsync() => _maintenance.EnforceRetentionAsync();
+    public Task EnforceRetentionAsync() => _retention.RunAsync();
 
     /// <summary>Flushes and closes every group. Call after produces have stopped. Blocks.</summary>
     /// <returns>The end position of each log that is fully durable.</returns>
     public IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Stop()
     {
         var checkpoints = new ConcurrentDictionary<RaftGroupId, LogCheckpoint>();
-        if (_isStopped)
+        if (_registry.IsStopped)
             return checkpoints;
 
         // Wait for a replica that is being reopened, so that it is closed with the others.
-        using (_replaceLock.EnterScope())
-            _isStopped = true;
+        using (_registry.ReplaceLock.EnterScope())
+            _registry.IsStopped = true;
         _ticks.Dispose();
         _maintenance.Dispose();
         Scrubber.Dispose();
         Cleaner.Stop();
         _deletions.Stop();
         _drains.Complete(isStopping: true);
-        if (_environment.Options.ClosesInParallel)
-            Parallel.ForEach(AllReplicas(), CloseOne);
+        if (_services.Options.ClosesInParallel)
+            Parallel.ForEach(_registry.All, CloseOne);
         else
-            foreach (var replica in AllReplicas().OrderBy(replica => replica.Id.Partition))
+            foreach (var replica in _registry.All.OrderBy(replica => replica.Id.Partition))
                 CloseOne(replica);
-        _hasLeftUnsynced |= _environment.Wal?.Close() == false;
+        _hasLeftUnsynced |= _storage.Logs.Wal?.Close() == false;
         return checkpoints;
 
         void CloseOne(RaftReplica replica)
@@ -432,106 +418,67 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     /// <summary>Lets the partitions deliver records to share groups.</summary>
-    public void ServeShareGroups(IShareHost host) => _partitionServices.ServeShareGroups(host, Partitions);
-
-    /// <summary>The suspect records that share group members have locked on this broker.</summary>
-    public Shares.SuspectLocks SuspectLocks => _partitionServices.Suspects;
-
-    /// <summary>Checks the broker-wide producer limit, above which partitions evict producers early.</summary>
-    internal void CountProducers() =>
-        _producerLimits.IsOverBrokerLimit =
-            Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
-
-    /// <summary>
-    /// Makes all leaders, even if quiesced, consider a transfer. Used when draining, and for a full or failed disk.
-    /// </summary>
-    internal void ReconsiderLeading()
+    public void ServeShareGroups(IShareHost host)
     {
-        foreach (var replica in AllReplicas())
-            replica.Handover.Reconsider();
-    }
-
-    /// <summary>Lazily enumerates each log's current durable position.</summary>
-    internal IEnumerable<(RaftGroupId Group, LogCheckpoint Entry)> TakeCheckpoints()
-    {
-        foreach (var replica in AllReplicas())
-        {
-            if (replica.Store.TakeCheckpoint() is { } checkpoint)
-                yield return (replica.Store.Group, checkpoint);
-        }
-    }
-
-    /// <summary>True if any log's durable position differs from the checkpoint file.</summary>
-    internal bool HaveLogsGrown(RecoveryCheckpoint checkpoint) =>
-        TakeCheckpoints().Any(log => !checkpoint.TryGet(log.Group, out var known) || known != log.Entry);
-
-    internal void RetryAfterDiskFull()
-    {
-        _environment.Journal.RetryIfStalled();
+        _partitionServices.Shares.Host = host;
         foreach (var partition in Partitions)
-            partition.Replica.Backlog.Retry();
-        foreach (var replica in StateMachineReplicas.Concat(_witnesses.All))
-            replica.Replica.Backlog.Retry();
+            partition.Shares.Resume();
     }
 
-    private void DeleteReplica(RaftGroupId id, Term reportedIn)
+    /// <summary>Runs on the tick timer. Skips the tick if the previous tick is still running.</summary>
+    private void Tick()
     {
-        using (_replaceLock.EnterScope())
+        if (Interlocked.Exchange(ref _isTicking, 1) != 0)
+            return;
+        try
         {
-            if (Detach(id) is not { } partition)
-                return;
-            _excluded.DeleteReplica(id, partition.Replica, ReplicaFolders.Of(partition.Name, id), reportedIn);
+            using var nonBlocking = NonBlockingScope.Enter();
+            var (liveness, awake, firstElections) = (_services.Liveness, _services.Awake, _services.FirstElections);
+            if (Disk.Tick(liveness.Alive))
+            {
+                Log.DiskStateChanged(_services.Logger, Disk.Report, _services.Options.SlowDiskThreshold);
+                if (Disk.IsFailed)
+                    _registry.ReconsiderLeading();
+            }
+
+            liveness.Tick(awake.Count + firstElections.WaitingCount, Disk.Report);
+            awake.Tick(_services.Time, liveness.IsAnyPeerBacklogged);
+            using (SendBatch.Begin())
+                firstElections.Tick();
+            _drains.Complete();
+        }
+        finally
+        {
+            Volatile.Write(ref _isTicking, 0);
+        }
+    }
+
+    /// <summary>Runs on the maintenance timer, and blocks. The result completes when trims are committed.</summary>
+    private Task Maintain()
+    {
+        var scansPartitions = ++_skippedScans > _registry.PartitionCount / PartitionsPerMaintenance;
+        SpaceCheck.Run(retriesWrites: scansPartitions);
+        _retention.CheckClock();
+        if (scansPartitions)
+        {
+            _skippedScans = 0;
+            _partitionServices.ProducerLimits.IsOverBrokerLimit =
+                Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
+            Cleaner.RunMaintenance();
         }
 
-        ScheduleTrashPurge();
+        _services.MemoryModeLogs.Tick(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
+        _storage.Logs.Wal?.Maintain();
+        Checkpoints.WriteIfDue();
+        _reopener.ScheduleDue();
+        _deletions.Retry();
+        if (_partitionServices.Remote is { } remote)
+        {
+            remote.Tick();
+            foreach (var partition in Partitions)
+                partition.Tiering.Tick(SpaceCheck.IsLow);
+        }
+
+        return _retention.RunIfDueAsync(isDiskFull: _services.Admission.RejectsWrites);
     }
-
-    private Partition Open(
-        ReplicaRecovery recovery,
-        RaftGroupId id,
-        TopicPartition name,
-        IReadOnlyList<Member> voters,
-        PartitionSettings settings,
-        LogCorruption? corruption,
-        out bool isInitialCandidate
-    )
-    {
-        var state = new PartitionState(_producerLimits);
-        var recovered = recovery.Open(
-            id,
-            ReplicaFolders.Of(name, id),
-            voters,
-            settings.ToLogOptions(),
-            state,
-            !settings.SyncsBeforeAck,
-            corruption
-        );
-        isInitialCandidate = IsInitialCandidate(recovered, voters);
-        return new Partition(
-            id,
-            name,
-            settings,
-            ReplicaSettings.Of(_environment, !settings.SyncsBeforeAck),
-            _services,
-            _partitionServices,
-            recovered,
-            state,
-            voters
-        );
-    }
-
-    private RaftReplica? Find(RaftGroupId id) =>
-        _partitions.TryGetValue(id, out var partition) ? partition.Replica
-        : _stateMachineReplicas.TryGetValue(id, out var replica) ? replica.Replica
-        : null;
-
-    private bool IsInitialCandidate(RecoveredReplica recovered, IReadOnlyList<Member> voters) =>
-        voters[0].Node == _environment.Directory.NodeId
-        && !recovered.IsCorrupt
-        && recovered.Log.LastIndex == LogIndex.Zero
-        && recovered.Restored.HardState.Term == Term.Zero
-        && !recovered.Restored.IsRefilling;
-
-    private IEnumerable<RaftReplica> AllReplicas() =>
-        Partitions.Select(p => p.Replica).Concat(StateMachineReplicas.Concat(_witnesses.All).Select(g => g.Replica));
 }

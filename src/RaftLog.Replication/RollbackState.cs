@@ -11,16 +11,12 @@ namespace RaftLog.Replication;
 public sealed class RollbackState
 {
     private readonly StateJournal _journal;
-    private readonly IoLock _replaceLock;
-    private readonly Func<IEnumerable<RaftReplica>> _replicas;
+    private readonly ReplicaRegistry _registry;
     private SuspectMarker? _latest;
     private volatile bool _mayHaveLostReplicas;
 
-    /// <param name="journal">Persists the suspect flags.</param>
-    /// <param name="replaceLock">Held while a replica is closed and reopened.</param>
-    /// <param name="replicas">Lists the open replicas.</param>
-    internal RollbackState(StateJournal journal, IoLock replaceLock, Func<IEnumerable<RaftReplica>> replicas) =>
-        (_journal, _replaceLock, _replicas) = (journal, replaceLock, replicas);
+    internal RollbackState(StateJournal journal, ReplicaRegistry registry) =>
+        (_journal, _registry) = (journal, registry);
 
     /// <summary>
     /// True while a replica without a journal record may have been lost in the rollback, and so must start as a
@@ -45,7 +41,7 @@ public sealed class RollbackState
     {
         MayHaveLostReplicas = true;
         var marker = new SuspectMarker(_journal);
-        using (_replaceLock.EnterScope())
+        using (_registry.ReplaceLock.EnterScope())
         {
             foreach (var (group, _) in _journal.ListReplicas())
                 marker.Persist(group);
@@ -53,7 +49,7 @@ public sealed class RollbackState
             // The order matters: a replica that opens concurrently either reads the updated record, sees _latest, or is
             // found by the loop below.
             Volatile.Write(ref _latest, marker);
-            foreach (var replica in _replicas())
+            foreach (var replica in _registry.All)
                 marker.Post(replica);
         }
 

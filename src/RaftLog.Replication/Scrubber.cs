@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Log;
@@ -29,8 +30,11 @@ public sealed class Scrubber : IDisposable
     private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan TimerMax = TimeSpan.FromDays(40);
 
-    private readonly ReplicationEnvironment _environment;
-    private readonly Func<RaftGroupId, RaftReplica?> _find;
+    private readonly ReplicationOptions _options;
+    private readonly ReplicaRegistry _registry;
+    private readonly ReplicaStorage _storage;
+    private readonly IIoScheduler _io;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ITimer? _timer;
     private ScrubProgress _progress;
@@ -43,14 +47,21 @@ public sealed class Scrubber : IDisposable
     private long _completedAtMs;
     private volatile bool _isStopped;
 
-    internal Scrubber(ReplicationEnvironment environment, Func<RaftGroupId, RaftReplica?> find, ILogger logger)
+    internal Scrubber(
+        ReplicationOptions options,
+        ReplicaRegistry registry,
+        ReplicaStorage storage,
+        IIoScheduler io,
+        TimeProvider time,
+        ILogger logger
+    )
     {
-        (_environment, _find, _logger) = (environment, find, logger);
-        if (Options.ScrubBytesPerSecond == 0)
+        (_options, _registry, _storage, _io, _time, _logger) = (options, registry, storage, io, time, logger);
+        if (_options.ScrubBytesPerSecond == 0)
             return;
-        _progress = ScrubProgress.Load(environment.Directory.Disk);
+        _progress = ScrubProgress.Load(storage.Directory.Disk);
         _completedAtMs = _progress.CompletedAtMs;
-        _timer = Time.CreateTimer(_ => StartJob(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _time.CreateTimer(_ => StartJob(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Schedule(TimeUntilPass());
     }
 
@@ -62,10 +73,6 @@ public sealed class Scrubber : IDisposable
 
     /// <summary>The end of the last complete pass, in ms since the Unix epoch; 0 if none. Thread-safe.</summary>
     public long CompletedAtMs => Volatile.Read(ref _completedAtMs);
-
-    private ReplicationOptions Options => _environment.Options;
-
-    private TimeProvider Time => _environment.Time;
 
     /// <summary>Starts no further job. A job in progress only reads, and ends after its current step.</summary>
     public void Dispose()
@@ -84,7 +91,7 @@ public sealed class Scrubber : IDisposable
 
     private void StartJob()
     {
-        if (!_environment.Io.TryRun(new DelegateIoJob(RunJob)))
+        if (!_io.TryRun(new DelegateIoJob(RunJob)))
             Schedule(RetryDelay);
     }
 
@@ -105,8 +112,8 @@ public sealed class Scrubber : IDisposable
     /// <returns>The delay until the next job.</returns>
     private TimeSpan CheckNextBytes()
     {
-        var (startedAt, cost) = (Time.GetTimestamp(), 0L);
-        var budget = Math.Min(JobBytesMax, Options.ScrubBytesPerSecond);
+        var (startedAt, cost) = (_time.GetTimestamp(), 0L);
+        var budget = Math.Min(JobBytesMax, _options.ScrubBytesPerSecond);
         var remaining = _remaining ??= BeginPass();
         do
         {
@@ -119,12 +126,12 @@ public sealed class Scrubber : IDisposable
             cost += bytes;
         } while (cost < budget && _failures == 0);
 
-        if (Time.GetElapsedTime(_savedAt) >= SaveInterval)
+        if (_time.GetElapsedTime(_savedAt) >= SaveInterval)
             Save();
 
         // On a slow disk, pause as long as the job took, which leaves the disk to the clients half of the time.
         var retry = _failures > 0 ? ExponentialBackoff.Delay(RetryDelay, PauseMin, _failures) : TimeSpan.Zero;
-        return new[] { DurationOf(cost), Time.GetElapsedTime(startedAt), retry }.Max();
+        return new[] { DurationOf(cost), _time.GetElapsedTime(startedAt), retry }.Max();
     }
 
     /// <summary>
@@ -134,9 +141,9 @@ public sealed class Scrubber : IDisposable
     {
         if (!_progress.IsInPass)
             _progress = new ScrubProgress(default, new LogIndex(1), 0, _progress.CompletedAtMs);
-        _savedAt = Time.GetTimestamp();
+        _savedAt = _time.GetTimestamp();
         return new Queue<RaftGroupId>(
-            _environment
+            _storage
                 .Journal.ListReplicas()
                 .Select(static replica => replica.Key)
                 .Where(group => !group.IsForWitness && OrderOf(group).CompareTo(OrderOf(_progress.Group)) >= 0)
@@ -151,7 +158,7 @@ public sealed class Scrubber : IDisposable
             default,
             LogIndex.Zero,
             _progress.Bytes,
-            Time.GetUtcNow().ToUnixTimeMilliseconds()
+            _time.GetUtcNow().ToUnixTimeMilliseconds()
         );
         Volatile.Write(ref _completedAtMs, _progress.CompletedAtMs);
         Save();
@@ -164,7 +171,7 @@ public sealed class Scrubber : IDisposable
         var group = remaining.Peek();
         if (group != _progress.Group)
             _progress = _progress with { Group = group, Position = new LogIndex(1) };
-        if (_current is null && _find(group) is { } found)
+        if (_current is null && _registry.Find(group) is { } found)
             _current = (found, found.Store.BeginScrub(_progress.Position));
         var step = default(ScrubStep);
         if (_current is var (replica, scrub))
@@ -205,25 +212,25 @@ public sealed class Scrubber : IDisposable
     {
         if (step.Corruption is not { } corruption)
         {
-            Log.ScrubSkippedSegment(_logger, replica.Name, step.ReadError);
+            Log.ScrubSkippedSegment(_logger, replica.Log.Name, step.ReadError);
             return;
         }
 
         Volatile.Write(ref _corruptSegments, _corruptSegments + 1);
-        replica.ReportCorruption(corruption);
+        replica.Log.ReportCorruption(corruption);
     }
 
     private void Save()
     {
-        _savedAt = Time.GetTimestamp();
-        _progress.Save(_environment.Directory.Disk);
+        _savedAt = _time.GetTimestamp();
+        _progress.Save(_storage.Directory.Disk);
     }
 
     private TimeSpan TimeUntilPass()
     {
-        var intervalSeconds = Options.ScrubInterval.TotalSeconds;
+        var intervalSeconds = _options.ScrubInterval.TotalSeconds;
         var pauseSeconds = Math.Min(DurationOf(_progress.Bytes).TotalSeconds * PausePerPass, intervalSeconds);
-        var pausedSeconds = (Time.GetUtcNow().ToUnixTimeMilliseconds() - _progress.CompletedAtMs) / 1000.0;
+        var pausedSeconds = (_time.GetUtcNow().ToUnixTimeMilliseconds() - _progress.CompletedAtMs) / 1000.0;
 
         // If the wall clock was set back, the age of the last pass is unknown.
         var left = _progress.IsInPass || pausedSeconds < 0 ? 0 : pauseSeconds - pausedSeconds;
@@ -231,5 +238,5 @@ public sealed class Scrubber : IDisposable
     }
 
     private TimeSpan DurationOf(long bytes) =>
-        TimeSpan.FromSeconds(Math.Min((double)bytes / Options.ScrubBytesPerSecond, TimerMax.TotalSeconds));
+        TimeSpan.FromSeconds(Math.Min((double)bytes / _options.ScrubBytesPerSecond, TimerMax.TotalSeconds));
 }

@@ -21,6 +21,7 @@ public sealed class StateMachineReplica
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long _keptSegmentsMax;
     private readonly Func<NodeId, bool>? _trustsLeader;
+    private readonly Func<LogCorruption?, PartitionLog?, RecoveredReplica> _recover;
     private Incarnation _incarnation;
     private StateMachineReplicaStatus _status;
 
@@ -30,10 +31,11 @@ public sealed class StateMachineReplica
         ReplicationServices services,
         RecoveredReplica recovered,
         IReplicatedState state,
-        StateMachineReplicaSettings options
+        StateMachineReplicaSettings options,
+        Func<LogCorruption?, PartitionLog?, RecoveredReplica> recover
     )
     {
-        Id = id;
+        (Id, _recover) = (id, recover);
         (_settings, _services, _state) = (settings, services, state);
         (_keptSegmentsMax, _trustsLeader) = (options.SegmentsKept, options.TrustsLeader);
         _incarnation = new Incarnation(this, recovered);
@@ -60,12 +62,12 @@ public sealed class StateMachineReplica
     /// Proposes a membership change on the leader. <c>Accepted</c> means that the change has started. Thread-safe.
     /// </summary>
     public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) =>
-        Replica.Members.ChangeAsync(change);
+        Replica.ChangeConfigurationAsync(change);
 
     /// <summary>
     /// Transfers leadership to another voter. <c>Accepted</c> means that the transfer has started. Thread-safe.
     /// </summary>
-    public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.Handover.TransferAsync(target);
+    public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.TransferLeadershipAsync(target);
 
     /// <summary>
     /// Confirms with a quorum that this replica is still the leader. A partitioned or paused leader may not know that
@@ -83,15 +85,15 @@ public sealed class StateMachineReplica
     public void Submit(ReplicatedCommand command) => Replica.Commands.Submit(command);
 
     /// <summary>Returns the progress of each member; empty on a non-leader.</summary>
-    public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() => Replica.Members.DescribeAsync();
+    public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() => Replica.DescribeMembersAsync();
 
     /// <summary>Stops the replica and closes its log. Blocks, so it must not run on a pump.</summary>
     public void Close() => Replica.Close(savesState: false);
 
     /// <summary>Replaces the stopped replica with a reopened instance. Blocks, so it must not run on a pump.</summary>
-    internal void Replace(RecoveredReplica recovered)
+    internal void Reopen(LogCorruption? corruption, PartitionLog? failed)
     {
-        var fresh = new Incarnation(this, recovered);
+        var fresh = new Incarnation(this, _recover(corruption, failed));
         Volatile.Write(ref _incarnation, fresh);
         fresh.Replica.Start();
     }
@@ -149,25 +151,34 @@ public sealed class StateMachineReplica
             if (current.CanServe)
                 _owner._serving.TrySetResult();
             else if (current.Health >= ReplicaHealth.Failed)
-                Replica.Defer(new ServingFailed(_owner, Replica));
+                Replica.Pump.Defer(FailServing);
         }
 
         internal StateMachineReplicaStatus Current() =>
             new(
-                Replica.Health,
-                Replica.CanServe,
-                Replica.LeaderId,
+                Replica.Log.Health,
+                Replica.Log.CanServe,
+                Replica.Log.LeaderId,
                 Replica.Node.Term,
-                Replica.CommitIndex,
+                Replica.Log.CommitIndex,
                 Replica.Store.LastIndex,
                 Replica.Node.Configuration
             )
             {
-                AwaitsLeader = Replica.Corruption.IsClosed,
+                AwaitsLeader = Replica.Closed.IsClosed,
                 IsSuspect = Replica.Node.IsSuspect,
                 ChangesVoters =
                     Replica.Node.Configuration.IsJoint || Replica.Node.ConfigurationIndex > Replica.Node.CommitIndex,
             };
+
+        private void FailServing() =>
+            _owner._serving.TrySetException(
+                new InvalidOperationException(
+                    Replica.Store.Corruption is { } corruption
+                        ? $"Its log is corrupt: {corruption}."
+                        : $"Replica {Replica.Id} stopped: {Replica.Log.Health}."
+                )
+            );
 
         /// <summary>
         /// Deletes old segments. Each segment starts with a snapshot, so old segments only help slow followers catch
@@ -182,7 +193,7 @@ public sealed class StateMachineReplica
             for (var i = 1; i <= segments.Length - _owner._keptSegmentsMax; i++)
             {
                 if (
-                    segments[i].FirstIndex - 1 > Replica.CommitIndex
+                    segments[i].FirstIndex - 1 > Replica.Log.CommitIndex
                     || segments[i].FirstIndex > Replica.Store.AckableIndex
                 )
                     break;
@@ -192,17 +203,5 @@ public sealed class StateMachineReplica
             if (boundary > Replica.Store.FirstIndex)
                 Replica.Store.TrimTo(boundary);
         }
-    }
-
-    private sealed class ServingFailed(StateMachineReplica owner, RaftReplica replica) : IDeferred
-    {
-        public void Deliver() =>
-            owner._serving.TrySetException(
-                new InvalidOperationException(
-                    replica.Store.Corruption is { } corruption
-                        ? $"Its log is corrupt: {corruption}."
-                        : $"Replica {replica.Id} stopped: {replica.Health}."
-                )
-            );
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
@@ -19,24 +20,26 @@ namespace RaftLog.Replication;
 /// </remarks>
 public sealed class UncleanRecovery
 {
-    private readonly ReplicationHost _host;
-    private readonly ReplicationEnvironment _environment;
-    private readonly IoLock _replaceLock;
+    private readonly ReplicaRegistry _registry;
+    private readonly ReplicaStorage _storage;
+    private readonly RollbackState _rollback;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
 
     internal UncleanRecovery(
-        ReplicationHost host,
-        ReplicationEnvironment environment,
-        IoLock replaceLock,
+        ReplicaRegistry registry,
+        ReplicaStorage storage,
+        RollbackState rollback,
+        TimeProvider time,
         ILogger logger
-    ) => (_host, _environment, _replaceLock, _logger) = (host, environment, replaceLock, logger);
+    ) => (_registry, _storage, _rollback, _time, _logger) = (registry, storage, rollback, time, logger);
 
     /// <summary>
     /// True if the local replica has not applied the unclean election of <paramref name="term"/>, and so must not be
     /// opened.
     /// </summary>
     public bool IsOutdated(RaftGroupId id, Term term) =>
-        _environment.Journal.TryGet(id, out var replica) && replica.Term < term;
+        _storage.Journal.TryGet(id, out var replica) && replica.Term < term;
 
     /// <summary>
     /// Describes the logs of the local replica and witness. Omits a closed replica whose log was deleted.
@@ -51,20 +54,20 @@ public sealed class UncleanRecovery
         ReplicaDescription?[] found =
         [
             DescribeCopy(id, name, survivedIn),
-            _host.FindWitness(id)?.Members.DescribeLogAsync().GetAwaiter().GetResult(),
+            _registry.FindWitness(id)?.DescribeAsync().GetAwaiter().GetResult(),
         ];
         return [.. found.OfType<ReplicaDescription>()];
     }
 
     private ReplicaDescription? DescribeCopy(RaftGroupId id, TopicPartition name, Term survivedIn)
     {
-        if (_host.TryGet(id, out var open))
-            return open.Replica.Members.DescribeLogAsync().GetAwaiter().GetResult();
-        using (_replaceLock.EnterScope())
+        if (_registry.FindPartition(id) is { } open)
+            return open.Replica.DescribeAsync().GetAwaiter().GetResult();
+        using (_registry.ReplaceLock.EnterScope())
         {
-            if (!_environment.Journal.TryGet(id, out var replica) || ExcludedReplicas.IsEmptied(replica))
+            if (!_storage.Journal.TryGet(id, out var replica) || ReplicaStorage.IsEmptied(replica))
                 return null;
-            var self = new Member(_environment.Directory.NodeId, replica.ReplicaUuid);
+            var self = new Member(_storage.Directory.NodeId, replica.ReplicaUuid);
 
             // A closed replica that is not outdated is either being opened right now or failed to open.
             if (replica.Term >= survivedIn)
@@ -94,14 +97,11 @@ public sealed class UncleanRecovery
     /// <exception cref="StorageFailedException">A disk operation failed.</exception>
     public bool ContinueAsSoleVoter(RaftGroupId id, TopicPartition name, Term term)
     {
-        using (_replaceLock.EnterScope())
+        using (_registry.ReplaceLock.EnterScope())
         {
-            if (!_environment.Journal.TryGet(id, out var replica) || replica.Term >= term)
+            if (!_storage.Journal.TryGet(id, out var replica) || replica.Term >= term)
                 return false;
-            var checkpoint =
-                _host.Detach(id) is { } open ? open.Replica.Close()
-                : _environment.Checkpoints.TryGetValue(id, out var known) ? known
-                : default(LogCheckpoint?);
+            var checkpoint = _registry.Detach(id) is { } open ? open.Replica.Close() : _storage.CheckpointAtStartup(id);
             var log = OpenLog(id, name, checkpoint);
             if (log.Corruption is { } corruption)
             {
@@ -113,9 +113,9 @@ public sealed class UncleanRecovery
 
             // Write the entry before saving the term. After a crash in between, the replica cannot start until this
             // method runs again.
-            var alone = new SoleVoter(_environment.Directory.NodeId, replica, term);
-            alone.WriteLog(log, _environment.Payloads, _environment.Time.GetUtcNow());
-            _environment.Journal.Save(id, alone.Journaled);
+            var alone = new SoleVoter(_storage.Directory.NodeId, replica, term);
+            alone.WriteLog(log, _storage.Logs.Pool, _time.GetUtcNow());
+            _storage.Journal.Save(id, alone.Journaled);
             return true;
         }
     }
@@ -135,30 +135,30 @@ public sealed class UncleanRecovery
     /// </param>
     public void Follow(RaftGroupId id, TopicPartition name, Term term, bool hasLeader, bool isAssigned)
     {
-        using (_replaceLock.EnterScope())
+        using (_registry.ReplaceLock.EnterScope())
         {
-            if (!_environment.Journal.TryGet(id, out var replica))
+            if (!_storage.Journal.TryGet(id, out var replica))
             {
                 // A rollback may have erased this replica's journal record and acknowledged entries.
-                var flags = _host.Rollback.MayHaveLostReplicas ? ReplicaFlags.Suspect : ReplicaFlags.None;
+                var flags = _rollback.MayHaveLostReplicas ? ReplicaFlags.Suspect : ReplicaFlags.None;
                 if (isAssigned)
-                    _environment.Journal.Save(
+                    _storage.Journal.Save(
                         id,
-                        new JournaledReplica(term, NodeId.None, _environment.Directory.NodeUuid, flags)
+                        new JournaledReplica(term, NodeId.None, _storage.Directory.NodeUuid, flags)
                     );
                 return;
             }
 
             if (replica.Term >= term)
                 return;
-            if (_host.Detach(id) is { } open)
+            if (_registry.Detach(id) is { } open)
                 open.Replica.Close();
             if (!hasLeader)
                 return;
             if ((replica.Flags & ReplicaFlags.HasLog) != 0)
                 Log.HistorySetAside(_logger, name);
-            Quarantine(id, ReplicaFolders.Of(name, id));
-            _environment.Journal.Save(id, ExcludedReplicas.Emptied(replica, term));
+            _storage.Quarantine(id, ReplicaFolders.Of(name, id));
+            _storage.Journal.Save(id, ReplicaStorage.Emptied(replica, term));
         }
     }
 
@@ -169,13 +169,13 @@ public sealed class UncleanRecovery
     /// </summary>
     public void QuarantineStateMachine(RaftGroupId id, string folder, Term term)
     {
-        using (_replaceLock.EnterScope())
+        using (_registry.ReplaceLock.EnterScope())
         {
-            if (!_environment.Journal.TryGet(id, out var replica))
+            if (!_storage.Journal.TryGet(id, out var replica))
                 return;
-            Quarantine(id, folder);
-            _environment.Journal.Save(id, ExcludedReplicas.Emptied(replica, term));
-            _environment.Journal.MakeDurable();
+            _storage.Quarantine(id, folder);
+            _storage.Journal.Save(id, ReplicaStorage.Emptied(replica, term));
+            _storage.Journal.MakeDurable();
         }
     }
 
@@ -186,13 +186,13 @@ public sealed class UncleanRecovery
     /// <returns>True when the replica had a log.</returns>
     public bool QuarantineUnknown(RaftGroupId id, TopicPartition name)
     {
-        using (_replaceLock.EnterScope())
+        using (_registry.ReplaceLock.EnterScope())
         {
-            var hasLog = _environment.Journal.TryGet(id, out var replica) && (replica.Flags & ReplicaFlags.HasLog) != 0;
-            Quarantine(id, ReplicaFolders.Of(name, id));
-            Quarantine(id.ForWitness, ReplicaFolders.OfWitness(name, id));
-            _environment.Journal.Delete(id);
-            _environment.Journal.Delete(id.ForWitness);
+            var hasLog = _storage.Journal.TryGet(id, out var replica) && (replica.Flags & ReplicaFlags.HasLog) != 0;
+            _storage.Quarantine(id, ReplicaFolders.Of(name, id));
+            _storage.Quarantine(id.ForWitness, ReplicaFolders.OfWitness(name, id));
+            _storage.Journal.Delete(id);
+            _storage.Journal.Delete(id.ForWitness);
             return hasLog;
         }
     }
@@ -204,7 +204,7 @@ public sealed class UncleanRecovery
         {
             return
             [
-                .. _environment
+                .. _storage
                     .Directory.Disk.ListDirectories("")
                     .Where(folder => folder.EndsWith($".{topicId.ToKafkaString()}", StringComparison.Ordinal)),
             ];
@@ -215,21 +215,6 @@ public sealed class UncleanRecovery
         }
     }
 
-    private void Quarantine(RaftGroupId key, string folder)
-    {
-        _environment.Checkpoint?.Forget(key, LogIndex.Zero);
-        _environment.Directory.Quarantine(folder);
-    }
-
     private PartitionLog OpenLog(RaftGroupId id, TopicPartition name, LogCheckpoint? checkpoint) =>
-        PartitionLog
-            .Open(
-                _environment.Directory.Disk,
-                ReplicaFolders.Of(name, id),
-                id,
-                new LogOptions(),
-                checkpoint,
-                ReplicaRecovery.ServicesOf(_environment)
-            )
-            .Log;
+        _storage.OpenLog(id, ReplicaFolders.Of(name, id), new LogOptions(), checkpoint).Log;
 }

@@ -8,81 +8,73 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication;
 
 /// <summary>
-/// The open witnesses of this broker (ADR 0012). A witness has a directory, term and vote separate from any full
-/// replica of the same partition. A broker can therefore open a witness while the full replica's files await deletion,
-/// and vice versa.
+/// This broker's witnesses: voters without records (ADR 0012). A witness has a directory, term and vote separate from
+/// any full replica of the same partition. A broker can therefore open a witness while the full replica's files await
+/// deletion, and vice versa.
 /// </summary>
-internal sealed class Witnesses(
-    ReplicationEnvironment environment,
-    ReplicationServices services,
-    RollbackState rollback,
-    ILogger logger
-)
+public sealed class Witnesses
 {
-    private static readonly LogOptions SmallLog = new() { SegmentBytes = 256 << 10 };
+    private readonly ReplicaRegistry _registry;
+    private readonly ReplicaStorage _storage;
+    private readonly ReplicaOpener _opener;
+    private readonly Deletions _deletions;
 
-    private readonly ConcurrentDictionary<RaftGroupId, Witness> _open = new();
+    internal Witnesses(ReplicaRegistry registry, ReplicaStorage storage, ReplicaOpener opener, Deletions deletions) =>
+        (_registry, _storage, _opener, _deletions) = (registry, storage, opener, deletions);
 
-    internal IEnumerable<RaftGroupId> Partitions => _open.Select(static witness => witness.Key);
+    /// <summary>The partitions whose witness is open.</summary>
+    public IEnumerable<RaftGroupId> Partitions => _registry.Witnesses.Select(static witness => witness.Key);
 
-    internal IEnumerable<StateMachineReplica> All => _open.Select(static witness => witness.Value.Replica);
+    /// <summary>True while the partition's witness is open.</summary>
+    public bool IsOpen(RaftGroupId id) => _registry.Witnesses.ContainsKey(id);
 
-    internal RaftReplica? Find(RaftGroupId id) =>
-        _open.TryGetValue(id, out var witness) ? witness.Replica.Replica : null;
-
-    internal bool IsSuspect(RaftGroupId id) =>
-        _open.TryGetValue(id, out var witness) && witness.Replica.Status.IsSuspect;
-
-    /// <summary>Opens a witness. Returns false if it is already open. Blocks.</summary>
-    internal bool Open(RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters)
-    {
-        if (_open.ContainsKey(id))
-            return false;
-        var state = new WitnessState();
-        var recovered = Recover(corruption: null, failed: null);
-        var settings = ReplicaSettings.Of(environment, acksFromMemory: false);
-        var replica = new StateMachineReplica(id, settings, services, recovered, state, new() { SegmentsKept = 1 });
-        _open[id] = new Witness(replica, Recover);
-        replica.Replica.Start();
-        return true;
-
-        RecoveredReplica Recover(LogCorruption? corruption, PartitionLog? failed) =>
-            new ReplicaRecovery(environment, logger)
-            {
-                MarksNewAsSuspect = rollback.MayHaveLostReplicas,
-                Failed = failed,
-                IsWitness = true,
-            }.Open(id, ReplicaFolders.OfWitness(name, id), voters, SmallLog, state, acksFromMemory: false, corruption);
-    }
-
-    /// <summary>Reopens a stopped witness. Blocks.</summary>
-    internal void Reopen(RaftReplica stopped, LogCorruption? corruption)
-    {
-        if (!_open.TryGetValue(stopped.Id, out var witness) || witness.Replica.Replica != stopped)
-            return;
-        stopped.Store.Close();
-        witness.Replica.Replace(
-            witness.Recover(corruption, corruption is null ? stopped.Corruption.LastOpenLog : null)
-        );
-    }
-
-    /// <summary>Unregisters and returns a witness, or returns null if it is not open.</summary>
-    internal RaftReplica? Detach(RaftGroupId id) =>
-        _open.TryRemove(id, out var witness) ? witness.Replica.Replica : null;
+    /// <summary>True while the partition's witness is suspect or refilling.</summary>
+    public bool IsSuspect(RaftGroupId id) => _registry.Witnesses.GetValueOrDefault(id) is { Status.IsSuspect: true };
 
     /// <summary>Lists the witnesses that are not open and may still have data on disk.</summary>
-    internal IReadOnlyList<RaftGroupId> ListLeftovers() =>
+    public IReadOnlyList<RaftGroupId> ListLeftovers() =>
         [
-            .. environment
-                .Journal.ListReplicas()
-                .Where(r =>
-                    r.Key.IsForWitness && !ExcludedReplicas.IsEmptied(r.Value) && !_open.ContainsKey(r.Key.ForWitness)
-                )
-                .Select(static r => r.Key.ForWitness),
+            .. _storage
+                .ListStored()
+                .Where(key => key.IsForWitness && !IsOpen(key.ForWitness))
+                .Select(static key => key.ForWitness),
         ];
 
-    private sealed record Witness(
-        StateMachineReplica Replica,
-        Func<LogCorruption?, PartitionLog?, RecoveredReplica> Recover
-    );
+    /// <summary>Opens a partition's witness, creating it if the journal has no record of it. Blocks.</summary>
+    /// <param name="id">Topic id and partition.</param>
+    /// <param name="name">The partition's name.</param>
+    /// <param name="voters">The partition's initial voters, full replicas before witnesses.</param>
+    /// <returns>False if the witness is already open or the host has stopped.</returns>
+    public bool Open(RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters) =>
+        _opener.OpenWitness(id, name, voters);
+
+    /// <summary>
+    /// Deletes the log of a witness that is absent from a reported configuration. Its term and vote are kept, and if it
+    /// rejoins it starts as a refilling replica. The witness is kept if the reporting leader or a later leader has sent
+    /// it entries after that configuration. A witness stores no configurations, but those entries show that the witness
+    /// belongs to a newer configuration that has not been reported yet. Blocks.
+    /// </summary>
+    /// <param name="id">The partition.</param>
+    /// <param name="name">The partition's name.</param>
+    /// <param name="reportedIn">The term of the leader that reported the configuration.</param>
+    /// <param name="excludedAt">The index of the reported configuration; null to delete the witness regardless.</param>
+    /// <returns>False if the witness is kept or does not exist.</returns>
+    public bool DeleteExcluded(RaftGroupId id, TopicPartition name, Term reportedIn, LogIndex? excludedAt = null)
+    {
+        var log = excludedAt is null ? null : Find(id)?.DescribeAsync().GetAwaiter().GetResult();
+        if (log is not null && log.LastTerm >= reportedIn && log.LastIndex > excludedAt)
+            return false;
+        using (_registry.ReplaceLock.EnterScope())
+        {
+            if (!IsOpen(id) && !ListLeftovers().Contains(id))
+                return false;
+            _registry.DetachWitness(id)?.Close(savesState: false);
+            _storage.DeleteExcluded(id.ForWitness, ReplicaFolders.OfWitness(name, id), reportedIn);
+        }
+
+        _deletions.ScheduleTrashPurge();
+        return true;
+    }
+
+    internal RaftReplica? Find(RaftGroupId id) => _registry.FindWitness(id);
 }

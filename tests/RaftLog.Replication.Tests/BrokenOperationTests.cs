@@ -22,7 +22,7 @@ public sealed class BrokenOperationTests
             {
                 partition.Replica.Commands.Submit(broken);
                 partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
-                description = partition.Replica.Members.DescribeOwnAsync();
+                description = partition.Replica.DescribeAsync();
             })
         );
 

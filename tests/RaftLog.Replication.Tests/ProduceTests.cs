@@ -239,7 +239,7 @@ public class ProduceTests
         );
 
         disk.CapacityBytes = null;
-        broker.Host.RetryAfterDiskFull();
+        broker.Host.SpaceCheck.RetryWrites();
         broker.Flushes.FlushAll();
         partition.Produce(broker.Batch(1, 7, 0, 0, valueBytes: 4000), AckLevel.Quorum, responses, 2);
         partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 3);

@@ -168,7 +168,7 @@ public class RecoveryTests
         Assert.Equal(1, partition.Status.HighWatermark.Value);
         Assert.True(IsOnRecordAsMemory(disk));
 
-        ReplicationHost.Configure(partition, new PartitionSettings());
+        partition.Configure(new PartitionSettings());
         Assert.True(first.Flushes.FlushOne());
         Assert.True(IsOnRecordAsMemory(disk));
         first.Flushes.FlushAll();
@@ -188,7 +188,7 @@ public class RecoveryTests
         var responses = new RecordingProduceObserver();
         partition.Produce(first.Batch(), AckLevel.Quorum, responses, 0);
 
-        ReplicationHost.Configure(partition, new PartitionSettings { SyncsBeforeAck = false });
+        partition.Configure(new PartitionSettings { SyncsBeforeAck = false });
         while (!responses.Has(0))
             first.Flushes.FlushOne();
         Assert.False(IsOnRecordAsMemory(disk));

@@ -115,7 +115,7 @@ public class RetentionTests
 
         Enforce(broker);
         Assert.Equal(0, partition.Status.LogStartOffset.Value);
-        ReplicationHost.Configure(partition, partition.Settings with { RetentionBytes = 0 });
+        partition.Configure(partition.Settings with { RetentionBytes = 0 });
         Enforce(broker);
         Assert.InRange(partition.Status.LogStartOffset.Value, 90, 101);
     }
@@ -212,7 +212,7 @@ public class RetentionTests
         Assert.InRange(partition.SegmentCount, 200, 2000);
 
         Assert.InRange(
-            Allocations.Of(() => ((IReplicaListener)partition).Committed(partition.Replica.CommitIndex)),
+            Allocations.Of(() => ((IReplicaListener)partition).Committed(partition.Replica.Log.CommitIndex)),
             0,
             100
         );

@@ -142,10 +142,7 @@ public sealed class StateSectionTests
         switch (random.Next(4))
         {
             case 0:
-                var trim = TrimCommand.Write(new PayloadPool(), earlier);
-                var bytes = trim.Span.ToArray();
-                trim.Release();
-                return bytes;
+                return TrimCommand.ToBytes(earlier);
             case 1:
                 return new CompactionOrder(earlier, Offset.Zero, [], []).ToBytes();
             case 2:

@@ -33,7 +33,7 @@ public sealed partial class Cluster
                 throw new ViolationException(nameof(GroupsWithTheirDataElect), _convergence.Leaderless(group));
             var best = _nodes
                 .Where(node =>
-                    node.Replicas[group] is { Health: ReplicaHealth.Healthy, Store.LastIndex.Value: > 0 }
+                    node.Replicas[group] is { Log.Health: ReplicaHealth.Healthy, Store.LastIndex.Value: > 0 }
                     && !node.IsBeyondRepair(group)
                 )
                 .MaxBy(node => GroupsWithTheirDataElect.EndOf(node.Replicas[group]));

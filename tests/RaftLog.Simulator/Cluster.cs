@@ -348,7 +348,7 @@ public sealed partial class Cluster
     /// </summary>
     private void GiveUpIfAhead(Node node, int group, LogIndex kept)
     {
-        if (node.Partitions[group].Replica.CommitIndex > kept)
+        if (node.Partitions[group].Replica.Log.CommitIndex > kept)
             GiveUp(node, group);
     }
 
@@ -477,7 +477,8 @@ public sealed partial class Cluster
         node.Disk.HealFaults();
         node.Disk.BeforeChange = null;
         if (
-            node.IsUp && (node.HasJournalFailed || node.Replicas.Any(replica => replica.Health == ReplicaHealth.Failed))
+            node.IsUp
+            && (node.HasJournalFailed || node.Replicas.Any(replica => replica.Log.Health == ReplicaHealth.Failed))
         )
             node.Crash(losesPower: true);
         Start(node);

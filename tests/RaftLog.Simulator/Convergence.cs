@@ -42,7 +42,7 @@ internal sealed class Convergence(
                 return $"{groups[group]} {unfinished}";
 
             // A removed voter can still be elected. It commits its own removal and then steps down.
-            if (!configuration.IsVoter(leader.Member) || led.Health != ReplicaHealth.Healthy)
+            if (!configuration.IsVoter(leader.Member) || led.Log.Health != ReplicaHealth.Healthy)
                 return $"{groups[group]} is led by {leader.Id}, which has to hand over";
             var sound = configuration.Voters.Count(voter =>
                 !voter.IsWitness && (!lost.IsLost(group, voter) || lost.IsDecayed(group, voter))
@@ -78,9 +78,9 @@ internal sealed class Convergence(
                 machines[^1] is { IsWitness: true } witness
                 && configuration.IsVoter(witness.Member)
                 && !lost.IsLost(group, witness.Member)
-                && witness.Replicas[group].CommitIndex != led.CommitIndex
+                && witness.Replicas[group].Log.CommitIndex != led.Log.CommitIndex
             )
-                return $"witness {witness.Id} {groups[group]} is at {witness.Replicas[group].CommitIndex}, the leader at {led.CommitIndex}";
+                return $"witness {witness.Id} {groups[group]} is at {witness.Replicas[group].Log.CommitIndex}, the leader at {led.Log.CommitIndex}";
 
             ReplicasAreByteEqual.Check(members, group, invariants.Committed[groups[group]]);
         }
@@ -97,7 +97,7 @@ internal sealed class Convergence(
                 return false;
             var replica = node.Partitions[group].Replica;
             var configuration = replica.Node.Configuration;
-            if (replica.Health != ReplicaHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter)
+            if (replica.Log.Health != ReplicaHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter)
                 return false;
             if (configuration.IsJoint || configuration.Voters.Count < 2)
                 return false;
@@ -116,18 +116,18 @@ internal sealed class Convergence(
         var core = node.Replicas[group].Node;
         var marks =
             $"{(core.IsSuspect ? " suspect" : "")}{(core.IsRefilling ? " refilling" : "")}{(lost.IsLost(group, node.Member) ? " lost" : "")}{(node.WasWiped ? " wiped" : "")}";
-        return $"node {node.Id} {node.Replicas[group].Health} {core.Role} of term {core.Term} at {core.LastIndex} of term {node.Replicas[group].Store.LastTerm}{marks} {core.Configuration}";
+        return $"node {node.Id} {node.Replicas[group].Log.Health} {core.Role} of term {core.Term} at {core.LastIndex} of term {node.Replicas[group].Store.LastTerm}{marks} {core.Configuration}";
     }
 
     private static string Difference(Node node, Node leader, int group)
     {
         var (own, led) = (node.Partitions[group].Replica, leader.Partitions[group].Replica);
-        if (own.Health != ReplicaHealth.Healthy)
-            return $"is {own.Health}: {node.Errors.Last}";
+        if (own.Log.Health != ReplicaHealth.Healthy)
+            return $"is {own.Log.Health}: {node.Errors.Last}";
         if (own.Node.LeaderId.Value != leader.Id)
             return $"follows {own.Node.LeaderId}, not {leader.Id}";
-        if (own.CommitIndex != led.CommitIndex || own.Store.LastIndex != led.Store.LastIndex)
-            return $"is at {own.CommitIndex} of {own.Store.LastIndex}, the leader at {led.CommitIndex} of {led.Store.LastIndex}";
+        if (own.Log.CommitIndex != led.Log.CommitIndex || own.Store.LastIndex != led.Store.LastIndex)
+            return $"is at {own.Log.CommitIndex} of {own.Store.LastIndex}, the leader at {led.Log.CommitIndex} of {led.Store.LastIndex}";
         if (own.Store.LastTerm != led.Store.LastTerm)
             return $"ends in term {own.Store.LastTerm}, the leader in term {led.Store.LastTerm}";
         if (!own.Node.Configuration.Equals(led.Node.Configuration))

@@ -71,7 +71,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     /// them, and is refilled.
     /// </summary>
     internal bool MayHaveLostTrim(Node node, int group) =>
-        _lostEntries.Contains(group) && node.Replicas[group].Repair.MissingSegments.StartsLate;
+        _lostEntries.Contains(group) && node.Replicas[group].MissingSegments.StartsLate;
 
     /// <summary>Checks min.insync.replicas, which may require more replicas than the majority that commits.</summary>
     internal void AcknowledgedOnEnough(int group, LogIndex index, Offset offset)
@@ -106,16 +106,16 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void CheckWitness(Node node, RaftReplica group, int at)
     {
         if (
-            group.Health != ReplicaHealth.Healthy
+            group.Log.Health != ReplicaHealth.Healthy
             && !node.IsDying
             && !IsOvertaken(group, at)
-            && !MayBe(node, at, group.Health)
+            && !MayBe(node, at, group.Log.Health)
         )
             throw new ViolationException(
                 "NoReplicaFails",
-                $"witness {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}"
+                $"witness {node.Id} {group.Id} is {group.Log.Health}: {node.Errors.Last}"
             );
-        if (group.Health >= ReplicaHealth.Failed)
+        if (group.Log.Health >= ReplicaHealth.Failed)
             return;
         group.Node.Validate();
         if (group.Node.Role != RaftRole.Follower)
@@ -133,10 +133,10 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         if (seen.Group != group)
             seen = new Seen { Group = group, Commit = group.Store.FirstIndex - 1 };
         FollowRefill(node, group.Node, at, ref seen);
-        if (group.CommitIndex <= seen.Commit)
+        if (group.Log.CommitIndex <= seen.Commit)
             return;
         Committed[group.Id].CommitsTerms(node, group, seen.Commit);
-        seen.Commit = group.CommitIndex;
+        seen.Commit = group.Log.CommitIndex;
     }
 
     /// <summary>
@@ -167,19 +167,19 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             && !node.ReadErrors.MayHaveLasted
         )
             throw new ViolationException("ScrubFindsOnlyCorruption", $"node {node.Id} {group.Id}: {scrubbed}");
-        if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health))
+        if (group.Log.Health != ReplicaHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Log.Health))
             throw new ViolationException(
                 "NoReplicaFails",
-                $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}"
+                $"node {node.Id} {group.Id} is {group.Log.Health}: {node.Errors.Last}"
             );
-        if (group.Health > ReplicaHealth.Failed)
+        if (group.Log.Health > ReplicaHealth.Failed)
             return;
-        if (group.Health == ReplicaHealth.Healthy && _full.Remove((node.Id, at)))
+        if (group.Log.Health == ReplicaHealth.Healthy && _full.Remove((node.Id, at)))
             world.Statistics.Sometimes("room again");
-        else if (group.Health == ReplicaHealth.DiskFull)
+        else if (group.Log.Health == ReplicaHealth.DiskFull)
             _full.Add((node.Id, at));
         var core = group.Node;
-        if (group.Health != ReplicaHealth.Failed)
+        if (group.Log.Health != ReplicaHealth.Failed)
             core.Validate();
         ref var seen = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
             _seen,
@@ -198,18 +198,18 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         if (isReconfigured)
             (seen.Configuration, seen.ConfiguredAt) = (core.Configuration, world.Now);
         CheckRole(node, group, at, ref seen);
-        if (group.CommitIndex < seen.Commit)
+        if (group.Log.CommitIndex < seen.Commit)
             throw new ViolationException(
                 "CommitNeverRegresses",
-                $"node {node.Id} {group.Id}: {group.CommitIndex} after {seen.Commit}"
+                $"node {node.Id} {group.Id}: {group.Log.CommitIndex} after {seen.Commit}"
             );
         var committed = Committed[group.Id];
-        if (group.CommitIndex > seen.Commit)
+        if (group.Log.CommitIndex > seen.Commit)
         {
             committed.Commits(node, group, seen.Commit);
             if (core.IsLeader && swarm.HasWitness)
-                NoteCommitsWithoutCopy(at, seen.Commit, group.CommitIndex);
-            seen.Commit = group.CommitIndex;
+                NoteCommitsWithoutCopy(at, seen.Commit, group.Log.CommitIndex);
+            seen.Commit = group.Log.CommitIndex;
             if (core.IsLeader && !swarm.MemoryGroups[at])
                 CheckDurable(group, before, at);
         }
@@ -225,18 +225,18 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         }
 
         seen.LastIndex = group.Store.LastIndex;
-        if (isReconfigured && core.ConfigurationIndex <= group.CommitIndex)
+        if (isReconfigured && core.ConfigurationIndex <= group.Log.CommitIndex)
             CheckConfiguration(node, group, committed);
         HighWatermarks.Seen(node, group, seen.HighWatermark, committed.EndOffset);
-        seen.HighWatermark = group.HighWatermark;
+        seen.HighWatermark = group.Log.HighWatermark;
         Transactions?.Check(node, at);
         Compaction?.Check(node, at, committed);
         var start = partition.Status.LogStartOffset;
-        if (group.CanServe)
+        if (group.Log.CanServe)
             committed.EvictionOrdered(partition.Tiering.Catalog.LocalStart);
 
         // A follower that starts from a snapshot learns of the evicted records only from the catalogs that follow.
-        if (start == seen.Start || (!group.CanServe && start <= committed.EvictedEnd))
+        if (start == seen.Start || (!group.Log.CanServe && start <= committed.EvictedEnd))
             return;
         world.Statistics.Sometimes("log trimmed");
         seen.Start = start;
@@ -384,7 +384,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         )
         {
             if (
-                voter.Replicas[at] is { Health: ReplicaHealth.Healthy } other
+                voter.Replicas[at] is { Log.Health: ReplicaHealth.Healthy } other
                 && other.Node.Term == group.Node.Term
                 && committed.HeldBy(other) > committed.HeldBy(group)
             )
@@ -413,7 +413,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             || seen.ConfiguredAt > since
             || node.TicksResumeAt > since
             || core.IsQuiesced
-            || node.Partitions[at].Replica.Health == ReplicaHealth.Failed
+            || node.Partitions[at].Replica.Log.Health == ReplicaHealth.Failed
         )
             return;
         if (
@@ -447,11 +447,14 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void CheckDurable(RaftReplica group, RaftConfiguration before, int at)
     {
         // The event may have changed the configuration, before the commit or as a result of it.
-        if (IsDurable(before, at, group.CommitIndex) || IsDurable(group.Node.Configuration, at, group.CommitIndex))
+        if (
+            IsDurable(before, at, group.Log.CommitIndex)
+            || IsDurable(group.Node.Configuration, at, group.Log.CommitIndex)
+        )
         {
             if (
                 swarm.HasWitness
-                && nodes.Count(node => !node.IsWitness && node.DurableIndex(at) >= group.CommitIndex)
+                && nodes.Count(node => !node.IsWitness && node.DurableIndex(at) >= group.Log.CommitIndex)
                     <= before.Voters.Count / 2
             )
                 world.Statistics.Sometimes("committed by a witness's word");
@@ -460,7 +463,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
 
         throw new ViolationException(
             "CommittedIsDurable",
-            $"{group.Id} commits {group.CommitIndex} in term {group.Node.Term} before a majority of {before} has it on disk"
+            $"{group.Id} commits {group.Log.CommitIndex} in term {group.Node.Term} before a majority of {before} has it on disk"
         );
     }
 
@@ -485,13 +488,13 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private static void CheckConfiguration(Node node, RaftReplica group, CommittedPrefixesAgree committed)
     {
         if (
-            committed.ConfigurationAt(group.Node.Term, group.CommitIndex) is not { } expected
+            committed.ConfigurationAt(group.Node.Term, group.Log.CommitIndex) is not { } expected
             || expected.Equals(group.Node.Configuration)
         )
             return;
         throw new ViolationException(
             "ConfigurationsFollowTheLog",
-            $"node {node.Id} {group.Id} at {group.CommitIndex} has {group.Node.Configuration}, committed is {expected}; the log is {group.Health}, from {group.Store.FirstIndex} to {group.Store.LastIndex}"
+            $"node {node.Id} {group.Id} at {group.Log.CommitIndex} has {group.Node.Configuration}, committed is {expected}; the log is {group.Log.Health}, from {group.Store.FirstIndex} to {group.Store.LastIndex}"
         );
     }
 

@@ -227,7 +227,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
         world.At(sender, World.Ms(1), () =>
         {
             _lossReports[link]--;
-            sender.Host?.PeerUnreachable(peer);
+            sender.Host?.Peers.PeerUnreachable(peer);
         });
         return 0;
     }
@@ -254,7 +254,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
         {
             var incarnation = node.IncarnationId;
             network.SendBare(node, to, counts: false, peer =>
-                peer.Host?.HeartbeatReceived(new NodeId(node.Id), incarnation, heartbeat)
+                peer.Host?.Peers.HeartbeatReceived(new NodeId(node.Id), incarnation, heartbeat)
             );
         }
 
@@ -262,7 +262,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
         {
             var (incarnation, agreed) = (node.IncarnationId, point);
             network.SendBare(node, to, counts: true, peer =>
-                peer.Host?.QuiesceReceived(new NodeId(node.Id), incarnation, step, agreed)
+                peer.Host?.Peers.QuiesceReceived(new NodeId(node.Id), incarnation, step, agreed)
             );
         }
 

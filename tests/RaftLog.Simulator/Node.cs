@@ -205,7 +205,7 @@ internal sealed class Node
     {
         for (var i = 0; i < Replicas.Length; i++)
         {
-            var health = Replicas[i].Health;
+            var health = Replicas[i].Log.Health;
             if (
                 health < ReplicaHealth.Failed
                 || FindOpen(Replicas[i].Id, out var partition) is not { } fresh
@@ -311,7 +311,7 @@ internal sealed class Node
     internal void Stop()
     {
         var suspect = Array.ConvertAll(Replicas, replica =>
-            replica.Health == ReplicaHealth.Healthy ? replica.Node.IsSuspect : (bool?)null
+            replica.Log.Health == ReplicaHealth.Healthy ? replica.Node.IsSuspect : (bool?)null
         );
         var isClean = false;
         try
@@ -498,7 +498,7 @@ internal sealed class Node
         if (Host is { } host && !IsDying)
         {
             _heard[(group.Partition, message.From.Value)] = _world.Now;
-            host.Deliver(group, message, entries);
+            host.Peers.Deliver(group, message, entries);
             return;
         }
 
@@ -595,7 +595,7 @@ internal sealed class Node
             }
         );
         var age = DistrustACopy(Host, journal);
-        Host.SetPeers([.. Enumerable.Range(1, _swarm.Machines).Select(id => new NodeId(id))]);
+        Host.Peers.Set([.. Enumerable.Range(1, _swarm.Machines).Select(id => new NodeId(id))]);
         metadata?.Open(this, Host);
         foreach (var (i, last) in LastSurvivors)
             Follow(groups[i], new TopicPartition("t", i), last.Survivor, last.Term);
@@ -603,7 +603,7 @@ internal sealed class Node
         if (IsWitness)
         {
             for (var i = 0; i < groups.Count; i++)
-                Host.OpenWitness(groups[i], new TopicPartition("t", i), FirstVoters(i));
+                Host.Witnesses.Open(groups[i], new TopicPartition("t", i), FirstVoters(i));
         }
 
         age.ClearRollback();
@@ -640,14 +640,14 @@ internal sealed class Node
         else if (!IsWitness)
             Host!.UncleanRecovery.Follow(group, name, term, hasLeader: true, isAssigned: true);
         else if (Host!.UncleanRecovery.IsOutdated(group.ForWitness, term))
-            Host.DeleteExcludedWitness(group, name, term);
+            Host.Witnesses.DeleteExcluded(group, name, term);
     }
 
     private RaftReplica? FindOpen(RaftGroupId group, out Partition? partition)
     {
         partition = null;
         if (IsWitness)
-            return Host!.FindWitness(group);
+            return Host!.Witnesses.Find(group);
         return Host!.TryGet(group, out partition) ? partition.Replica : null;
     }
 

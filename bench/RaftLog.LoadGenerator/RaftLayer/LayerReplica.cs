@@ -84,7 +84,7 @@ internal sealed class LayerReplica : IAsyncDisposable
                 Loggers = NullLoggerFactory.Instance,
             }
         );
-        _receiver.Set(_host);
+        _receiver.Set(_host.Peers);
         Member = new Member(new NodeId(node), _directory.NodeUuid);
     }
 

@@ -10,7 +10,7 @@ namespace RaftLog.Replication.Partitions;
 /// Scans the log for aborted transactions that the <see cref="AbortedHistory"/> has evicted. The producer's next marker
 /// determines a batch's outcome. Thread-safe, but blocks, so it must not run on the pump.
 /// </summary>
-internal sealed class AbortedScan(Partition partition, PartitionLog log)
+internal sealed class AbortedScan(PartitionView partition, PartitionLog log)
 {
     private const int ReadBytes = 256 << 10;
     private const int CachedOutcomesMax = 1024;
@@ -19,9 +19,27 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
     /// Caches transactions that extend past a scanned range, by producer. Otherwise each fetch within a long
     /// transaction would scan up to its marker.
     /// </summary>
-    private readonly ConcurrentDictionary<long, Outcome> _cachedOutcomes = [];
+    private ConcurrentDictionary<long, Outcome> CachedOutcomes => field ??= [];
 
     private Offset FirstOffset => log.FirstOffset;
+
+    /// <summary>True if the aborted transactions at the offset are no longer in memory.</summary>
+    internal static bool IsEvicted(in PartitionStatus status, Offset from) => from < status.Aborted?.CompleteFrom;
+
+    /// <summary>
+    /// Returns the aborted transactions that overlap a range of stable offsets; <paramref name="end"/> is exclusive.
+    /// Blocks if evicted transactions must be read from the log.
+    /// </summary>
+    /// <exception cref="StorageFailedException">A disk read failed.</exception>
+    /// <exception cref="LogCorruptException">The outcome of a transaction is lost.</exception>
+    internal AbortedTransactions Between(Offset from, Offset end)
+    {
+        var status = partition.Status;
+        if (!IsEvicted(status, from))
+            return status.AbortedBetween(from, end);
+        var found = Run(status, from, end, partition.CompactionHorizon);
+        return found.Loss is { } loss ? throw new LogCorruptException(loss) : new AbortedTransactions(found.Aborted);
+    }
 
     /// <summary>
     /// Finds the aborted transactions that overlap a range of stable offsets. The result omits offsets that retention
@@ -81,9 +99,9 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
 
     private void CacheOutcome(long producerId, Outcome outcome)
     {
-        if (_cachedOutcomes.Count >= CachedOutcomesMax)
-            _cachedOutcomes.Clear();
-        _cachedOutcomes[producerId] = outcome;
+        if (CachedOutcomes.Count >= CachedOutcomesMax)
+            CachedOutcomes.Clear();
+        CachedOutcomes[producerId] = outcome;
     }
 
     /// <param name="Aborted">
@@ -209,7 +227,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             foreach (var (producerId, first) in Open)
             {
                 if (
-                    !scan._cachedOutcomes.TryGetValue(producerId, out var known)
+                    !scan.CachedOutcomes.TryGetValue(producerId, out var known)
                     || first < known.From
                     || first >= known.End
                 )

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
@@ -23,16 +24,19 @@ public sealed class Cleaner : IIoJob
     /// </summary>
     private const double ThrottleSecondsMax = 1;
 
-    private readonly ReplicationEnvironment _environment;
-    private readonly Func<IEnumerable<Partition>> _partitions;
+    private readonly Func<IEnumerable<PartitionCompaction>> _partitions;
+    private readonly IIoScheduler _io;
+    private readonly TimeProvider _time;
+    private readonly TimeProvider _calendar;
+    private readonly IReplicationObserver? _observer;
     private readonly ILogger _logger;
     private volatile CleanerOptions _options;
     private long _lastCheck;
 
     // Guards the next three fields. Held only briefly.
     private readonly Lock _queueLock = new();
-    private readonly Queue<PartitionCompaction> _queue = new();
-    private readonly HashSet<PartitionCompaction> _queued = [];
+    private readonly Queue<ReplicaCompactor> _queue = new();
+    private readonly HashSet<ReplicaCompactor> _queued = [];
     private bool _isScheduled;
 
     // Guards the remaining fields, and is held during a compaction step.
@@ -46,11 +50,20 @@ public sealed class Cleaner : IIoJob
     private long _lastThrottleUpdate;
     private bool _isStopped;
 
-    internal Cleaner(ReplicationEnvironment environment, Func<IEnumerable<Partition>> partitions, ILogger logger)
+    internal Cleaner(
+        CleanerOptions options,
+        Func<IEnumerable<PartitionCompaction>> partitions,
+        IIoScheduler io,
+        TimeProvider time,
+        TimeProvider calendar,
+        IReplicationObserver? observer,
+        ILogger logger
+    )
     {
-        (_environment, _partitions, _logger, _options) = (environment, partitions, logger, environment.Options.Cleaner);
-        _lastCheck = Calendar.GetTimestamp();
-        _lastThrottleUpdate = environment.Time.GetTimestamp();
+        (_options, _partitions, _io, _observer, _logger) = (options, partitions, io, observer, logger);
+        (_time, _calendar) = (time, calendar);
+        _lastCheck = _calendar.GetTimestamp();
+        _lastThrottleUpdate = time.GetTimestamp();
     }
 
     /// <summary>
@@ -65,9 +78,7 @@ public sealed class Cleaner : IIoJob
     /// <summary>
     /// The number of local replicas that have not finished executing a committed <c>CompactionOrder</c>.
     /// </summary>
-    public int PendingCount => _partitions().Count(static partition => partition.Compaction.IsPending);
-
-    private TimeProvider Calendar => _environment.Calendar ?? _environment.Time;
+    public int PendingCount => _partitions().Count(static partition => partition.Compactor.IsPending);
 
     /// <summary>Makes the local leaders run their periodic check for compaction work now.</summary>
     public void CheckNow() => CheckPartitions(mayOrder: true);
@@ -90,19 +101,19 @@ public sealed class Cleaner : IIoJob
         Schedule();
     }
 
-    /// <summary>Called in each <see cref="MaintenanceScheduler"/> round.</summary>
+    /// <summary>Called by the periodic maintenance.</summary>
     internal void RunMaintenance()
     {
-        var isDue = Calendar.GetElapsedTime(_lastCheck) >= _options.Interval;
+        var isDue = _calendar.GetElapsedTime(_lastCheck) >= _options.Interval;
         if (isDue)
-            _lastCheck = Calendar.GetTimestamp();
+            _lastCheck = _calendar.GetTimestamp();
         CheckPartitions(isDue);
     }
 
     /// <summary>
-    /// Queues a replica for a pass. The replica calls this again in each maintenance round while it needs a pass.
+    /// Queues a replica for a pass. The replica calls this again during each maintenance while it needs a pass.
     /// </summary>
-    internal void Add(PartitionCompaction replica)
+    internal void Add(ReplicaCompactor replica)
     {
         lock (_queueLock)
         {
@@ -130,18 +141,18 @@ public sealed class Cleaner : IIoJob
     private void CheckPartitions(bool mayOrder)
     {
         foreach (var partition in _partitions())
-            partition.Compaction.Check(mayOrder);
+            partition.Check(mayOrder);
     }
 
     private void Schedule()
     {
-        if (_environment.Io.TryRun(this))
+        if (_io.TryRun(this))
             return;
         lock (_queueLock)
             _isScheduled = false;
     }
 
-    private bool TryTakeNext([NotNullWhen(true)] out PartitionCompaction? next)
+    private bool TryTakeNext([NotNullWhen(true)] out ReplicaCompactor? next)
     {
         lock (_queueLock)
         {
@@ -156,7 +167,7 @@ public sealed class Cleaner : IIoJob
     /// <summary>Returns true if the I/O rate limit is exceeded. A timer then resumes the pass.</summary>
     private bool TryThrottle()
     {
-        var (time, rate) = (_environment.Time, _options.BytesPerSecond);
+        var (time, rate) = (_time, _options.BytesPerSecond);
         var now = time.GetTimestamp();
         _throttleDebtBytes = Math.Max(
             0,
@@ -171,7 +182,7 @@ public sealed class Cleaner : IIoJob
         return true;
     }
 
-    private void StepOrFail(PartitionCompaction owner)
+    private void StepOrFail(ReplicaCompactor owner)
     {
         try
         {
@@ -181,7 +192,7 @@ public sealed class Cleaner : IIoJob
         }
         catch (LogCorruptException e)
         {
-            owner.Partition.Replica.ReportCorruption(e.Corruption);
+            owner.ReportCorruption(e.Corruption);
             FailPass(owner, e.Message);
         }
         catch (StorageFailedException e)
@@ -197,12 +208,12 @@ public sealed class Cleaner : IIoJob
         }
     }
 
-    private Work? Begin(PartitionCompaction owner)
+    private Work? Begin(ReplicaCompactor owner)
     {
         var (failures, failedAt) = owner.Failures;
-        if (!owner.IsPending || (failures > 0 && _environment.Time.GetElapsedTime(failedAt) < BackoffAfter(failures)))
+        if (!owner.IsPending || (failures > 0 && _time.GetElapsedTime(failedAt) < BackoffAfter(failures)))
             return null;
-        var began = _environment.Time.GetTimestamp();
+        var began = _time.GetTimestamp();
         if (_keys is null || !_keys.TryGetTarget(out var keys))
             _keys = new WeakReference<KeyMap>(keys = new KeyMap());
         return owner.BeginPass(keys, _options.KeyMapBytes) is { } pass
@@ -236,10 +247,10 @@ public sealed class Cleaner : IIoJob
     private void Finish(Work work)
     {
         var (owner, pass, keyMapBytes, began) = work;
-        var (filter, duration) = (pass.Filter, _environment.Time.GetElapsedTime(began));
+        var (filter, duration) = (pass.Filter, _time.GetElapsedTime(began));
         var outcome = filter.Outcome;
         EndWork();
-        _environment.Observer?.Compacted(
+        _observer?.Compacted(
             new CompactionReport(
                 pass.BytesRead,
                 pass.BytesWritten,
@@ -261,15 +272,15 @@ public sealed class Cleaner : IIoJob
         owner.Failures = default;
     }
 
-    private void FailPass(PartitionCompaction owner, string reason)
+    private void FailPass(ReplicaCompactor owner, string reason)
     {
         EndWork();
 
         // Missing files are not a failure if the replica was deleted during the pass.
         if (owner.Partition.Status.Health == ReplicaHealth.Closed)
             return;
-        owner.Failures = (owner.Failures.Count + 1, _environment.Time.GetTimestamp());
-        _environment.Observer?.CompactionFailed();
+        owner.Failures = (owner.Failures.Count + 1, _time.GetTimestamp());
+        _observer?.CompactionFailed();
         var backoff = BackoffAfter(owner.Failures.Count);
         Log.CompactionFailed(_logger, owner.Partition.Name, backoff, reason);
     }
@@ -284,5 +295,5 @@ public sealed class Cleaner : IIoJob
     private static TimeSpan BackoffAfter(int failures) =>
         ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
 
-    private sealed record Work(PartitionCompaction Owner, CompactionPass Pass, long KeyMapBytes, long Began);
+    private sealed record Work(ReplicaCompactor Owner, CompactionPass Pass, long KeyMapBytes, long Began);
 }

@@ -1,5 +1,5 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Replicas;
+using RaftLog.Raft;
 
 namespace RaftLog.Replication.Partitions;
 
@@ -7,22 +7,19 @@ namespace RaftLog.Replication.Partitions;
 /// One partition's contribution to the broker's follower lag totals. Updated on each tick, so that a metrics scrape
 /// need not query or wake any group. Used only on the pump.
 /// </summary>
-internal sealed class FollowerLagContribution(RaftReplica replica, FollowerLags sums)
+internal sealed class FollowerLagContribution(FollowerLags sums)
 {
     private readonly List<(NodeId Follower, long Entries)> _lags = [];
 
-    internal void Ticked()
+    /// <param name="self">This broker.</param>
+    /// <param name="end">The last index.</param>
+    /// <param name="peers">The members' progress; empty on a non-leader.</param>
+    internal void Ticked(NodeId self, LogIndex end, ReadOnlySpan<PeerProgress> peers)
     {
-        if (!replica.Node.IsLeader)
+        var followers = 0;
+        foreach (ref readonly var peer in peers)
         {
-            Clear();
-            return;
-        }
-
-        var (end, followers) = (replica.Node.LastIndex, 0);
-        foreach (ref readonly var peer in replica.Members.CopyProgress())
-        {
-            if (peer.Member.Node == replica.Node.SelfId)
+            if (peer.Member.Node == self)
                 continue;
             followers++;
             Set(peer.Member.Node, end - peer.AckableIndex);

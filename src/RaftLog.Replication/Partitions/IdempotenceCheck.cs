@@ -1,4 +1,6 @@
 using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Records;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
@@ -8,9 +10,10 @@ namespace RaftLog.Replication.Partitions;
 /// that the client may retry. Used only on the pump.
 /// </summary>
 internal sealed class IdempotenceCheck(
-    RaftReplica replica,
+    RaftGroupId id,
+    RaftNode node,
     ProducerTable producers,
-    ReplicationServices services,
+    TimeProvider time,
     UnopenedPartitionRejections unopened
 )
 {
@@ -23,13 +26,13 @@ internal sealed class IdempotenceCheck(
     /// True if another replica may have been leader since this replica was opened. Even a sole voter may just have
     /// taken over in a reassignment.
     /// </summary>
-    private bool _hasHadOtherMembers = !replica.Node.IsLoneVoter();
+    private bool _hasHadOtherMembers = !node.IsLoneVoter();
 
     /// <summary>
     /// The recently rejected batches. They are loaded at the first produce, to include the batches that the broker
     /// rejected before this replica was open.
     /// </summary>
-    private RejectedBatches Rejections => _rejected ??= unopened.Take(replica.Id);
+    private RejectedBatches Rejections => _rejected ??= unopened.Take(id);
 
     /// <summary>Checks a batch that is about to be appended.</summary>
     /// <param name="batch">A batch with a producer id.</param>
@@ -50,19 +53,12 @@ internal sealed class IdempotenceCheck(
         {
             // The response to a duplicate marker waits until the current log end is committed. The entry that ended the
             // transaction is then committed too.
-            original = new BatchMetadata(
-                -1,
-                -1,
-                ProducerStateEntry.NoOffset,
-                replica.Node.LastIndex,
-                replica.Node.Term,
-                -1
-            );
+            original = new BatchMetadata(-1, -1, ProducerStateEntry.NoOffset, node.LastIndex, node.Term, -1);
             return marker.Check(producers.Find(batch.ProducerId));
         }
 
         if (batch.IsTransactional && batch.BaseSequence < 0)
-            return producers.CheckTransaction(batch, nowMs);
+            return CheckTransaction(batch, nowMs);
         var isRepeated = !Rejections.IsEmpty && Rejections.Has(batch);
         if (
             !Rejections.IsEmpty
@@ -83,15 +79,22 @@ internal sealed class IdempotenceCheck(
             out original
         );
         if (check == ProducerCheck.Accept)
-            check = IsFirstBatchMissing(batch, nowMs)
-                ? ProducerCheck.OutOfOrder
-                : producers.CheckTransaction(batch, nowMs);
+            check = IsFirstBatchMissing(batch, nowMs) ? ProducerCheck.OutOfOrder : CheckTransaction(batch, nowMs);
         return
             (check is ProducerCheck.Accept or ProducerCheck.OutOfOrder)
             && IsAheadOfItsPredecessor(batch, isRepeated, nowMs)
             ? ProducerCheck.AheadOfPredecessor
             : check;
     }
+
+    /// <summary>
+    /// Returns the time for a LogAppendTime batch. It stays monotonic if the clock stepped back slightly or lags the
+    /// previous leader's. A previous append time far in the future came from a wrong clock, and must not propagate.
+    /// </summary>
+    internal long AppendTimeAt(long nowMs) =>
+        producers.LastAppendTimeMs is var lastMs && lastMs > nowMs && lastMs - nowMs <= ClockGuard.SkewMsMax
+            ? lastMs
+            : nowMs;
 
     /// <summary>Records a rejection that the client will retry.</summary>
     internal void RecordRejection(in ProducedBatch batch, ProduceStatus status)
@@ -102,9 +105,12 @@ internal sealed class IdempotenceCheck(
 
     internal void RoleChanged()
     {
-        _leaderSince = services.Time.GetTimestamp();
-        _hasHadOtherMembers |= !replica.Node.IsLoneVoter();
+        _leaderSince = time.GetTimestamp();
+        _hasHadOtherMembers |= !node.IsLoneVoter();
     }
+
+    private ProducerCheck CheckTransaction(in ProducedBatch batch, long nowMs) =>
+        producers.CheckTransaction(batch.ProducerId, batch.ProducerEpoch, batch.IsTransactional, nowMs);
 
     /// <summary>
     /// True if the first batch of a protocol v2 transaction has not arrived. That batch may have been rejected as too
@@ -126,12 +132,12 @@ internal sealed class IdempotenceCheck(
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)
     {
-        if (!_hasHadOtherMembers || services.Time.GetElapsedTime(_leaderSince) > RejectedBatches.Expiration)
+        if (!_hasHadOtherMembers || time.GetElapsedTime(_leaderSince) > RejectedBatches.Expiration)
             return false;
         if (producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs) is { } last)
             return RejectedBatches.IsAfter(batch.BaseSequence, ProducerTable.NextSequence(last));
         if (batch.BaseSequence == 0)
             return false;
-        return producers.IsKnown(batch.ProducerId, nowMs) || (!isRepeated && replica.Node.Term > FirstTerm);
+        return producers.IsKnown(batch.ProducerId, nowMs) || (!isRepeated && node.Term > FirstTerm);
     }
 }

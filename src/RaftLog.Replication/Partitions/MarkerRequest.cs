@@ -9,17 +9,12 @@ namespace RaftLog.Replication.Partitions;
 /// </summary>
 internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
 {
-    /// <summary>
-    /// The coordinator epoch written in an operator's marker, so that later markers are not compared with that marker.
-    /// </summary>
-    internal const int NoCoordinator = -1;
-
     internal ProducedBatch ToBatch(PayloadPool payloads, Term? onlyInTerm) =>
         new()
         {
             Payload = payloads.Copy(
                 ControlBatch.Build(
-                    Kind == MarkerKind.Forced ? Marker with { CoordinatorEpoch = NoCoordinator } : Marker
+                    Kind == MarkerKind.Forced ? Marker with { CoordinatorEpoch = MarkerMetadata.NoCoordinator } : Marker
                 )
             ),
             RecordSpan = 1,

@@ -18,87 +18,127 @@ namespace RaftLog.Replication.Partitions;
 /// request handlers. Members are thread-safe unless noted.
 /// </summary>
 /// <remarks>
-/// A facade: each responsibility has a helper class that owns its state. This class forwards calls to the helpers and
-/// defines the order in which they receive replica events.
+/// A facade: it assembles the partition's parts, forwards calls to them, and defines the order in which they receive
+/// replica events. No part knows this class.
 /// </remarks>
 public sealed class Partition : IReplicaListener
 {
     private readonly Lock _settingsLock = new();
-    private readonly ReplicationServices _services;
-    private readonly PartitionLog _log;
+    private readonly PartitionServices _services;
+    private readonly ReplicaPump _pump;
+    private readonly ReplicatedLog _log;
     private readonly PartitionState _state;
     private readonly ProduceQueue _produces;
     private readonly PartitionReader _reader;
+    private readonly PartitionReader _anyRoleReader;
     private readonly ReassignmentDriver _reassignment;
     private readonly PartitionReporter _reporter;
     private readonly PartitionTrims _trims;
-    private readonly PartitionProducers _producers;
+    private readonly PartitionRetention _retention;
     private readonly FollowerLagContribution _lags;
-    private readonly PartitionWatchers _watchers;
+    private readonly PartitionWatchers _watchers = new();
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private PublishedStatus _status;
-    private PartitionSettings _settings;
     private (NodeId Leader, Term Epoch) _newestLeader = (NodeId.None, Term.None);
     private bool _hasChanged;
     private Partition? _successor;
-    private bool _isRefilling;
+    private volatile bool _isRefilling;
+    private volatile int _producerCount;
 
     internal Partition(
-        RaftGroupId id,
-        TopicPartition name,
-        PartitionSettings settings,
-        ReplicaSettings groupSettings,
-        ReplicationServices services,
-        PartitionServices partitionServices,
+        PartitionView view,
+        ReplicaSettings settings,
+        PartitionServices services,
         RecoveredReplica recovered,
         PartitionState state,
         IReadOnlyList<Member> initialVoters
     )
     {
-        Id = id;
-        InitialVoters = initialVoters;
-        Name = name;
-        _settings = settings;
-        _services = services;
-        _log = recovered.Log;
-        _state = state;
-        Replica = new RaftReplica(id, groupSettings, services, recovered, state, this);
-        _produces = new ProduceQueue(this, Replica, state, services, partitionServices.Unopened);
-        _reader = new PartitionReader(this, _log, services);
-        _reassignment = new ReassignmentDriver(Replica, services);
-        _reporter = new PartitionReporter(this, Replica, partitionServices.Reports);
-        _trims = new PartitionTrims(this, Replica, state, services);
-        _producers = new PartitionProducers(Replica, state.Producers, state.Transactions, services);
-        Compaction = new PartitionCompaction(this, Replica, state, services, partitionServices.Cleaner);
-        Tiering = new PartitionTiering(this, state, services, partitionServices.Remote);
-        _lags = new FollowerLagContribution(Replica, partitionServices.Lags);
-        _watchers = new PartitionWatchers(this);
-        Shares = new PartitionShares(this, state.Shares.Table, services, partitionServices);
-        AdvanceTransactions();
-        _status = new PublishedStatus(CurrentStatus());
-        _isRefilling = Replica.Node.IsSuspect && Replica.Health < ReplicaHealth.Failed;
+        var shared = services.Replicas;
+        var replica = new RaftReplica(view.Id, settings, shared, recovered, state, this);
+        var (node, log, pump, commands) = (replica.Node, replica.Log, replica.Pump, replica.Commands);
+        (View, Replica, InitialVoters) = (view, replica, initialVoters);
+        (_services, _state, _log, _pump) = (services, state, log, pump);
+
+        _reporter = new(view.Id, node, log, pump, replica.Members, services.Reports);
+        _reassignment = new(
+            node,
+            log,
+            replica.Handover,
+            services.CatchUp,
+            shared.Liveness,
+            settings.Raft.ElectionTimeoutTicks
+        );
+        _lags = new(services.Lags);
+        _produces = CreateProduceQueue(settings.Raft);
+
+        var aborted = new AbortedScan(view, log.Store);
+        _reader = new(view, log, state, aborted, replica.Corruption, shared.Logger);
+        _anyRoleReader = new(view, log, state, aborted, replica.Corruption, shared.Logger)
+        {
+            FollowerConsumers = replica.Consumers,
+        };
+
+        var compactor = new ReplicaCompactor(
+            view,
+            log,
+            pump,
+            replica,
+            replica.Compaction,
+            replica.Repair,
+            state,
+            state.Transactions,
+            aborted,
+            services.Cleaner
+        );
+        if (state.Compaction.IsUsed)
+            compactor.Load();
+        Compaction = new(
+            compactor,
+            log,
+            replica,
+            commands,
+            replica.Compaction,
+            state,
+            state.Compaction,
+            state.Producers,
+            services.Clock
+        );
+
+        _trims = new(view, log, pump, commands, state);
+        var tiered = new TieredLog(
+            log,
+            commands,
+            replica.Reads,
+            state,
+            state.Remote,
+            replica.Compaction,
+            compactor,
+            aborted,
+            services.Clock
+        );
+        Tiering = new(view, tiered, _trims, services.Remote, shared.Io, shared.Random, shared.Logger);
+        replica.Fetcher.ReadFromStore = Tiering.ReadEntriesAsync;
+
+        var shareReader = new ShareLogReader(view, _reader, Tiering, services.Shares);
+        Shares = new(view, log, pump, commands, replica.Reads, state.Shares.Table, shareReader, services.Shares);
+        _retention = new(view, log, state, Shares, services.Clock, shared.Logger);
+        Publish();
     }
 
-    /// <summary>The group's identity: topic id and partition.</summary>
-    public RaftGroupId Id { get; }
+    /// <summary>The identity, status and settings.</summary>
+    public PartitionView View { get; }
 
-    /// <summary>The partition's name.</summary>
-    public TopicPartition Name { get; }
+    /// <inheritdoc cref="PartitionView.Id"/>
+    public RaftGroupId Id => View.Id;
 
-    /// <summary>A consistent snapshot of the partition's current status.</summary>
-    public PartitionStatus Status => _status.Read();
+    /// <inheritdoc cref="PartitionView.Name"/>
+    public TopicPartition Name => View.Name;
 
-    /// <summary>
-    /// While this number stays the same, a <see cref="Status"/> that was read after it is still current.
-    /// </summary>
-    public int StatusVersion => _status.Version;
+    /// <inheritdoc cref="PartitionView.Status"/>
+    public PartitionStatus Status => View.Status;
 
-    /// <summary>The topic settings that apply to partitions.</summary>
-    public PartitionSettings Settings
-    {
-        get => Volatile.Read(ref _settings);
-        internal set => Volatile.Write(ref _settings, value);
-    }
+    /// <inheritdoc cref="PartitionView.Settings"/>
+    public PartitionSettings Settings => View.Settings;
 
     /// <summary>
     /// Completes when this replica can serve as leader, learns of another leader, or becomes unusable.
@@ -106,16 +146,16 @@ public sealed class Partition : IReplicaListener
     public Task Settled => _settled.Task;
 
     /// <summary>The number of segment files in the log.</summary>
-    public int SegmentCount => _log.SegmentBoundaries.Length;
+    public int SegmentCount => _log.Store.SegmentBoundaries.Length;
 
     /// <summary>The size on disk, including snapshots and indexes of known size.</summary>
-    public long SizeInBytes => _log.Bytes;
+    public long SizeInBytes => _log.Store.Bytes;
 
     /// <summary>
     /// True while this replica may have lost acknowledged entries and its leader is refilling it. Until the refill
     /// ends, its vote counts as that of a suspect replica.
     /// </summary>
-    public bool IsRefilling => Volatile.Read(ref _isRefilling);
+    public bool IsRefilling => _isRefilling;
 
     /// <summary>Known corruption in this replica's open log, or null.</summary>
     public LogCorruption? Corruption => Replica.Corruption.Detected;
@@ -152,16 +192,13 @@ public sealed class Partition : IReplicaListener
     /// accepts writes.
     /// </summary>
     public DiskFailure? StorageShortage =>
-        Replica.Backlog.StallCause?.Failure ?? (_services.IsOutOfDiskSpace ? DiskFailure.Full : null);
+        Replica.Backlog.StallCause?.Failure ?? (_services.Replicas.Admission.IsOutOfSpace ? DiskFailure.Full : null);
 
     /// <summary>This replica's compaction progress.</summary>
-    public CompactionProgress CompactionProgress => Compaction.Progress;
+    public CompactionProgress CompactionProgress => Compaction.Compactor.Progress;
 
-    /// <summary>
-    /// The offset below which tombstones and markers may be removed at any time. Compaction has already removed the
-    /// records that they deleted or aborted.
-    /// </summary>
-    public Offset CompactionHorizon => Compaction.Horizon;
+    /// <inheritdoc cref="PartitionView.CompactionHorizon"/>
+    public Offset CompactionHorizon => View.CompactionHorizon;
 
     /// <summary>The delivery state of the share groups that read this partition.</summary>
     public PartitionShares Shares { get; }
@@ -172,20 +209,11 @@ public sealed class Partition : IReplicaListener
     internal PartitionCompaction Compaction { get; }
 
     /// <summary>The number of tracked idempotent producers, as of the last pump round.</summary>
-    internal int ProducerCount => _producers.Count;
+    internal int ProducerCount => _producerCount;
 
     internal IReadOnlyList<Member> InitialVoters { get; }
 
     internal RaftReplica Replica { get; }
-
-    private PartitionReader AnyRoleReader =>
-        field ??= new PartitionReader(this, _log, _services) { AllowsFollower = true };
-
-    /// <summary>The first readable offset, as of now; pump only.</summary>
-    internal Offset LogStartOffset => Offset.Max(_state.LogStartOffset, Tiering.Catalog.FirstOffset(_log.FirstOffset));
-
-    /// <summary>The terms of all readable offsets, including evicted offsets.</summary>
-    private EpochTable Epochs => Tiering.HasEvictedRecords ? Tiering.Catalog.EpochsWith(_log.Epochs) : _log.Epochs;
 
     /// <summary>
     /// Appends a validated batch and takes ownership of its payload reference. Batches posted by one thread are
@@ -215,7 +243,13 @@ public sealed class Partition : IReplicaListener
         IProduceObserver observer,
         int slot,
         Term? onlyInTerm = null
-    ) => _produces.Post(new MarkerRequest(marker, kind), onlyInTerm, observer, slot);
+    ) =>
+        Produce(
+            new MarkerRequest(marker, kind).ToBatch(_services.Replicas.Payloads, onlyInTerm),
+            AckLevel.Quorum,
+            observer,
+            slot
+        );
 
     /// <summary>The task-based form of <see cref="AppendMarker"/>.</summary>
     public Task<ProduceOutcome> AppendMarkerAsync(TransactionMarker marker, MarkerKind kind)
@@ -225,28 +259,10 @@ public sealed class Partition : IReplicaListener
         return outcome.Task;
     }
 
-    /// <summary>
-    /// Returns the aborted transactions that overlap a range of stable offsets; <paramref name="end"/> is exclusive.
-    /// Blocks if evicted transactions must be read from the log.
-    /// </summary>
-    /// <exception cref="StorageFailedException">A disk read failed.</exception>
-    /// <exception cref="LogCorruptException">The outcome of a transaction is lost.</exception>
-    public AbortedTransactions AbortedBetween(Offset from, Offset end) => _reader.AbortedBetween(from, end);
+    /// <inheritdoc cref="AbortedScan.Between"/>
+    public AbortedTransactions AbortedBetween(Offset from, Offset end) => _reader.Aborted.Between(from, end);
 
-    /// <summary>
-    /// Reports that compaction has permanently removed this replica's aborted records below <paramref name="before"/>
-    /// from disk and memory.
-    /// </summary>
-    public void ForgetAborted(Offset before) => _producers.ForgetAborted(before);
-
-    /// <summary>
-    /// Reads whole batches from <paramref name="from"/> up to the high watermark or last stable offset. Never blocks:
-    /// returns <see cref="ReadStatus.NotInMemory"/> if the batches are only on disk.
-    /// </summary>
-    /// <param name="from">The start offset. An offset inside a batch returns that whole batch (KP-29).</param>
-    /// <param name="bytesMax">Soft limit in bytes.</param>
-    /// <param name="atLeastOne">True to return the first batch even if it is larger than the limit (KIP-74).</param>
-    /// <param name="onlyStable">True for read_committed.</param>
+    /// <inheritdoc cref="PartitionReader.Read"/>
     public PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable) =>
         _reader.Read(from, bytesMax, atLeastOne, onlyStable);
 
@@ -260,35 +276,23 @@ public sealed class Partition : IReplicaListener
     /// </summary>
     public PartitionRead ReadInAnyRole(Offset from, int bytesMax, bool atLeastOne, bool onlyStable, bool mayBlock) =>
         mayBlock
-            ? AnyRoleReader.ReadFromDisk(from, bytesMax, atLeastOne, onlyStable)
-            : AnyRoleReader.Read(from, bytesMax, atLeastOne, onlyStable);
+            ? _anyRoleReader.ReadFromDisk(from, bytesMax, atLeastOne, onlyStable)
+            : _anyRoleReader.Read(from, bytesMax, atLeastOne, onlyStable);
 
     /// <summary>
     /// Returns the end offset of a leader epoch (KIP-320), or the log end offset for the current epoch (KP-19).
     /// </summary>
-    public EpochEnd EndOfEpoch(Term epoch) => Epochs.EndOf(epoch, Status.LogEndOffset);
+    public EpochEnd EndOfEpoch(Term epoch) => Tiering.Epochs.EndOf(epoch, Status.LogEndOffset);
 
     /// <summary>
     /// Returns the leader epoch of the batch that contains <paramref name="offset"/>, or the current epoch at the log
     /// end.
     /// </summary>
-    public Term EpochAt(Offset offset) => Epochs.At(offset);
+    public Term EpochAt(Offset offset) => Tiering.Epochs.At(offset);
 
-    /// <summary>
-    /// The first record at or after <paramref name="timestampMs"/> below the high watermark (or last stable offset);
-    /// null when there is none. Blocks.
-    /// </summary>
-    /// <exception cref="StorageFailedException">A disk read failed.</exception>
-    /// <exception cref="LogCorruptException">The log is corrupt.</exception>
-    public TimestampLookup? FindByTimestamp(long timestampMs, bool onlyStable = false)
-    {
-        var status = Status;
-        return new TimestampSearch(
-            _log,
-            status.LogStartOffset,
-            onlyStable ? status.LastStableOffset : status.HighWatermark
-        ).FindFirst(timestampMs);
-    }
+    /// <inheritdoc cref="PartitionReader.FindByTimestamp"/>
+    public TimestampLookup? FindByTimestamp(long timestampMs, bool onlyStable = false) =>
+        _reader.FindByTimestamp(timestampMs, onlyStable);
 
     /// <summary>
     /// Finds the first record with the largest timestamp below offset <paramref name="end"/> (KIP-734). Returns null if
@@ -297,10 +301,14 @@ public sealed class Partition : IReplicaListener
     /// <exception cref="StorageFailedException">A disk read failed.</exception>
     /// <exception cref="LogCorruptException">The log is corrupt.</exception>
     public TimestampLookup? FindMaxTimestamp(Offset end) =>
-        new TimestampSearch(_log, Status.LogStartOffset, end).FindMax();
+        new TimestampSearch(_log.Store, Status.LogStartOffset, end).FindMax();
 
     /// <summary>Lists the tracked idempotent producers, for DescribeProducers. Runs on the pump.</summary>
-    public Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync() => _producers.DescribeAsync();
+    public Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync() =>
+        _pump.QueryAsync<IReadOnlyList<ProducerDescription>>(
+            () => [.. _state.Producers.Describe(_log.NowMs)],
+            static () => []
+        );
 
     /// <summary>
     /// Subscribes <paramref name="watcher"/> to partition changes. Recheck <see cref="Status"/> afterwards, so as not
@@ -311,9 +319,7 @@ public sealed class Partition : IReplicaListener
     /// <summary>Undoes <see cref="Watch"/>.</summary>
     public void Unwatch(IPartitionWatcher watcher) => _watchers.Remove(watcher);
 
-    /// <summary>
-    /// Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37).
-    /// </summary>
+    /// <inheritdoc cref="ILogTrimmer.TrimAsync"/>
     public Task<TrimOutcome> TrimAsync(Offset before) => _trims.TrimAsync(before);
 
     /// <summary>
@@ -326,15 +332,15 @@ public sealed class Partition : IReplicaListener
     /// Proposes a membership change on the leader. <c>Accepted</c> means that the change has started.
     /// </summary>
     public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) =>
-        Replica.Members.ChangeAsync(change);
+        Replica.ChangeConfigurationAsync(change);
 
     /// <summary>
     /// Transfers leadership from this leader to another voter. <c>Accepted</c> means that the transfer has started.
     /// </summary>
-    public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.Handover.TransferAsync(target);
+    public Task<ProposeResult> TransferLeadershipAsync(NodeId target) => Replica.TransferLeadershipAsync(target);
 
     /// <summary>Returns the progress of all members, including the leader. Empty on a non-leader.</summary>
-    public Task<IReadOnlyList<PeerProgress>> DescribeReplicasAsync() => Replica.Members.DescribeAsync();
+    public Task<IReadOnlyList<PeerProgress>> DescribeReplicasAsync() => Replica.DescribeMembersAsync();
 
     /// <summary>
     /// Lists the corrupt ranges found since this replica was opened, by offset. Also requests them from the other
@@ -350,7 +356,8 @@ public sealed class Partition : IReplicaListener
         Replica.Repair.DiscardAsync(ranges);
 
     /// <summary>Captures this replica's diagnostic state on the pump.</summary>
-    public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services, _reassignment);
+    public Task<ReplicaInspection> InspectAsync() =>
+        _pump.QueryAsync(Inspect, static () => new(false, default, default, [], false, 0));
 
     /// <summary>
     /// Sets the target voters of a reassignment. Null keeps the current voters, which cancels a reassignment and
@@ -361,7 +368,9 @@ public sealed class Partition : IReplicaListener
     {
         if (target is { IsDefaultOrEmpty: true })
             throw new ArgumentException("A partition needs at least one replica.", nameof(target));
-        _reassignment.SetTarget(target);
+        _pump.Post(Set, Set);
+
+        void Set() => _reassignment.SetTarget(target);
     }
 
     /// <summary>
@@ -369,7 +378,7 @@ public sealed class Partition : IReplicaListener
     /// periodically tries to transfer leadership once the preferred replica is in sync and its broker is stable. When
     /// the preferred leader has just been changed, the transfer does not wait for the broker to be stable.
     /// </summary>
-    public void PreferLeader(NodeId node) => Replica.Handover.Prefer(node);
+    public void PreferLeader(NodeId node) => Replica.PreferLeader(node);
 
     /// <summary>
     /// While true, this leader postpones the automatic transfer to the preferred replica, for at most
@@ -389,7 +398,7 @@ public sealed class Partition : IReplicaListener
     {
         _reassignment.Inherit(earlier._reassignment);
         _newestLeader = earlier._newestLeader;
-        _status.Write(CurrentStatus());
+        View.Publish(CurrentStatus());
         PreferLeader(earlier.Replica.Handover.Preferred);
         lock (earlier._settingsLock)
         {
@@ -400,12 +409,12 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>Applies the settings, also to a reopened instance that is replacing this one. Thread-safe.</summary>
-    internal void Configure(PartitionSettings settings)
+    public void Configure(PartitionSettings settings)
     {
         lock (_settingsLock)
         {
-            Settings = settings;
-            Replica.Durability.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
+            View.Settings = settings;
+            Replica.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
             Compaction.Check(mayOrder: true);
             _successor?.Configure(settings);
         }
@@ -415,15 +424,14 @@ public sealed class Partition : IReplicaListener
     /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()
     {
-        _producers.RemoveExpired();
-        return _trims.EnforceRetentionAsync();
+        // Appends remove expired producers, but an idle partition has none.
+        if (ProducerCount > 0 && _services.Clock.IsTrusted)
+            _pump.Post(() => _state.Producers.RemoveExpired(_log.NowMs));
+        return Replica.Commands.SubmitAsync(_retention.Decide);
     }
 
     /// <summary>Queues the partition's report again, even if it is unchanged.</summary>
     internal void ReportAgain() => _reporter.ReportAgain();
-
-    /// <summary>Retries an eviction that was waiting for an fsync.</summary>
-    internal void DropSegments() => _trims.PostDropSegments();
 
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group.</summary>
     internal void LivenessChanged() => _reporter.LivenessChanged();
@@ -437,15 +445,15 @@ public sealed class Partition : IReplicaListener
         _hasChanged = true;
         _produces.Committed(index);
         _trims.DropSegments();
-        Replica.Repair.MissingSegments.Check(Offset.Max(_state.PendingLogStartOffset, Tiering.Catalog.LocalStart));
-        Compaction.Committed();
+        Replica.MissingSegments.Check(Offset.Max(_state.PendingLogStartOffset, _state.LocalStart));
+        Compaction.Compactor.Committed(_state.Compaction.LastCommitted);
     }
 
     void IReplicaListener.Ticked()
     {
         if (Replica.Node.IsLeader)
             _reporter.RequestRefresh();
-        _lags.Ticked();
+        _lags.Ticked(Replica.Node.SelfId, Replica.Node.LastIndex, Replica.Members.CopyProgress());
         _reassignment.TakeStep();
         _produces.Ticked();
     }
@@ -468,7 +476,7 @@ public sealed class Partition : IReplicaListener
         _hasChanged = true;
         _lags.Clear();
         _reassignment.LeadershipEnded();
-        _produces.Stopped(Replica.Health == ReplicaHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError);
+        _produces.Stopped();
     }
 
     void IReplicaListener.RoundEnded()
@@ -476,13 +484,9 @@ public sealed class Partition : IReplicaListener
         _produces.RoundEnded();
         _trims.RoundEnded();
         _reporter.RoundEnded();
-        _producers.RoundEnded();
-        AdvanceTransactions();
-        Volatile.Write(ref _isRefilling, Replica.Node.IsSuspect && Replica.Health < ReplicaHealth.Failed);
-        if (!Replica.LeaderId.IsNone)
-            _newestLeader = (Replica.LeaderId, Replica.Node.Term);
-        var current = CurrentStatus();
-        _status.Write(current);
+        if (!_log.LeaderId.IsNone)
+            _newestLeader = (_log.LeaderId, _log.Term);
+        var current = Publish();
         Shares.RoundEnded();
         if (
             !_settled.Task.IsCompleted
@@ -496,40 +500,76 @@ public sealed class Partition : IReplicaListener
         if (!_hasChanged)
             return;
         _hasChanged = false;
-        _watchers.NotifyChanged(Replica);
+        if (_watchers.NotificationOf(this) is { } notification)
+            _pump.Defer(notification);
     }
 
-    /// <summary>
-    /// Updates the last stable offset. Skips a failed replica, which may have stopped during replay and so may not know
-    /// every open transaction.
-    /// </summary>
-    private void AdvanceTransactions()
+    private ProduceQueue CreateProduceQueue(RaftOptions raft)
     {
-        if (Replica.Health < ReplicaHealth.Failed)
+        var (node, shared) = (Replica.Node, _services.Replicas);
+        var idempotence = new IdempotenceCheck(Id, node, _state.Producers, shared.Time, _services.Unopened);
+        return new(
+            node,
+            _log,
+            _pump,
+            Replica,
+            new(View, node, _log, () => InSyncCount, shared.Admission, _services.Uncommitted, raft.MaxUncommittedBytes),
+            idempotence,
+            new(Name, _state.Producers),
+            new(node, _log.Store, _state, _pump, Replica.Reads, idempotence),
+            raft.ElectionTimeoutTicks
+        )
+        {
+            Timer = shared.Observer is { } observer ? new(shared.Time, observer) : null,
+        };
+    }
+
+    private ReplicaInspection Inspect() =>
+        new(
+            _log.IsLeader && Replica.Members.HasLiveQuorum,
+            Replica.Node.LastIndex,
+            Replica.Node.AckableIndex,
+            Replica.Members.ListInSync(),
+            Replica.Members.CopyProgress().ToArray().Any(static peer => peer.IsHeldBack),
+            _services.CatchUp.Reassignments
+        )
+        {
+            AwaitedVoters = [.. _reassignment.AwaitedVoters.Select(static voter => voter.Node)],
+        };
+
+    /// <summary>Publishes the pump's state to other threads.</summary>
+    private PartitionStatus Publish()
+    {
+        // A failed replica may have stopped during replay, and so may not know every open transaction.
+        if (!_log.IsStopped)
             _state.Transactions.Advance(
-                Replica.CommitIndex,
-                Replica.HighWatermark,
-                Offset.Max(_state.LogStartOffset, _log.FirstOffset)
+                _log.CommitIndex,
+                _log.HighWatermark,
+                Offset.Max(_state.LogStartOffset, _log.Store.FirstOffset)
             );
+        (_isRefilling, _producerCount) = (Replica.Node.IsSuspect && !_log.IsStopped, _state.Producers.Count);
+        var current = CurrentStatus();
+        View.Publish(current);
+        return current;
     }
 
     private PartitionStatus CurrentStatus() =>
         new()
         {
-            Health = Replica.Health,
-            IsLeader = Replica.IsLeader,
-            CanServe = Replica.CanServe,
+            Health = _log.Health,
+            IsLeader = _log.IsLeader,
+            CanServe = _log.CanServe,
             CanServeAsFollower = Replica.CanServeAsFollower,
-            Leader = Replica.LeaderId,
+            Leader = _log.LeaderId,
             LeaderEpoch = Replica.Node.Term,
             NewestLeader = _newestLeader.Leader,
             NewestLeaderEpoch = _newestLeader.Epoch,
-            LogStartOffset = LogStartOffset,
-            HighWatermark = Replica.HighWatermark,
+            LogStartOffset = _state.FirstReadable(_log.Store.FirstOffset),
+            HighWatermark = _log.HighWatermark,
             LastStableOffset = _state.Transactions.LastStableOffset,
             Aborted = _state.Transactions.StableAborted,
             CompactionEnd = _state.CompactionEnd,
             Undecided = _state.Transactions.Undecided,
-            LogEndOffset = _log.EndOffset,
+            LogEndOffset = _log.Store.EndOffset,
         };
 }

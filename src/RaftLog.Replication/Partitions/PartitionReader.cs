@@ -1,49 +1,67 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Repair;
+using RaftLog.Replication.State;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>Reads batches from the in-memory tail, or from segments on a thread that may block. Thread-safe.</summary>
-internal sealed class PartitionReader(Partition partition, PartitionLog log, ReplicationServices services)
+internal sealed class PartitionReader(
+    PartitionView partition,
+    ReplicatedLog log,
+    IPartitionState state,
+    AbortedScan aborted,
+    CorruptionRepair corruption,
+    ILogger logger
+)
 {
-    /// <summary>True to serve reads on a follower too.</summary>
-    internal bool AllowsFollower { get; init; }
+    /// <summary>Set to serve reads on a follower too.</summary>
+    internal FollowerConsumers? FollowerConsumers { get; init; }
 
-    private AbortedScan Scan => field ??= new AbortedScan(partition, log);
+    internal AbortedScan Aborted => aborted;
 
     /// <summary>The outcome for an offset that was in range when the read began, and is not in the local log.</summary>
-    private ReadStatus BelowLocalStart =>
-        partition.Tiering.Catalog.Rows.IsEmpty ? ReadStatus.OffsetOutOfRange : ReadStatus.Remote;
+    private ReadStatus BelowLocalStart => state.HasObjects ? ReadStatus.Remote : ReadStatus.OffsetOutOfRange;
 
-    /// <summary>See <see cref="Partition.Read"/>.</summary>
+    /// <summary>
+    /// Reads whole batches from <paramref name="from"/> up to the high watermark or last stable offset. Never blocks:
+    /// returns <see cref="ReadStatus.NotInMemory"/> if the batches are only on disk.
+    /// </summary>
+    /// <param name="from">The start offset. An offset inside a batch returns that whole batch (KP-29).</param>
+    /// <param name="bytesMax">Soft limit in bytes.</param>
+    /// <param name="atLeastOne">True to return the first batch even if it is larger than the limit (KIP-74).</param>
+    /// <param name="onlyStable">True for read_committed.</param>
     internal PartitionRead Read(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
     {
         var status = partition.Status;
         if (!IsWithin(status, from, onlyStable, out var end, out var read))
             return read;
-        return onlyStable && (FindUndecided(status, from, ref end) is not null || IsEvicted(status, from))
+        return onlyStable && (FindUndecided(status, from, ref end) is not null || AbortedScan.IsEvicted(status, from))
             ? new PartitionRead(ReadStatus.NotInMemory, status, null)
             : ReadTail(status, from, end, bytesMax, atLeastOne);
     }
 
-    /// <summary>See <see cref="Partition.AbortedBetween"/>.</summary>
-    internal AbortedTransactions AbortedBetween(Offset from, Offset end)
+    /// <summary>
+    /// The first record at or after <paramref name="timestampMs"/> below the high watermark (or last stable offset);
+    /// null when there is none. Blocks.
+    /// </summary>
+    /// <exception cref="StorageFailedException">A disk read failed.</exception>
+    /// <exception cref="LogCorruptException">The log is corrupt.</exception>
+    internal TimestampLookup? FindByTimestamp(long timestampMs, bool onlyStable)
     {
         var status = partition.Status;
-        if (!IsEvicted(status, from))
-            return status.AbortedBetween(from, end);
-        var found = Scan.Run(status, from, end, partition.CompactionHorizon);
-        return found.Loss is { } loss ? throw new LogCorruptException(loss) : new AbortedTransactions(found.Aborted);
+        var end = onlyStable ? status.LastStableOffset : status.HighWatermark;
+        return new TimestampSearch(log.Store, status.LogStartOffset, end).FindFirst(timestampMs);
     }
-
-    private static bool IsEvicted(in PartitionStatus status, Offset from) => from < status.Aborted?.CompleteFrom;
 
     private PartitionRead ReadTail(in PartitionStatus status, Offset from, Offset end, int bytesMax, bool atLeastOne)
     {
         var batches = new BatchLease();
-        switch (log.TryReadTail(from, end, bytesMax, atLeastOne, batches))
+        switch (log.Store.TryReadTail(from, end, bytesMax, atLeastOne, batches))
         {
             case LogReadStatus.Hit:
                 return new PartitionRead(ReadStatus.Ok, status, batches);
@@ -58,7 +76,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         }
     }
 
-    /// <summary>See <see cref="Partition.ReadFromDisk"/>.</summary>
+    /// <summary>Like <see cref="Read"/>, but reads from disk. Blocks.</summary>
     internal PartitionRead ReadFromDisk(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
     {
         var status = partition.Status;
@@ -69,9 +87,9 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         var batches = new BatchLease();
         try
         {
-            if (onlyStable && IsEvicted(status, from))
+            if (onlyStable && AbortedScan.IsEvicted(status, from))
                 return ReadEvicted(status, from, end, bytesMax, atLeastOne, batches);
-            return log.Read(from, end, bytesMax, atLeastOne, batches) switch
+            return log.Store.Read(from, end, bytesMax, atLeastOne, batches) switch
             {
                 LogReadStatus.Hit => new PartitionRead(ReadStatus.Ok, status, batches),
                 LogReadStatus.BelowStart => new PartitionRead(BelowLocalStart, status, null),
@@ -83,17 +101,16 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         catch (StorageFailedException e)
         {
             batches.Dispose();
-            Log.ReadFailed(services.Logger, partition.Name, from, e);
+            Log.ReadFailed(logger, partition.Name, from, e);
             return new PartitionRead(ReadStatus.StorageError, status, null);
         }
         catch (LogCorruptException e)
         {
             batches.Dispose();
-            partition.Replica.ReportCorruption(e.Corruption);
+            log.ReportCorruption(e.Corruption);
 
             // If another replica has the records, the client's retry finds either a repaired log or a new leader.
-            var isOnlyCopy = partition.Replica.Corruption.IsOnlyCopy && !partition.Tiering.Catalog.Covers(from);
-            var isLost = (isOnlyCopy || partition.Replica.Repair.IsLost(e.Corruption)) && e.Corruption.HidesRecords;
+            var isLost = corruption.IsLost(e.Corruption, state.IsUploaded(from)) && e.Corruption.HidesRecords;
             return new PartitionRead(isLost ? ReadStatus.Corrupt : ReadStatus.StorageError, status, null)
             {
                 CorruptRangeEnd = e.Corruption.EndOffset,
@@ -117,9 +134,9 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         while (true)
         {
             var horizon = partition.CompactionHorizon;
-            var outcome = log.TryReadTail(from, end, bytesMax, atLeastOne, batches);
+            var outcome = log.Store.TryReadTail(from, end, bytesMax, atLeastOne, batches);
             if (outcome == LogReadStatus.NotInMemory)
-                outcome = log.Read(from, end, bytesMax, atLeastOne, batches);
+                outcome = log.Store.Read(from, end, bytesMax, atLeastOne, batches);
             if (outcome != LogReadStatus.Hit)
                 return new PartitionRead(
                     outcome == LogReadStatus.BelowStart ? BelowLocalStart : ReadStatus.Ok,
@@ -127,10 +144,10 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
                     null
                 );
             var first = batches.FirstOffset;
-            var found = Scan.Run(status, first, batches.EndOffset, horizon, batches);
+            var found = aborted.Run(status, first, batches.EndOffset, horizon, batches);
 
             // Retention or compaction may have removed a marker between the read and the scan.
-            var isCurrent = horizon == partition.CompactionHorizon && log.FirstOffset <= first;
+            var isCurrent = horizon == partition.CompactionHorizon && log.Store.FirstOffset <= first;
             if (isCurrent && found.Loss is null)
                 return new PartitionRead(
                     ReadStatus.Ok,
@@ -197,8 +214,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     {
         end = onlyStable ? status.LastStableOffset : status.HighWatermark;
         var check = Check(status, from);
-        if (AllowsFollower)
-            partition.Replica.Consumers.RecordRead();
+        FollowerConsumers?.RecordRead();
         read = new PartitionRead(check, status, null);
         return check == ReadStatus.Ok && from < end;
     }
@@ -209,7 +225,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
             return ReadStatus.StorageError;
         if (status.Health == ReplicaHealth.Closed)
             return ReadStatus.Closed;
-        if (!status.IsLeader && !(AllowsFollower && status.CanServeAsFollower))
+        if (!status.IsLeader && !(FollowerConsumers is not null && status.CanServeAsFollower))
             return ReadStatus.NotLeader;
         if (status is { IsLeader: true, CanServe: false })
             return ReadStatus.NotYetServing;

@@ -8,7 +8,14 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>
 /// Computes the ISR on the leader and builds its reports to the controller. Used only on the pump unless noted.
 /// </summary>
-internal sealed class PartitionReporter(Partition partition, RaftReplica replica, PendingReports pendingReports)
+internal sealed class PartitionReporter(
+    RaftGroupId id,
+    RaftNode node,
+    ReplicatedLog log,
+    ReplicaPump pump,
+    RaftMembers members,
+    PendingReports pendingReports
+)
 {
     private PartitionReport? _report;
     private RaftConfiguration? _counted;
@@ -39,11 +46,11 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     internal void ReportAgain()
     {
         if (Report is not null)
-            pendingReports.Add(partition);
+            pendingReports.Add(this);
     }
 
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group. Thread-safe.</summary>
-    internal void LivenessChanged() => replica.Post(new LivenessOperation(this));
+    internal void LivenessChanged() => pump.Post(RequestRefresh);
 
     /// <summary>Schedules a recomputation of the ISR for the end of the pump round.</summary>
     internal void RequestRefresh() => _isDue = true;
@@ -51,18 +58,17 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     /// <summary>Updates the report at the end of a pump round.</summary>
     internal void RoundEnded()
     {
-        var node = replica.Node;
         if (!ReferenceEquals(_counted, node.CommittedConfiguration))
         {
             _counted = node.CommittedConfiguration;
             Volatile.Write(ref _replicaCount, _counted.SmallestVoterSet);
         }
 
-        if (!replica.CanServe)
+        if (!log.CanServe)
         {
             // The ISR is an estimate until the term's first entry is committed, but an empty ISR would cause produces
             // to be rejected.
-            Volatile.Write(ref _inSyncCount, node.IsLeader ? CountInSync() : 0);
+            Volatile.Write(ref _inSyncCount, node.IsLeader ? members.ListInSync().Length : 0);
             if (_report is not null)
                 Volatile.Write(ref _report, null);
             return;
@@ -81,7 +87,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
             return;
         _isDue = false;
         _hasUnhealthyWitness = FindsUnhealthyWitness();
-        var inSync = _report is { } before && IsStillInSync(before.InSync) ? before.InSync : ListInSync();
+        var inSync = _report is { } before && IsStillInSync(before.InSync) ? before.InSync : members.ListInSync();
         Volatile.Write(ref _inSyncCount, inSync.Length);
         if (
             _report is { } last
@@ -94,7 +100,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         Volatile.Write(
             ref _report,
             new PartitionReport(
-                replica.Id,
+                id,
                 node.SelfId,
                 node.Term,
                 inSync,
@@ -104,12 +110,12 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
                 ++_number
             )
         );
-        replica.Defer(new ReportChanged(partition, pendingReports));
+        pump.Defer(() => pendingReports.Add(this));
     }
 
     private bool FindsUnhealthyWitness()
     {
-        foreach (ref readonly var peer in replica.Members.CopyProgress())
+        foreach (ref readonly var peer in members.CopyProgress())
         {
             if (peer.IsWitness && peer.IsVoter && (peer.IsSuspect || !peer.IsInSync))
                 return true;
@@ -118,52 +124,16 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         return false;
     }
 
-    private int CountInSync()
-    {
-        var count = 0;
-        foreach (ref readonly var peer in replica.Members.CopyProgress())
-        {
-            if (replica.Members.IsInSync(peer))
-                count++;
-        }
-
-        return count;
-    }
-
     /// <summary>Compares the ISR with an earlier one without allocating, because every tick does this.</summary>
     private bool IsStillInSync(ImmutableArray<NodeId> earlier)
     {
         var count = 0;
-        foreach (ref readonly var peer in replica.Members.CopyProgress())
+        foreach (ref readonly var peer in members.CopyProgress())
         {
-            if (replica.Members.IsInSync(peer) && (count == earlier.Length || earlier[count++] != peer.Member.Node))
+            if (members.IsInSync(peer) && (count == earlier.Length || earlier[count++] != peer.Member.Node))
                 return false;
         }
 
         return count == earlier.Length;
-    }
-
-    private ImmutableArray<NodeId> ListInSync()
-    {
-        var inSync = ImmutableArray.CreateBuilder<NodeId>();
-        foreach (ref readonly var peer in replica.Members.CopyProgress())
-        {
-            if (replica.Members.IsInSync(peer))
-                inSync.Add(peer.Member.Node);
-        }
-
-        return inSync.ToImmutable();
-    }
-
-    private sealed class ReportChanged(Partition partition, PendingReports pendingReports) : IDeferred
-    {
-        public void Deliver() => pendingReports.Add(partition);
-    }
-
-    private sealed class LivenessOperation(PartitionReporter reporter) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => reporter.RequestRefresh();
-
-        internal override void Abandon(RaftReplica replica) { }
     }
 }

@@ -1,36 +1,43 @@
 using RaftLog.Replication.Partitions.Delivery;
-using RaftLog.Replication.Shares;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The services and state that a broker's partitions share, and that other Raft groups do not need.</summary>
-internal sealed class PartitionServices
+/// <summary>
+/// The objects that a broker's partitions share, and that other Raft groups do not need. Only code that assembles a
+/// partition receives this class.
+/// </summary>
+internal sealed class PartitionServices(ReplicationServices replicas)
 {
+    internal ReplicationServices Replicas => replicas;
+
     internal required Cleaner Cleaner { get; init; }
 
     /// <summary>Null on a broker without an object store.</summary>
-    internal RemoteStorage? Remote { get; init; }
+    internal required RemoteStorage? Remote { get; init; }
 
-    /// <summary>The pending leader reports for the controller.</summary>
+    internal ClockGuard Clock { get; } =
+        new(replicas.Calendar, replicas.Options.ClockDeviationMax, replicas.Options.ClockSettlingTime);
+
+    internal ProducerLimits ProducerLimits { get; } =
+        new((long)replicas.Options.ProducerExpiration.TotalMilliseconds)
+        {
+            AbortedMax = replicas.Options.AbortedTransactionsMax,
+        };
+
+    /// <summary>
+    /// The bytes that this broker's leaders have appended and that are still uncommitted or not yet written to disk.
+    /// </summary>
+    internal SharedBacklog Uncommitted { get; } = new(replicas.Options.UncommittedBytesTotalMax);
+
+    internal CatchUpThrottle CatchUp { get; } = new(replicas.Options, replicas.Awake);
+
     internal PendingReports Reports { get; } = new();
 
     internal FollowerLags Lags { get; } = new();
 
-    internal SuspectLocks Suspects { get; } = new();
+    internal UnopenedPartitionRejections Unopened { get; } = new(replicas.Time);
 
-    internal BatchCutter Cutter { get; } = new();
-
-    /// <summary>Null until the broker serves share groups.</summary>
-    internal IShareHost? ShareHost { get; private set; }
-
-    internal void ServeShareGroups(IShareHost host, IEnumerable<Partition> open)
-    {
-        ShareHost = host;
-        foreach (var partition in open)
-            partition.Shares.Resume();
-    }
-
-    /// <summary>The batches rejected because their partition was not open yet.</summary>
-    internal required UnopenedPartitionRejections Unopened { get; init; }
+    internal ShareServices Shares { get; } = new(replicas.Calendar, replicas.Io, replicas.Logger);
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using RaftLog.Primitives;
 using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
@@ -13,7 +12,7 @@ namespace RaftLog.Replication.Partitions;
 /// A snapshot is <c>u8 version</c>, the log start offset and the producer table, and in version 2 the tagged
 /// <see cref="SnapshotParts"/> of the other sections (docs/internals/log-format.md).
 /// </remarks>
-internal sealed class PartitionState : IReplicatedState
+internal sealed class PartitionState : IPartitionState
 {
     private const byte SnapshotVersion = 1;
     private const byte SnapshotVersionWithParts = 2;
@@ -46,8 +45,13 @@ internal sealed class PartitionState : IReplicatedState
 
     internal ShareSection Shares { get; } = new();
 
-    /// <summary>The log start offset set by committed trims. The log on disk may start earlier or later.</summary>
-    internal Offset LogStartOffset => _logStart.LastCommitted;
+    public Offset LogStartOffset => _logStart.LastCommitted;
+
+    public Offset LocalStart => Remote.Catalog.LocalStart;
+
+    public bool HasUndecidedTransactions => Transactions.Undecided.Length > 0;
+
+    public bool HasObjects => !Remote.Catalog.Rows.IsEmpty;
 
     /// <summary>The log start offset once every trim in the log is committed.</summary>
     internal Offset PendingLogStartOffset => Offset.Max(LogStartOffset, _logStart.LastAppended);
@@ -115,7 +119,7 @@ internal sealed class PartitionState : IReplicatedState
         && payload switch
         {
             [TrimCommand.Type, ..] => TrimCommand.Read(payload) >= endOffset && endOffset > _logStart.LastAppended,
-            [RemoteCatalog.CommandType, ..] => endOffset > Remote.Catalog.LocalStart
+            [RemoteCatalog.CommandType, ..] => endOffset > LocalStart
                 && RemoteCatalog.Read(payload).LocalStart >= endOffset,
             _ => false,
         };
@@ -151,8 +155,12 @@ internal sealed class PartitionState : IReplicatedState
             throw new InvalidDataException("The partition's snapshot has trailing bytes.");
     }
 
-    /// <summary>Returns the snapshot parts that a backup carries to another cluster.</summary>
-    internal byte[] ToBackup()
+    public bool IsUploaded(Offset offset) => Remote.Catalog.Covers(offset);
+
+    public Offset FirstReadable(Offset firstLocal) =>
+        Offset.Max(LogStartOffset, Remote.Catalog.FirstOffset(firstLocal));
+
+    public byte[] ToBackup()
     {
         var output = new ArrayBufferWriter<byte>();
         foreach (var section in _sections.Where(static section => section is { IsUsed: true, Rules.IsBackedUp: true }))
@@ -160,14 +168,10 @@ internal sealed class PartitionState : IReplicatedState
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>
-    /// Lists the commands that must precede a compaction order, because the order removes earlier ones.
-    /// </summary>
-    internal IEnumerable<byte[]> Checkpoints() =>
+    public IEnumerable<byte[]> Checkpoints() =>
         _sections.Select(static section => section.ToCheckpoint()).OfType<byte[]>();
 
-    /// <summary>True if compaction removes the command. Thread-safe.</summary>
-    internal bool IsRemovedByCompaction(ReadOnlySpan<byte> command) =>
+    public bool IsRemovedByCompaction(ReadOnlySpan<byte> command) =>
         OwnerOf(command) is { Rules.CompactionRemovesCommands: true };
 
     private IStateSection? OwnerOf(ReadOnlySpan<byte> command)

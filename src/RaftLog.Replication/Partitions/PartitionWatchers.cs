@@ -3,7 +3,7 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>The long polls that wait for a partition to change. Thread-safe.</summary>
-internal sealed class PartitionWatchers(Partition partition)
+internal sealed class PartitionWatchers
 {
     private readonly Lock _gate = new();
     private readonly HashSet<IPartitionWatcher> _watchers = [];
@@ -20,19 +20,19 @@ internal sealed class PartitionWatchers(Partition partition)
             _watchers.Remove(watcher);
     }
 
-    /// <summary>Notifies the watchers after this round. Call on the pump, after publishing the new status.</summary>
-    internal void NotifyChanged(RaftReplica replica)
+    /// <summary>Returns the notification of the current watchers, or null. Call after publishing the status.</summary>
+    internal IDeferred? NotificationOf(Partition partition)
     {
         // The lock ensures that a watcher added concurrently is either notified or sees the new status.
         IPartitionWatcher[] watchers;
         lock (_gate)
         {
             if (_watchers.Count == 0)
-                return;
+                return null;
             _watchers.CopyTo(watchers = new IPartitionWatcher[_watchers.Count]);
         }
 
-        replica.Defer(new ChangeNotification(partition, watchers));
+        return new ChangeNotification(partition, watchers);
     }
 
     private sealed class ChangeNotification(Partition partition, IPartitionWatcher[] watchers) : IDeferred

@@ -97,28 +97,19 @@ internal sealed class PendingProduce(
         _payload = null;
     }
 
-    /// <summary>Sets the outcome. The observer is notified after the pump round.</summary>
-    internal void Respond(RaftReplica replica, in ProduceOutcome outcome)
+    /// <summary>Sets the outcome, which <see cref="Deliver"/> passes to the observer.</summary>
+    internal void SetOutcome(in ProduceOutcome outcome)
     {
         ReleasePayload();
         HasResponse = true;
         _outcome = outcome;
-        replica.Defer(this);
     }
 
-    internal override void Execute(RaftReplica replica) => queue.Arrived(this);
+    internal override void Execute() => queue.Arrived(this);
 
-    internal override void Abandon(RaftReplica replica) =>
-        queue.Respond(
-            this,
-            replica.Health == ReplicaHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError
-        );
+    internal override void Abandon() => queue.Abandon(this);
 
-    internal override void OnException(RaftReplica replica)
-    {
-        if (!HasResponse)
-            Abandon(replica);
-    }
+    internal override void OnException() => Abandon();
 
     public void Deliver() => observer?.Produced(slot, _outcome);
 }

@@ -4,12 +4,12 @@ namespace RaftLog.Replication.Partitions;
 internal sealed class PendingReports
 {
     private readonly Lock _gate = new();
-    private HashSet<Partition> _dirty = [];
+    private HashSet<PartitionReporter> _dirty = [];
 
     /// <summary>Raised on the adding thread when the set becomes non-empty. Handlers must not block.</summary>
     internal event Action? Pending;
 
-    internal void Add(Partition partition)
+    internal void Add(PartitionReporter partition)
     {
         bool isFirst;
         lock (_gate)
@@ -28,7 +28,7 @@ internal sealed class PendingReports
     /// </summary>
     internal bool Take(List<PartitionReport> reports)
     {
-        HashSet<Partition> taken;
+        HashSet<PartitionReporter> taken;
         lock (_gate)
         {
             if (_dirty.Count == 0)

@@ -15,26 +15,27 @@ namespace RaftLog.Replication.Partitions;
 /// append, a batch is parked until its entry (same term and index) commits. The first batch of a transaction also waits
 /// for the coordinator, in the <see cref="VerificationGuard"/>.
 /// </remarks>
-internal sealed class ProduceQueue
+internal sealed class ProduceQueue(
+    RaftNode node,
+    ReplicatedLog log,
+    ReplicaPump pump,
+    ILogAppender appender,
+    ProduceAdmission admission,
+    IdempotenceCheck idempotence,
+    VerificationGuard guard,
+    ProduceResponder responder,
+    int electionTimeoutTicks
+)
 {
-    private readonly Partition _partition;
-    private readonly RaftReplica _replica;
-    private readonly RaftNode _node;
-    private readonly ReplicationServices _services;
-    private readonly ProducerTable _producers;
-    private readonly IdempotenceCheck _idempotence;
-    private readonly VerificationGuard _guard;
-
     // Batches waiting to be appended.
     private readonly Queue<PendingProduce> _held = new();
     private PendingProduce? _released;
     private bool _isReleasing;
-    private long _countedBytes;
 
     // Appended batches waiting for their commit.
     private readonly Queue<PendingProduce> _awaitingCommit = new();
     private readonly List<PendingProduce> _duplicatesAwaitingCommit = [];
-    private readonly LocalFsyncTimes _syncs;
+
     private LogIndex _lastAwaitedIndex;
     private int _diskFullTicks;
 
@@ -43,25 +44,8 @@ internal sealed class ProduceQueue
     private bool _isBetweenLeaders;
     private int _ticksBetweenLeaders;
 
-    internal ProduceQueue(
-        Partition partition,
-        RaftReplica replica,
-        PartitionState state,
-        ReplicationServices services,
-        UnopenedPartitionRejections unopened
-    )
-    {
-        (_partition, _replica, _node, _producers, _services) = (
-            partition,
-            replica,
-            replica.Node,
-            state.Producers,
-            services
-        );
-        _idempotence = new IdempotenceCheck(replica, state.Producers, services, unopened);
-        _guard = new VerificationGuard(partition, this, state.Producers);
-        _syncs = new LocalFsyncTimes(services.Time);
-    }
+    /// <summary>Null if the broker has no metrics.</summary>
+    internal ProduceTimer? Timer { get; init; }
 
     /// <summary>True if no batch is waiting.</summary>
     internal bool IsEmpty =>
@@ -69,29 +53,27 @@ internal sealed class ProduceQueue
         && _duplicatesAwaitingCommit.Count == 0
         && _held.Count == 0
         && _awaitingNewLeader.Count == 0
-        && _guard.IsEmpty;
+        && guard.IsEmpty;
 
     /// <summary>Ticks are needed to detect held batches that their producers have abandoned.</summary>
     internal bool NeedsTicks => _held.Count > 0;
+
+    private ProduceStatus StoppedStatus =>
+        log.Health == ReplicaHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError;
 
     /// <summary>Submits a batch. Thread-safe.</summary>
     internal void Post(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
     {
         var produce = new PendingProduce(this, batch, acks, observer, slot);
-        if (_services.Observer is not null)
-            produce.PostedAt = _services.Time.GetTimestamp();
-        _replica.Post(produce);
+        Timer?.Posted(produce);
+        pump.Post(produce);
     }
-
-    /// <summary>Submits a transaction marker. Thread-safe.</summary>
-    internal void Post(MarkerRequest marker, Term? onlyInTerm, IProduceObserver observer, int slot) =>
-        Post(marker.ToBatch(_services.Payloads, onlyInTerm), AckLevel.Quorum, observer, slot);
 
     /// <summary>Appends a client's batch, or queues it in arrival order.</summary>
     internal void Arrived(PendingProduce produce)
     {
         UpdateHandoverState();
-        if (_held.Count == 0 && !_isBetweenLeaders && !HasToWait(produce))
+        if (_held.Count == 0 && !_isBetweenLeaders && !admission.HasToWait(produce))
         {
             Append(produce);
             return;
@@ -107,18 +89,18 @@ internal sealed class ProduceQueue
     /// Handles the coordinator's response. A batch is verified again if it has another producer epoch, or if a marker
     /// was appended during the verification.
     /// </summary>
-    internal void Verified(TransactionVerification verification, ProduceStatus status)
+    private void Verified(TransactionVerification verification, ProduceStatus status)
     {
-        if (!_guard.TryEnd(verification))
+        if (!guard.TryEnd(verification))
             return;
         foreach (var produce in verification.Waiting)
         {
             if (produce.Batch.ProducerEpoch != verification.ProducerEpoch)
                 continue;
             if (status == ProduceStatus.Unverified)
-                Reject(produce, status);
+                responder.Reject(produce, status);
             else if (status != ProduceStatus.Ok)
-                Respond(produce, status);
+                responder.Respond(produce, status);
             else if (!verification.IsStale)
                 produce.VerifiedIn = verification.Term;
         }
@@ -128,25 +110,12 @@ internal sealed class ProduceQueue
         Release();
     }
 
-    /// <summary>Fails the batch whose append threw, because it is no longer in any queue.</summary>
-    internal void OnReleaseException() => _released?.OnException(_replica);
-
-    internal void Respond(PendingProduce produce, ProduceStatus status) =>
-        produce.Respond(
-            _replica,
-            new ProduceOutcome(
-                status,
-                produce.BaseOffset,
-                produce.LogAppendTimeMs,
-                _partition.LogStartOffset,
-                _node.LeaderId,
-                _node.Term,
-                produce.IsDuplicate
-            )
-            {
-                Times = produce.Times,
-            }
-        );
+    /// <summary>Fails a batch that reached a stopped replica, or whose append threw.</summary>
+    internal void Abandon(PendingProduce? produce)
+    {
+        if (produce is { HasResponse: false })
+            responder.Respond(produce, StoppedStatus);
+    }
 
     /// <summary>
     /// Completes committed batches. No term check is needed: only a leader has batches that wait for a commit, and it
@@ -155,43 +124,44 @@ internal sealed class ProduceQueue
     internal void Committed(LogIndex commitIndex)
     {
         while (
-            _awaitingCommit.TryPeek(out var produce) && produce.Index <= commitIndex && HasEnoughReplicas(produce.Index)
+            _awaitingCommit.TryPeek(out var produce)
+            && produce.Index <= commitIndex
+            && admission.HasEnoughReplicas(produce.Index)
         )
         {
             _awaitingCommit.Dequeue();
-            if (_services.Observer is { } observer)
-                TimeCommit(produce, observer);
-            Respond(produce, ProduceStatus.Ok);
+            Timer?.Committed(produce);
+            responder.Respond(produce, ProduceStatus.Ok);
         }
 
         for (var i = _duplicatesAwaitingCommit.Count - 1; i >= 0; i--)
         {
             if (
                 _duplicatesAwaitingCommit[i].Index > commitIndex
-                || !HasEnoughReplicas(_duplicatesAwaitingCommit[i].Index)
+                || !admission.HasEnoughReplicas(_duplicatesAwaitingCommit[i].Index)
             )
                 continue;
-            Respond(_duplicatesAwaitingCommit[i], ProduceStatus.Ok);
+            responder.Respond(_duplicatesAwaitingCommit[i], ProduceStatus.Ok);
             _duplicatesAwaitingCommit.RemoveAt(i);
         }
     }
 
     internal void RoleChanged()
     {
-        _idempotence.RoleChanged();
-        if (_node.IsLeader)
+        idempotence.RoleChanged();
+        if (node.IsLeader)
             return;
         UpdateHandoverState();
         if (_isBetweenLeaders)
             AwaitNewLeader();
         else
             FailUncommitted(ProduceStatus.NotLeader);
-        HoldFirst(_guard.TakeAll());
+        HoldFirst(guard.TakeAll());
     }
 
     internal void Ticked()
     {
-        if (_isBetweenLeaders && !_node.IsLeader)
+        if (_isBetweenLeaders && !node.IsLeader)
             _ticksBetweenLeaders++;
         FailUncommittedOnFullDisk();
         RejectAbandoned();
@@ -204,13 +174,13 @@ internal sealed class ProduceQueue
     /// </summary>
     internal void FailUncommittedOnFullDisk()
     {
-        if (_replica.Health != ReplicaHealth.DiskFull)
+        if (log.Health != ReplicaHealth.DiskFull)
         {
             _diskFullTicks = 0;
             return;
         }
 
-        if (_node.IsLoneVoter() || ++_diskFullTicks > _replica.Settings.Raft.ElectionTimeoutTicks)
+        if (node.IsLoneVoter() || ++_diskFullTicks > electionTimeoutTicks)
             FailUncommitted(ProduceStatus.StorageError);
     }
 
@@ -219,54 +189,52 @@ internal sealed class ProduceQueue
     /// </summary>
     internal void RoundEnded()
     {
-        // An acknowledgement beyond the majority does not advance the commit index, but may satisfy
-        // min.insync.replicas.
-        if (_partition.Settings.MinInSyncReplicas > 1 && _node.IsLeader)
-            Committed(_replica.CommitIndex);
-        if (_services.Observer is not null)
-            _syncs.RoundEnded(_node.AckableIndex, _awaitingCommit.Count > 0 ? _lastAwaitedIndex : null);
-        CountUncommitted();
+        if (admission.MayNeedMoreThanMajority && node.IsLeader)
+            Committed(log.CommitIndex);
+        Timer?.Fsyncs.RoundEnded(node.AckableIndex, _awaitingCommit.Count > 0 ? _lastAwaitedIndex : null);
+        admission.RoundEnded();
         UpdateHandoverState();
         if (_isBetweenLeaders)
             return;
         while (_awaitingNewLeader.TryDequeue(out var produce))
-            Reject(produce, ProduceStatus.NotLeader);
-        if (_isReleasing || !_held.TryPeek(out var next) || HasToWait(next))
+            responder.Reject(produce, ProduceStatus.NotLeader);
+        if (_isReleasing || !_held.TryPeek(out var next) || admission.HasToWait(next))
             return;
 
         // Append in a separate operation, because the pump must execute the Raft effects afterwards.
         _isReleasing = true;
-        _replica.Post(new ReleaseOperation(this));
+        PostRelease(Release);
     }
 
     /// <summary>Fails all waiting batches because the replica has stopped.</summary>
-    internal void Stopped(ProduceStatus status)
+    internal void Stopped()
     {
+        var status = StoppedStatus;
         FailUncommitted(status);
         EndHandover();
         while (_awaitingNewLeader.TryDequeue(out var produce))
-            Reject(produce, status);
-        HoldFirst(_guard.TakeAll());
+            responder.Reject(produce, status);
+        HoldFirst(guard.TakeAll());
         while (_held.Count > 0)
-            Reject(TakeHeld(), status);
+            responder.Reject(TakeHeld(), status);
     }
 
     private void Append(PendingProduce produce)
     {
-        var rejection = CheckWritable(produce);
+        var rejection = admission.Check(produce);
         if (rejection != ProduceStatus.Ok)
         {
-            Reject(produce, rejection);
+            responder.Reject(produce, rejection);
             return;
         }
 
-        var nowMs = _replica.NowMs;
+        var nowMs = log.NowMs;
         var batch = produce.Batch;
         if (batch.ProducerId >= 0 || batch.Marker is not null)
         {
-            if (batch.Verifier is { } verifier && _guard.TryHold(produce, verifier, nowMs))
+            if (batch.Verifier is { } verifier && TryAwaitVerification(produce, verifier, nowMs))
                 return;
-            var check = _idempotence.Check(batch, nowMs, out var original, out var inheritedStatus);
+            var check = idempotence.Check(batch, nowMs, out var original, out var inheritedStatus);
             if (check != ProducerCheck.Accept)
             {
                 RespondToFailedCheck(produce, check, original, inheritedStatus);
@@ -276,18 +244,14 @@ internal sealed class ProduceQueue
 
         if (batch.UsesLogAppendTime)
         {
-            // Keep append times monotonic if the clock stepped back slightly or lags the previous leader's. A previous
-            // append time that is far in the future came from a wrong clock, and must not propagate to later batches.
-            var lastMs = _producers.LastAppendTimeMs;
-            if (lastMs > nowMs && lastMs - nowMs <= PartitionTrims.FutureMsMax)
-                nowMs = lastMs;
+            nowMs = idempotence.AppendTimeAt(nowMs);
             produce.StampAppendTime(nowMs);
         }
 
-        var result = _replica.Propose(EntryKind.Data, batch.RecordSpan, nowMs, produce.TakePayload(), out var entry);
+        var result = appender.Propose(EntryKind.Data, batch.RecordSpan, nowMs, produce.TakePayload(), out var entry);
         if (result != ProposeResult.Accepted)
         {
-            Reject(
+            responder.Reject(
                 produce,
                 result == ProposeResult.TooManyUncommitted ? ProduceStatus.Overloaded : ProduceStatus.NotLeader
             );
@@ -296,69 +260,45 @@ internal sealed class ProduceQueue
 
         produce.Appended(entry);
         entry.Payload?.IsValidatedBatch = true;
-        _services.UseDiskSpace(entry.PayloadLength);
+        admission.Appended(entry.PayloadLength);
         if (batch.Marker is { } request)
-            _guard.MarkerAppended(request.Marker, request.Kind);
-        if (_services.Observer is not null)
-            TimeAppend(produce);
+            guard.MarkerAppended(request.Marker, request.Kind);
+        Timer?.Appended(produce);
         if (produce.Acks == AckLevel.Quorum)
             AwaitCommit(produce);
         else
-            Respond(produce, ProduceStatus.Ok);
+            responder.Respond(produce, ProduceStatus.Ok);
     }
+
+    /// <summary>Returns true if the batch now waits for its coordinator, or was rejected because too many do.</summary>
+    private bool TryAwaitVerification(PendingProduce produce, ITransactionVerifier verifier, long nowMs)
+    {
+        if (!guard.MustHold(produce, node.Term, nowMs))
+            return false;
+        if (guard.IsFull)
+            responder.Reject(produce, ProduceStatus.Unverified);
+        else if (guard.Hold(produce, node.Term, PostVerified) is { } started)
+            StartVerification(verifier, started);
+        return true;
+    }
+
+    // A separate method, so that the closure is not allocated for every transactional batch.
+    private void StartVerification(ITransactionVerifier verifier, TransactionVerification verification) =>
+        pump.Defer(() => verifier.Verify(verification));
+
+    private void PostVerified(TransactionVerification verification, ProduceStatus status) =>
+        PostRelease(() => Verified(verification, status));
+
+    /// <summary>
+    /// Posts work that appends held batches. A stopped replica has already failed them. A batch whose append throws is
+    /// no longer in any queue.
+    /// </summary>
+    private void PostRelease(Action release) => pump.Post(release, onException: () => Abandon(_released));
 
     private void AwaitCommit(PendingProduce produce)
     {
         _awaitingCommit.Enqueue(produce);
         _lastAwaitedIndex = produce.Index;
-    }
-
-    private void TimeAppend(PendingProduce produce)
-    {
-        produce.AppendedAt = _services.Time.GetTimestamp();
-        produce.Times = new ProduceTimes(
-            _services.Time.GetElapsedTime(produce.PostedAt, produce.AppendedAt),
-            TimeSpan.Zero,
-            TimeSpan.Zero
-        );
-    }
-
-    private void TimeCommit(PendingProduce produce, IReplicationObserver observer)
-    {
-        var whole = _services.Time.GetElapsedTime(produce.AppendedAt);
-        var disk = _syncs.TakeUpTo(produce.Index) is { } syncedAt
-            ? _services.Time.GetElapsedTime(produce.AppendedAt, syncedAt)
-            : whole;
-        produce.Times = produce.Times with { Disk = disk, Followers = whole - disk };
-        observer.Committed(whole);
-    }
-
-    private ProduceStatus CheckWritable(PendingProduce produce)
-    {
-        if (!_node.IsLeader)
-            return ProduceStatus.NotLeader;
-        if (produce.Batch.OnlyInTerm is { } term && term != _node.Term)
-            return ProduceStatus.NotLeader;
-        if (_replica.Health != ReplicaHealth.Healthy)
-            return ProduceStatus.StorageError;
-
-        // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep
-        // reading, and reads must keep working on a full disk.
-        if (_services.IsOutOfDiskSpace && produce.Batch is { OnlyInTerm: null, Marker: null })
-            return ProduceStatus.StorageError;
-        var requiredCount = RequiredReplicas();
-        return produce.Acks == AckLevel.Quorum && requiredCount > 1 && _partition.InSyncCount < requiredCount
-            ? ProduceStatus.NotEnoughReplicas
-            : ProduceStatus.Ok;
-    }
-
-    /// <summary>
-    /// Fails a batch with a retriable error. The producer's later batches are rejected until the retry arrives.
-    /// </summary>
-    internal void Reject(PendingProduce produce, ProduceStatus status)
-    {
-        _idempotence.RecordRejection(produce.Batch, status);
-        Respond(produce, status);
     }
 
     /// <summary>
@@ -377,69 +317,46 @@ internal sealed class ProduceQueue
         switch (check)
         {
             case ProducerCheck.FollowsRejectedBatch:
-                Respond(produce, inheritedStatus);
+                responder.Respond(produce, inheritedStatus);
                 break;
             case ProducerCheck.AheadOfPredecessor:
-                Reject(produce, ProduceStatus.NotLeader);
+                responder.Reject(produce, ProduceStatus.NotLeader);
                 break;
             case ProducerCheck.Fenced:
-                RespondWhenConfirmed(produce, ProduceStatus.InvalidProducerEpoch);
+                responder.RespondWhenConfirmed(produce, ProduceStatus.InvalidProducerEpoch);
                 break;
             case ProducerCheck.OutOfOrder:
-                RespondWhenConfirmed(produce, ProduceStatus.OutOfOrderSequence);
+                responder.RespondWhenConfirmed(produce, ProduceStatus.OutOfOrderSequence);
                 break;
             case ProducerCheck.WrongTransaction:
-                RespondWhenConfirmed(produce, ProduceStatus.InvalidTransactionState);
+                responder.RespondWhenConfirmed(produce, ProduceStatus.InvalidTransactionState);
                 break;
             case ProducerCheck.CoordinatorFenced:
-                RespondWhenConfirmed(produce, ProduceStatus.CoordinatorFenced);
+                responder.RespondWhenConfirmed(produce, ProduceStatus.CoordinatorFenced);
                 break;
             case ProducerCheck.Duplicate:
                 produce.MarkDuplicate(original);
                 if (
                     produce.Acks == AckLevel.Quorum
-                    && (original.Index > _replica.CommitIndex || !HasEnoughReplicas(original.Index))
+                    && (original.Index > log.CommitIndex || !admission.HasEnoughReplicas(original.Index))
                 )
                     _duplicatesAwaitingCommit.Add(produce);
                 else
-                    Respond(produce, ProduceStatus.Ok);
+                    responder.Respond(produce, ProduceStatus.Ok);
                 break;
             default:
                 throw new InvariantBrokenException($"Unexpected check {check}.");
         }
     }
 
-    /// <summary>
-    /// Returns a non-retriable error only after confirming leadership, like a linearizable read. A stale leader lacks
-    /// newer records, so it could otherwise permanently reject a batch that the new leader would accept.
-    /// </summary>
-    private void RespondWhenConfirmed(PendingProduce produce, ProduceStatus rejection)
-    {
-        if (_node.TryLeaseRead(out _))
-            Respond(produce, rejection);
-        else
-            _replica.Reads.Confirm(new RejectionWaiter(this, produce, rejection));
-    }
-
-    /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
-    private bool HasEnoughReplicas(LogIndex index)
-    {
-        var requiredCount = RequiredReplicas();
-        return requiredCount <= 1 || _node.CountVotersHolding(index) >= requiredCount;
-    }
-
-    /// <summary>Computes <see cref="Partition.InSyncReplicasMin"/> from the current committed configuration.</summary>
-    private int RequiredReplicas() =>
-        Math.Min(_partition.Settings.MinInSyncReplicas, _node.CommittedConfiguration.SmallestVoterSet);
-
     private void FailUncommitted(ProduceStatus status)
     {
         // Record the rejections: these entries may be truncated before this replica leads again, leaving a sequence gap
         // for later batches.
         while (_awaitingCommit.TryDequeue(out var produce))
-            Reject(produce, status);
+            responder.Reject(produce, status);
         foreach (var produce in _duplicatesAwaitingCommit)
-            Reject(produce, status);
+            responder.Reject(produce, status);
         _duplicatesAwaitingCommit.Clear();
     }
 
@@ -462,47 +379,15 @@ internal sealed class ProduceQueue
     /// </summary>
     private void UpdateHandoverState()
     {
-        if (_node.IsTransferring)
+        if (node.IsTransferring)
             _isBetweenLeaders = true;
         else if (
-            _isBetweenLeaders
-            && (
-                _node.IsLeader
-                || !_node.LeaderId.IsNone
-                || _ticksBetweenLeaders > _replica.Settings.Raft.ElectionTimeoutTicks
-            )
+            _isBetweenLeaders && (node.IsLeader || !node.LeaderId.IsNone || _ticksBetweenLeaders > electionTimeoutTicks)
         )
             EndHandover();
     }
 
     private void EndHandover() => (_isBetweenLeaders, _ticksBetweenLeaders) = (false, 0);
-
-    /// <summary>
-    /// True if the partition or the broker has too many uncommitted bytes. Coordinators are exempt, because they have
-    /// their own limit.
-    /// </summary>
-    private bool HasToWait(PendingProduce produce)
-    {
-        var inFlightBytes = _node.UncommittedBytes;
-        if (produce.Batch.OnlyInTerm is not null)
-            return false;
-        var length = produce.Batch.Payload.Length;
-        var exceedsLimit =
-            (inFlightBytes > 0 && inFlightBytes + length > _replica.Settings.Raft.MaxUncommittedBytes)
-            || !_services.Uncommitted.Admits(inFlightBytes - _countedBytes + length, isGroupIdle: inFlightBytes == 0);
-
-        // Do not delay a batch that will be rejected anyway.
-        return exceedsLimit && CheckWritable(produce) == ProduceStatus.Ok;
-    }
-
-    private void CountUncommitted()
-    {
-        var bytes = _replica.IsLeader ? _node.UncommittedBytes : 0;
-        if (bytes == _countedBytes)
-            return;
-        _services.Uncommitted.Add(bytes - _countedBytes);
-        _countedBytes = bytes;
-    }
 
     /// <summary>
     /// Puts earlier batches at the front of the held queue, so that nothing, especially a marker, comes between their
@@ -528,7 +413,7 @@ internal sealed class ProduceQueue
     {
         _isReleasing = false;
         UpdateHandoverState();
-        while (!_isBetweenLeaders && _held.TryPeek(out var next) && !HasToWait(next))
+        while (!_isBetweenLeaders && _held.TryPeek(out var next) && !admission.HasToWait(next))
         {
             _released = next;
             Append(TakeHeld());
@@ -552,27 +437,7 @@ internal sealed class ProduceQueue
             }
 
             produce.Pause(false);
-            Reject(produce, ProduceStatus.Overloaded);
+            responder.Reject(produce, ProduceStatus.Overloaded);
         }
-    }
-
-    private sealed class RejectionWaiter(ProduceQueue queue, PendingProduce produce, ProduceStatus rejection)
-        : IReadWaiter
-    {
-        public void Confirmed(Offset highWatermark) => queue.Respond(produce, rejection);
-
-        public void Failed() => queue.Reject(produce, ProduceStatus.NotLeader);
-    }
-
-    private sealed class ReleaseOperation(ProduceQueue queue) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => queue.Release();
-
-        internal override void Abandon(RaftReplica replica)
-        {
-            // The replica has stopped and has already failed all waiting batches.
-        }
-
-        internal override void OnException(RaftReplica replica) => queue.OnReleaseException();
     }
 }

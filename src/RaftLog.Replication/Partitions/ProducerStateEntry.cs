@@ -108,7 +108,7 @@ internal sealed class ProducerStateEntry(long id)
     internal ProducerDescription Describe() =>
         new(id, Epoch, _newest.LastSequence, LastAppendTimeMs)
         {
-            CoordinatorEpoch = LastMarker?.CoordinatorEpoch ?? MarkerRequest.NoCoordinator,
+            CoordinatorEpoch = LastMarker?.CoordinatorEpoch ?? MarkerMetadata.NoCoordinator,
             TransactionFirstOffset = IsInTransaction ? TransactionFirstOffset : null,
         };
 

@@ -110,13 +110,13 @@ internal sealed class ProducerTable(ProducerLimits limits)
     /// Checks a batch's transaction state: a producer with an open transaction may append only to that transaction
     /// until a marker ends it (KP-49).
     /// </summary>
-    internal ProducerCheck CheckTransaction(in ProducedBatch batch, long nowMs)
+    internal ProducerCheck CheckTransaction(long producerId, short epoch, bool isTransactional, long nowMs)
     {
-        if (!HasTransactions || Find(batch.ProducerId) is not { } producer || IsExpired(producer, nowMs))
+        if (!HasTransactions || Find(producerId) is not { } producer || IsExpired(producer, nowMs))
             return ProducerCheck.Accept;
-        if (batch.ProducerEpoch < producer.Epoch)
+        if (epoch < producer.Epoch)
             return ProducerCheck.Fenced;
-        var continues = batch.IsTransactional && batch.ProducerEpoch == producer.Epoch;
+        var continues = isTransactional && epoch == producer.Epoch;
         return producer.IsInTransaction && !continues ? ProducerCheck.WrongTransaction : ProducerCheck.Accept;
     }
 
@@ -184,7 +184,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         HasTransactions = true;
         var producer = BeginWrite(marker.ProducerId, marker.ProducerEpoch, out var isNew);
         producer.LastMarker =
-            marker.CoordinatorEpoch == MarkerRequest.NoCoordinator && producer.LastMarker is { } decided
+            marker.CoordinatorEpoch == MarkerMetadata.NoCoordinator && producer.LastMarker is { } decided
                 ? decided with
                 {
                     Offset = entry.BaseOffset,

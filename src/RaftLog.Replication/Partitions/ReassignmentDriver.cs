@@ -7,11 +7,17 @@ namespace RaftLog.Replication.Partitions;
 /// <summary>
 /// Executes a partition reassignment (ADR 0008). Every replica knows the target, and the leader derives each step from
 /// the current configuration. There is no other state, so a reassignment resumes after any failure. Used only on the
-/// pump unless noted.
+/// pump.
 /// </summary>
-internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationServices services)
+internal sealed class ReassignmentDriver(
+    RaftNode node,
+    ReplicatedLog log,
+    LeadershipHandover handover,
+    CatchUpThrottle throttle,
+    PeerLivenessMonitor liveness,
+    int electionTimeoutTicks
+)
 {
-    private readonly RaftNode _node = replica.Node;
     private IReadOnlyList<Member>? _target;
     private bool _isTargetKnown;
 
@@ -24,8 +30,17 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
     /// <summary>True during a reassignment, the only time that a target is set.</summary>
     internal bool NeedsTicks => _target is not null;
 
-    /// <summary>Sets the target voters; null keeps the current voters. Thread-safe.</summary>
-    internal void SetTarget(ImmutableArray<Member>? target) => replica.Post(new SetTargetOperation(this, target));
+    /// <summary>
+    /// Sets the target voters; null keeps the current voters. A stopped replica keeps them for its reopened instance.
+    /// </summary>
+    internal void SetTarget(ImmutableArray<Member>? target)
+    {
+        (_target, _isTargetKnown) = (target is { } members ? [.. members] : null, true);
+        if (!log.IsLeader || NextStep().Kind == ReassignmentStepKind.Done)
+            return;
+        node.Wake();
+        TakeStep();
+    }
 
     /// <summary>
     /// Copies the target from <paramref name="earlier"/>, the instance used before the replica was reopened.
@@ -36,15 +51,15 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
     /// <summary>Takes the next step. Called on each tick.</summary>
     internal void TakeStep()
     {
-        var step = _isTargetKnown && _node.IsLeader ? NextStep() : new ReassignmentStep(ReassignmentStepKind.Done);
+        var step = _isTargetKnown && node.IsLeader ? NextStep() : new ReassignmentStep(ReassignmentStepKind.Done);
         SetInProgress(step.Kind != ReassignmentStepKind.Done);
         AwaitedVoters = step.AwaitedVoters ?? [];
-        replica.Handover.SetSuccessors(step.Kind == ReassignmentStepKind.HandOver ? _target! : []);
+        handover.SetRemaining(step.Kind == ReassignmentStepKind.HandOver ? _target! : []);
         if (!IsInProgress)
             return;
-        _node.LearnerBytesPerTick = services.LearnerBytesPerTick;
+        node.LearnerBytesPerTick = throttle.LearnerBytesPerTick;
         if (step.Change is { } change)
-            _node.ProposeConfiguration(change, replica.NowMs);
+            node.ProposeConfiguration(change, log.NowMs);
     }
 
     /// <summary>Called when this replica loses leadership. The next leader continues the reassignment.</summary>
@@ -52,20 +67,13 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
 
     private ReassignmentStep NextStep()
     {
-        if (_target is null && _node.Configuration.Learners.Count == 0)
+        if (_target is null && node.Configuration.Learners.Count == 0)
             return new ReassignmentStep(ReassignmentStepKind.Done);
 
         // A pending configuration change completes automatically, under this leader or the next.
-        if (!_node.HasCommittedOwnTerm || _node.Configuration.IsJoint || _node.ConfigurationIndex > _node.CommitIndex)
+        if (!node.HasCommittedOwnTerm || node.Configuration.IsJoint || node.ConfigurationIndex > node.CommitIndex)
             return new ReassignmentStep(ReassignmentStepKind.CatchUp);
-        return ReassignmentStep.Next(
-            _node.Configuration,
-            _target,
-            new Member(_node.SelfId, _node.ReplicaUuid),
-            IsCaughtUp,
-            IsHealthy,
-            IsUnreachable
-        );
+        return ReassignmentStep.Next(node.Configuration, _target, node.Self(), IsCaughtUp, IsHealthy, IsUnreachable);
     }
 
     /// <summary>
@@ -74,47 +82,28 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
     /// suspect's vote does not count toward a majority.
     /// </summary>
     private bool IsCaughtUp(Member member) =>
-        _node.TryGetProgress(member.Node, out var progress)
+        node.TryGetProgress(member.Node, out var progress)
         && progress.Member == member
         && progress.IsActive
         && !progress.IsReceivingSnapshot
         && !progress.IsSuspect
-        && (progress.AckableIndex >= _node.LastIndex || progress.LagTicks < replica.Settings.Raft.ElectionTimeoutTicks);
+        && (progress.AckableIndex >= node.LastIndex || progress.LagTicks < electionTimeoutTicks);
 
     /// <summary>The core counts a stopped broker's replica as healthy until the broker has missed heartbeats.</summary>
     private bool IsHealthy(Member member) =>
-        _node.TryGetProgress(member.Node, out var progress)
+        node.TryGetProgress(member.Node, out var progress)
         && progress.Member == member
         && progress.IsHealthy
-        && services.Liveness.IsConnected(member.Node);
+        && liveness.IsConnected(member.Node);
 
     private bool IsUnreachable(Member member) =>
-        _node.TryGetProgress(member.Node, out var progress) && progress.IsUnreachable;
+        node.TryGetProgress(member.Node, out var progress) && progress.IsUnreachable;
 
     private void SetInProgress(bool isInProgress)
     {
         if (isInProgress == IsInProgress)
             return;
         IsInProgress = isInProgress;
-        services.CountReassignment(isInProgress ? 1 : -1);
-    }
-
-    private sealed class SetTargetOperation(ReassignmentDriver driver, ImmutableArray<Member>? target)
-        : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica)
-        {
-            ApplyTarget();
-            if (!replica.Node.IsLeader || driver.NextStep().Kind == ReassignmentStepKind.Done)
-                return;
-            replica.Node.Wake();
-            driver.TakeStep();
-        }
-
-        // Store the target anyway, so that the reopened replica inherits it.
-        internal override void Abandon(RaftReplica replica) => ApplyTarget();
-
-        private void ApplyTarget() =>
-            (driver._target, driver._isTargetKnown) = (target is { } members ? [.. members] : null, true);
+        throttle.CountReassignment(isInProgress ? 1 : -1);
     }
 }

@@ -1,5 +1,4 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
@@ -24,56 +23,4 @@ public sealed record ReplicaInspection(
     /// step.
     /// </summary>
     public IReadOnlyList<NodeId> AwaitedVoters { get; init; } = [];
-
-    /// <summary>Captures the replica's state on its pump. Thread-safe.</summary>
-    internal static Task<ReplicaInspection> TakeAsync(
-        RaftReplica replica,
-        ReplicationServices services,
-        ReassignmentDriver reassignment
-    )
-    {
-        var operation = new Operation(services, reassignment);
-        replica.Post(operation);
-        return operation.Task;
-    }
-
-    private sealed class Operation(ReplicationServices services, ReassignmentDriver reassignment) : ReplicaOperation
-    {
-        private readonly TaskCompletionSource<ReplicaInspection> _completion = new(
-            TaskCreationOptions.RunContinuationsAsynchronously
-        );
-
-        internal Task<ReplicaInspection> Task => _completion.Task;
-
-        internal override void Execute(RaftReplica replica)
-        {
-            var (inSync, isThrottled) = (new List<NodeId>(), false);
-            foreach (ref readonly var peer in replica.Members.CopyProgress())
-            {
-                if (replica.Members.IsInSync(peer))
-                    inSync.Add(peer.Member.Node);
-                isThrottled |= peer.IsHeldBack;
-            }
-
-            var node = replica.Node;
-            _completion.TrySetResult(
-                new(
-                    replica.Members.IsLeaderWithLiveQuorum,
-                    node.LastIndex,
-                    node.AckableIndex,
-                    inSync,
-                    isThrottled,
-                    services.Reassignments
-                )
-                {
-                    AwaitedVoters = [.. reassignment.AwaitedVoters.Select(static voter => voter.Node)],
-                }
-            );
-        }
-
-        internal override void Abandon(RaftReplica replica) =>
-            _completion.TrySetResult(new(false, default, default, [], false, 0));
-
-        internal override void OnException(RaftReplica replica) => Abandon(replica);
-    }
 }

@@ -1,26 +1,26 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>A request to the coordinator to verify that a partition is part of a producer's open transaction.</summary>
-public sealed class TransactionVerification : IDeferred
+public sealed class TransactionVerification
 {
-    private readonly RaftReplica _replica;
-    private readonly ProduceQueue _queue;
-    private readonly ITransactionVerifier _verifier;
+    private readonly Action<TransactionVerification, ProduceStatus> _completed;
 
     internal TransactionVerification(
-        Partition partition,
-        ProduceQueue queue,
-        ITransactionVerifier verifier,
+        TopicPartition partition,
         long producerId,
-        short producerEpoch
-    )
-    {
-        (_replica, _queue, _verifier) = (partition.Replica, queue, verifier);
-        (Partition, ProducerId, ProducerEpoch, Term) = (partition.Name, producerId, producerEpoch, _replica.Node.Term);
-    }
+        short producerEpoch,
+        Term term,
+        Action<TransactionVerification, ProduceStatus> completed
+    ) =>
+        (Partition, ProducerId, ProducerEpoch, Term, _completed) = (
+            partition,
+            producerId,
+            producerEpoch,
+            term,
+            completed
+        );
 
     /// <summary>The partition to verify.</summary>
     public TopicPartition Partition { get; }
@@ -47,20 +47,5 @@ public sealed class TransactionVerification : IDeferred
     /// The error for the waiting batches, or <see cref="ProduceStatus.Ok"/>. Do not report Ok before the marker of the
     /// producer's previous transaction is in the partition.
     /// </param>
-    public void Complete(ProduceStatus status) => _replica.Post(new CompleteVerificationOperation(this, status));
-
-    void IDeferred.Deliver() => _verifier.Verify(this);
-
-    private sealed class CompleteVerificationOperation(TransactionVerification verification, ProduceStatus status)
-        : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => verification._queue.Verified(verification, status);
-
-        internal override void Abandon(RaftReplica replica)
-        {
-            // The replica has stopped and has already failed the waiting batches.
-        }
-
-        internal override void OnException(RaftReplica replica) => verification._queue.OnReleaseException();
-    }
+    public void Complete(ProduceStatus status) => _completed(this, status);
 }

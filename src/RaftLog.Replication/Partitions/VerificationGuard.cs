@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Records;
 
 namespace RaftLog.Replication.Partitions;
@@ -7,7 +8,7 @@ namespace RaftLog.Replication.Partitions;
 /// would end it (KIP-890, KP-49). The batch and its producer's later batches are held until the coordinator responds.
 /// Other producers are unaffected. Used only on the pump.
 /// </summary>
-internal sealed class VerificationGuard(Partition partition, ProduceQueue queue, ProducerTable producers)
+internal sealed class VerificationGuard(TopicPartition name, ProducerTable producers)
 {
     /// <summary>
     /// The limit on held bytes per partition; one batch may exceed it. The in-flight request limit is not enough,
@@ -23,38 +24,26 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
 
     internal bool IsEmpty => _pending.Count == 0;
 
-    /// <summary>
-    /// Returns true if the batch is now held for verification, or was rejected because too many bytes are held.
-    /// </summary>
-    internal bool TryHold(PendingProduce produce, ITransactionVerifier verifier, long nowMs)
+    internal bool IsFull => _bytes >= BytesMax;
+
+    /// <summary>True if the batch needs a verification in this term, or follows a batch that waits for one.</summary>
+    internal bool MustHold(PendingProduce produce, Term term, long nowMs) =>
+        _pending.ContainsKey(produce.Batch.ProducerId)
+        || (produce.VerifiedIn != term && MayOpenTransaction(produce.Batch, nowMs));
+
+    /// <summary>Holds a batch. Returns the verification to start; null if the producer already has one.</summary>
+    internal TransactionVerification? Hold(
+        PendingProduce produce,
+        Term term,
+        Action<TransactionVerification, ProduceStatus> completed
+    )
     {
-        var batch = produce.Batch;
-        var isPending = _pending.TryGetValue(batch.ProducerId, out var verification);
-        if (!isPending && (produce.VerifiedIn == partition.Replica.Node.Term || !MayOpenTransaction(batch, nowMs)))
-            return false;
-        if (_bytes >= BytesMax)
-        {
-            queue.Reject(produce, ProduceStatus.Unverified);
-            return true;
-        }
-
-        if (verification is null)
-        {
-            verification = new TransactionVerification(
-                partition,
-                queue,
-                verifier,
-                batch.ProducerId,
-                batch.ProducerEpoch
-            );
-            _pending.Add(batch.ProducerId, verification);
-            partition.Replica.Defer(verification);
-        }
-
+        var (id, epoch) = (produce.Batch.ProducerId, produce.Batch.ProducerEpoch);
+        var started = _pending.ContainsKey(id) ? null : _pending[id] = new(name, id, epoch, term, completed);
         produce.VerifiedIn = null;
-        verification.Waiting.Add(produce);
+        _pending[id].Waiting.Add(produce);
         _bytes += BytesOf(produce);
-        return true;
+        return started;
     }
 
     /// <summary>

@@ -19,6 +19,7 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     private RaftReplica[] _ticked = [];
     private (int Next, int Count) _pass;
     private int _ticksInPass;
+    private volatile int _count;
     private volatile int _lastStride;
     private volatile RaftReplica? _metadata;
 
@@ -44,14 +45,7 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
     /// </summary>
     private TimeSpan TimePerTickMax => options.TickInterval / 5;
 
-    internal int Count
-    {
-        get
-        {
-            lock (_gate)
-                return _groups.Count;
-        }
-    }
+    internal int Count => _count;
 
     /// <summary>Adds or removes a replica. Idempotent.</summary>
     internal void Set(RaftReplica replica, bool isAwake)
@@ -66,13 +60,20 @@ internal sealed class AwakeReplicas(ReplicationOptions options)
                 Add(replica);
             else
                 Remove(replica);
+            _count = _groups.Count;
         }
+    }
+
+    internal RaftReplica[] ToArray()
+    {
+        lock (_gate)
+            return [.. _groups];
     }
 
     /// <summary>
     /// Copies the replicas to <paramref name="destination"/>, growing it as needed, and returns the count.
     /// </summary>
-    internal int CopyTo(ref RaftReplica[] destination)
+    private int CopyTo(ref RaftReplica[] destination)
     {
         lock (_gate)
         {

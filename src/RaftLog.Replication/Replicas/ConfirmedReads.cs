@@ -7,13 +7,16 @@ namespace RaftLog.Replication.Replicas;
 /// Tracks linearizable reads. Each read waits for the leader's read index, and then for the local commit index to reach
 /// it. Used only on the pump unless noted.
 /// </summary>
-internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
+internal sealed class ConfirmedReads(RaftNode node, ReplicatedLog log, ReplicaPump pump)
 {
-    private readonly Dictionary<long, IReadWaiter> _pending = [];
-    private readonly Queue<(LogIndex Index, IReadWaiter Reader)> _confirmed = new();
+    private readonly Dictionary<long, Action<Offset?>> _pending = [];
+    private readonly Queue<(LogIndex Index, Action<Offset?> Reader)> _confirmed = new();
 
     /// <summary>True if no read is pending.</summary>
     internal bool MayQuiesce => _pending.Count == 0 && _confirmed.Count == 0;
+
+    /// <summary>True if a lease proves that this replica leads, so that nothing has to be confirmed.</summary>
+    internal bool HasLease => node.TryLeaseRead(out _);
 
     /// <summary>
     /// Returns a high watermark that covers every write acknowledged before this call, or null if no leader confirmed
@@ -21,16 +24,18 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
     /// </summary>
     internal Task<Offset?> ConfirmAsync()
     {
-        var operation = new ReadOperation(this);
-        replica.Post(operation);
-        return operation.Task;
+        var completion = new TaskCompletionSource<Offset?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        pump.Post(() => Confirm(result => completion.TrySetResult(result)), Abandon, Abandon);
+        return completion.Task;
+
+        void Abandon() => completion.TrySetResult(null);
     }
 
-    /// <summary>Like <c>ConfirmAsync</c>, for callers on the pump.</summary>
-    internal void Confirm(IReadWaiter waiter)
+    /// <summary>Like <c>ConfirmAsync</c>, for callers on the pump. The callback runs once, on the pump.</summary>
+    internal void Confirm(Action<Offset?> waiter)
     {
-        replica.CheckOnPump();
-        _pending.Add(replica.Node.RequestRead(), waiter);
+        pump.CheckOnPumpThread();
+        _pending.Add(node.RequestRead(), waiter);
     }
 
     /// <summary>Handles the read results from the Raft core.</summary>
@@ -41,7 +46,7 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
             if (!_pending.Remove(state.RequestId, out var reader))
                 continue;
             if (state.Failed)
-                reader.Failed();
+                reader(null);
             else
                 _confirmed.Enqueue((state.Index, reader));
         }
@@ -54,7 +59,7 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
         {
             var (index, reader) = _confirmed.Dequeue();
             if (index <= log.CommitIndex && log.KnowsHighWatermark)
-                reader.Confirmed(log.HighWatermark);
+                reader(log.HighWatermark);
             else
                 _confirmed.Enqueue((index, reader));
         }
@@ -64,29 +69,10 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
     internal void Fail()
     {
         foreach (var (_, reader) in _pending)
-            reader.Failed();
+            reader(null);
         foreach (var (_, reader) in _confirmed)
-            reader.Failed();
+            reader(null);
         _pending.Clear();
         _confirmed.Clear();
-    }
-
-    private sealed class ReadOperation(ConfirmedReads reads) : ReplicaOperation, IReadWaiter
-    {
-        private readonly TaskCompletionSource<Offset?> _completion = new(
-            TaskCreationOptions.RunContinuationsAsynchronously
-        );
-
-        internal Task<Offset?> Task => _completion.Task;
-
-        internal override void Execute(RaftReplica replica) => reads.Confirm(this);
-
-        internal override void Abandon(RaftReplica replica) => Failed();
-
-        internal override void OnException(RaftReplica replica) => Failed();
-
-        public void Confirmed(Offset highWatermark) => _completion.TrySetResult(highWatermark);
-
-        public void Failed() => _completion.TrySetResult(null);
     }
 }

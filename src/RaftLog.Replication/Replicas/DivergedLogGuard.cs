@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 
@@ -9,7 +10,7 @@ namespace RaftLog.Replication.Replicas;
 /// leader would overwrite entries that may exist nowhere else. The log is kept until the metadata update arrives and
 /// determines what happens to the log. Used only on the pump.
 /// </summary>
-internal sealed class DivergedLogGuard(RaftReplica replica, ILogger logger)
+internal sealed class DivergedLogGuard(ReplicatedLog log, ILogger logger)
 {
     private bool _isLogged;
 
@@ -17,27 +18,19 @@ internal sealed class DivergedLogGuard(RaftReplica replica, ILogger logger)
     internal Func<NodeId, bool>? TrustsLeader { get; set; }
 
     /// <summary>True if the replica must drop the message.</summary>
-    internal bool Rejects(in RaftMessage message) =>
-        IsDivergedFrom(message.Term)
-        || (
-            TrustsLeader is { } trusts
-            && message.Kind
-                is RaftMessageKind.AppendEntries
-                    or RaftMessageKind.Heartbeat
-                    or RaftMessageKind.InstallSnapshot
-            && !trusts(message.From)
-        );
+    internal bool Rejects(in RaftMessage message, LogIndex lastIndex) =>
+        IsDivergedFrom(message.Term, lastIndex)
+        || (TrustsLeader is { } trusts && message.IsFromLeader() && !trusts(message.From));
 
     /// <summary>
     /// True if messages with this term must be ignored. A witness or an empty log has nothing to protect.
     /// </summary>
-    private bool IsDivergedFrom(Term sender)
+    private bool IsDivergedFrom(Term sender, LogIndex lastIndex)
     {
-        var node = replica.Node;
-        if (!sender.IsInOtherHistoryThan(node.Term) || replica.IsWitness || node.LastIndex == LogIndex.Zero)
+        if (!sender.IsInOtherHistoryThan(log.Term) || log.IsWitness || lastIndex == LogIndex.Zero)
             return false;
         if (!_isLogged)
-            Log.LeftBehind(logger, replica.Name, sender, node.Term);
+            Log.LeftBehind(logger, log.Name, sender, log.Term);
         return _isLogged = true;
     }
 }

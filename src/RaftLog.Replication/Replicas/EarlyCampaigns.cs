@@ -7,9 +7,14 @@ namespace RaftLog.Replication.Replicas;
 /// Starts elections before the election timeout when the group is known to be leaderless: it is new, or the leader's
 /// broker is down. Used only on the pump unless noted.
 /// </summary>
-internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue queue)
+internal sealed class EarlyCampaigns(
+    RaftGroupId id,
+    RaftNode node,
+    ReplicaPump pump,
+    ReplicaSettings settings,
+    FirstElectionQueue queue
+)
 {
-    private readonly RaftNode _node = replica.Node;
     private int _firstElectionTicks = -1;
     private int _firstElectionBackoff = 1;
     private bool _isQueued;
@@ -19,7 +24,7 @@ internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue que
     /// True while a new replica waits in the <see cref="FirstElectionQueue"/>, and gets no ticks. An election that
     /// another replica starts ends the wait.
     /// </summary>
-    internal bool AwaitsAdmission => _isQueued && _node.Term == Term.Zero;
+    internal bool AwaitsAdmission => _isQueued && node.Term == Term.Zero;
 
     /// <summary>True once the group has committed an entry or the replica has stopped. Thread-safe.</summary>
     internal bool IsFirstElectionOver => _isFirstElectionOver;
@@ -29,15 +34,21 @@ internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue que
     {
         if (isInitialCandidate)
             _firstElectionTicks = 0;
-        var isLoneVoter = _node.IsLoneVoter();
-        var isNewPartition = _node.Term == Term.Zero && replica.Id != RaftGroupId.ClusterMetadata;
+        var isLoneVoter = node.IsLoneVoter();
+        var isNewPartition = node.Term == Term.Zero && id != RaftGroupId.ClusterMetadata;
         _isQueued = isNewPartition && !isLoneVoter && !queue.TryEnter(this);
         if (isLoneVoter || (isInitialCandidate && !_isQueued))
-            _node.Campaign();
+            node.Campaign();
     }
 
     /// <summary>Ends the wait in the <see cref="FirstElectionQueue"/>. Thread-safe.</summary>
-    internal void Admit() => replica.Post(new AdmitOperation(this));
+    internal void Admit() =>
+        pump.Post(() =>
+        {
+            if (AwaitsAdmission && _firstElectionTicks >= 0)
+                node.Campaign();
+            _isQueued = false;
+        });
 
     internal void EndFirstElection() => _isFirstElectionOver = true;
 
@@ -49,7 +60,7 @@ internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue que
     {
         if (_firstElectionTicks < 0)
             return;
-        if (_node.IsLeader || !_node.LeaderId.IsNone || _node.Term > new Term(1))
+        if (node.IsLeader || !node.LeaderId.IsNone || node.Term > new Term(1))
         {
             _firstElectionTicks = -1;
             return;
@@ -59,17 +70,21 @@ internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue que
             return;
         (_firstElectionTicks, _firstElectionBackoff) = (
             0,
-            Math.Min(_firstElectionBackoff * 2, replica.Settings.Raft.ElectionTimeoutTicks)
+            Math.Min(_firstElectionBackoff * 2, settings.Raft.ElectionTimeoutTicks)
         );
-        if (_node.Role != RaftRole.Candidate)
-            _node.Campaign();
+        if (node.Role != RaftRole.Candidate)
+            node.Campaign();
     }
 
-    /// <summary>Schedules an early campaign if the lost broker led this group. Thread-safe.</summary>
-    internal void BrokerLost(NodeId broker) => replica.Post(new BrokerLostOperation(this, broker));
+    /// <summary>Schedules an early campaign if the lost broker led this group.</summary>
+    internal void BrokerLost(NodeId broker)
+    {
+        if (!node.IsLeader && node.LeaderId == broker && !node.IsQuiesced)
+            LeaderLost(broker);
+    }
 
     /// <summary>Schedules this replica's campaign after the loss of the leader's broker.</summary>
-    internal void LeaderLost(NodeId broker) => _node.Wake(leaderLost: true, DelayTicks(broker));
+    internal void LeaderLost(NodeId broker) => node.Wake(leaderLost: true, DelayTicks(broker));
 
     /// <summary>
     /// Returns the campaign delay in ticks. A group's surviving replicas take turns to avoid split votes, and groups
@@ -77,45 +92,21 @@ internal sealed class EarlyCampaigns(RaftReplica replica, FirstElectionQueue que
     /// </summary>
     private int DelayTicks(NodeId lost)
     {
-        var hash = replica.Id.Partition * 0x9E3779B1u ^ (uint)replica.Id.TopicId.ToByteArray()[15] * 0x85EBCA6Bu;
+        var hash = id.Partition * 0x9E3779B1u ^ (uint)id.TopicId.ToByteArray()[15] * 0x85EBCA6Bu;
         hash = (hash ^ (hash >> 15)) * 0x2C1B3C6Du;
         hash ^= hash >> 12;
         var (rank, survivors) = (0, 0);
-        foreach (var voter in _node.Configuration.Voters)
+        foreach (var voter in node.Configuration.Voters)
         {
             if (voter.Node == lost || voter.IsWitness)
                 continue;
-            if (voter.Node == _node.SelfId)
+            if (voter.Node == node.SelfId)
                 rank = survivors;
             survivors++;
         }
 
         var turn = survivors == 0 ? 0 : (int)((rank + hash) % (uint)survivors);
-        var start = (int)((hash >> 16) % (uint)replica.Settings.CampaignSpreadTicks);
-        return start + (turn * replica.Settings.CampaignTurnTicks);
-    }
-
-    private sealed class AdmitOperation(EarlyCampaigns campaigns) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica)
-        {
-            if (campaigns.AwaitsAdmission && campaigns._firstElectionTicks >= 0)
-                replica.Node.Campaign();
-            campaigns._isQueued = false;
-        }
-
-        internal override void Abandon(RaftReplica replica) { }
-    }
-
-    private sealed class BrokerLostOperation(EarlyCampaigns campaigns, NodeId broker) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica)
-        {
-            if (replica.Node.IsLeader || replica.Node.LeaderId != broker || replica.Node.IsQuiesced)
-                return;
-            campaigns.LeaderLost(broker);
-        }
-
-        internal override void Abandon(RaftReplica replica) { }
+        var start = (int)((hash >> 16) % (uint)settings.CampaignSpreadTicks);
+        return start + (turn * settings.CampaignTurnTicks);
     }
 }

@@ -1,10 +1,13 @@
+using RaftLog.Raft;
+using RaftLog.Storage.Log;
+
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Tracks whether consumers fetch from a follower (ADR 0033). Such a follower asks its leader to announce each commit,
 /// and keeps its writes in the page cache. Used only on the pump unless noted.
 /// </summary>
-internal sealed class FollowerConsumers(RaftReplica replica)
+internal sealed class FollowerConsumers(RaftNode node, PartitionLog log)
 {
     /// <summary>
     /// The ticks after a read for which consumers count as present. A quiesced group gets no ticks, so the consumers of
@@ -36,7 +39,7 @@ internal sealed class FollowerConsumers(RaftReplica replica)
     internal void Apply()
     {
         var arePresent = _ticksLeft > 0;
-        replica.Node.WantsCommits = arePresent;
-        replica.Store.KeepWritesCached(arePresent || replica.Node.IsLeader || replica.Store.Options.IsCompacted);
+        node.WantsCommits = arePresent;
+        log.KeepWritesCached(arePresent || node.IsLeader || log.Options.IsCompacted);
     }
 }

@@ -17,10 +17,12 @@ internal sealed class HardStateWriter
     /// </summary>
     internal const int HeldMessagesMax = 256;
 
-    private readonly RaftReplica _group;
     private readonly RaftNode _node;
     private readonly PartitionLog _log;
     private readonly StateJournal _journal;
+    private readonly ReplicaPump _pump;
+    private readonly Action<StorageFailedException> _onFailure;
+    private readonly Send _send;
     private readonly Queue<RaftMessage> _heldMessages = new();
     private HardState _hardState;
     private ReplicaFlags _savedFlags;
@@ -28,19 +30,27 @@ internal sealed class HardStateWriter
     private bool _isSavePending;
     private bool _hasLog;
 
-    internal HardStateWriter(RaftReplica group, RecoveredReplica recovered, StateJournal journal)
+    internal HardStateWriter(
+        RaftNode node,
+        RecoveredReplica recovered,
+        bool acksFromMemory,
+        StateJournal journal,
+        ReplicaPump pump,
+        Send send,
+        Action<StorageFailedException> onFailure
+    )
     {
-        (_group, _node, _log, _journal) = (group, group.Node, recovered.Log, journal);
-        _hardState = recovered.Restored.HardState;
-        _savedFlags = recovered.Flags;
+        (_node, _log, _journal, _pump, _send, _onFailure) = (node, recovered.Log, journal, pump, send, onFailure);
+        (_hardState, _savedFlags, AcksFromMemory) = (recovered.Restored.HardState, recovered.Flags, acksFromMemory);
         _hasLog = (recovered.Flags & ReplicaFlags.HasLog) != 0;
-        AcksFromMemory = group.Settings.AcksFromMemory;
         if (recovered.IsPersisted && !HasNewSuspectFlags())
             return;
 
         // Hold messages and writes until Started has persisted the state.
         (_isSavePending, _unpersistedHardStates, _log.HoldsWrites) = (true, 1, true);
     }
+
+    internal delegate void Send(in RaftMessage message);
 
     /// <summary>True while acknowledged entries may not be fsynced. Persisted by the next <see cref="Save"/>.</summary>
     internal bool AcksFromMemory { get; set; }
@@ -57,7 +67,7 @@ internal sealed class HardStateWriter
         if (!_isSavePending)
             return;
         _isSavePending = false;
-        Save(new DurableOperation(this, _hardState));
+        SaveHardState(_hardState);
     }
 
     internal void Persist(in HardState state)
@@ -65,18 +75,18 @@ internal sealed class HardStateWriter
         _unpersistedHardStates++;
         _log.HoldsWrites = true;
         _hardState = state;
-        Save(new DurableOperation(this, state));
+        SaveHardState(state);
     }
 
     /// <summary>Saves the last hard state with the current flags.</summary>
-    /// <param name="listener">Notified when the state is durable; may be null.</param>
-    internal void Save(IStateSaveListener? listener)
+    /// <param name="onDurable">Runs on the pump when the state is durable; may be null.</param>
+    internal void Save(Action? onDurable)
     {
         _savedFlags = CurrentFlags();
         _journal.Save(
             _log.Group,
             new JournaledReplica(_hardState.Term, _hardState.Vote, _hardState.ReplicaUuid, _savedFlags),
-            listener
+            onDurable is null ? null : new SaveListener(this, onDurable)
         );
     }
 
@@ -86,7 +96,7 @@ internal sealed class HardStateWriter
     internal void SaveChangedFlags()
     {
         if (CurrentFlags() != _savedFlags)
-            Save(listener: null);
+            Save(onDurable: null);
     }
 
     /// <summary>
@@ -129,7 +139,7 @@ internal sealed class HardStateWriter
         if (_unpersistedHardStates > 0)
             _heldMessages.Enqueue(message);
         else
-            _group.Send(message);
+            _send(message);
         if (_heldMessages.Count > HeldMessagesMax)
             _heldMessages.Dequeue();
     }
@@ -151,6 +161,8 @@ internal sealed class HardStateWriter
         | (_node.IsRefilling ? ReplicaFlags.Refilling : ReplicaFlags.None)
         | (_hasLog ? ReplicaFlags.HasLog : ReplicaFlags.None);
 
+    private void SaveHardState(HardState state) => Save(() => Persisted(state));
+
     private void Persisted(in HardState state)
     {
         _node.HardStatePersisted(state);
@@ -158,25 +170,17 @@ internal sealed class HardStateWriter
             return;
         _log.HoldsWrites = false;
         while (_heldMessages.TryDequeue(out var message))
-            _group.Send(message);
+            _send(message);
     }
 
-    private sealed class DurableOperation(HardStateWriter writer, HardState state)
-        : ReplicaOperation,
-            IStateSaveListener
+    private sealed class SaveListener(HardStateWriter writer, Action onDurable) : IStateSaveListener
     {
         public void OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure)
         {
             if (failure is null)
-                writer._group.Post(this);
+                writer._pump.Post(onDurable);
             else
-                writer._group.StorageFailed(
-                    new StorageFailedException(StateJournal.Path, "the hard state could not be made durable", failure)
-                );
+                writer._onFailure(new(StateJournal.Path, "the hard state could not be made durable", failure));
         }
-
-        internal override void Execute(RaftReplica group) => writer.Persisted(state);
-
-        internal override void Abandon(RaftReplica group) { }
     }
 }

@@ -19,7 +19,8 @@ namespace RaftLog.Replication.Replicas;
 /// </remarks>
 internal sealed class MissedCompactionDetector
 {
-    private readonly RaftReplica _replica;
+    private readonly ReplicaPump _pump;
+    private readonly Action<LogCorruption> _onMissed;
     private readonly PartitionLog _log;
     private readonly IIoScheduler _io;
     private OriginState _state;
@@ -29,9 +30,14 @@ internal sealed class MissedCompactionDetector
     /// <exception cref="StorageFailedException">
     /// A disk read failed. The log is closed so that it can be reopened.
     /// </exception>
-    internal MissedCompactionDetector(RaftReplica replica, IIoScheduler io)
+    internal MissedCompactionDetector(
+        PartitionLog log,
+        ReplicaPump pump,
+        IIoScheduler io,
+        Action<LogCorruption> onMissed
+    )
     {
-        (_replica, _log, _io) = (replica, replica.Store, io);
+        (_log, _pump, _io, _onMissed) = (log, pump, io, onMissed);
         try
         {
             _state = OriginState.Read(_log.Rewriter.ReadOrigin());
@@ -50,7 +56,7 @@ internal sealed class MissedCompactionDetector
     /// Returns false if the message must be dropped, because the compaction offset that it carries has to be persisted
     /// before its entries are appended. The leader resends the message.
     /// </summary>
-    internal bool Admits(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
+    internal bool Admits(RaftNode node, in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         if (entries.IsEmpty)
             return true;
@@ -59,8 +65,8 @@ internal sealed class MissedCompactionDetector
         var cleanedEnd = message.CleanedEnd;
         if (cleanedEnd == _state.CleanedEnd || !LacksAnyBefore(Offset.Max(cleanedEnd, _state.CleanedEnd), entries))
             return true;
-        var node = _replica.Node;
-        if (_replica.IsWitness || message.Term < node.Term || message.ToReplica != node.ReplicaUuid)
+
+        if (_log.Group.IsForWitness || message.Term < node.Term || message.ToReplica != node.ReplicaUuid)
             return true;
         var hasRecords = _log.EndOffset > _log.FirstOffset || node.LastIndex > _log.LastIndex;
         Save(
@@ -74,7 +80,7 @@ internal sealed class MissedCompactionDetector
     {
         if (!HasMissedCompaction)
             return;
-        _replica.Corruption.Found(
+        _onMissed(
             new LogCorruption(
                 CorruptionKind.MissedCompaction,
                 _log.Directory,
@@ -121,14 +127,17 @@ internal sealed class MissedCompactionDetector
         var generation = _log.Generation;
         _isSaving = _io.TryRun(
             new DelegateIoJob(() =>
-                _replica.Post(
-                    new SavedOperation(
-                        this,
-                        _log.Rewriter.TrySaveOrigin(state.ToBytes(), generation) ? state : null,
-                        generation
-                    )
-                )
-            )
+            {
+                var isSaved = _log.Rewriter.TrySaveOrigin(state.ToBytes(), generation);
+                _pump.Post(() =>
+                {
+                    _isSaving = false;
+                    if (!isSaved || generation != _log.Generation)
+                        return;
+                    _state = state;
+                    Report();
+                });
+            })
         );
     }
 
@@ -159,20 +168,5 @@ internal sealed class MissedCompactionDetector
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), MissedAt.Value);
             return bytes;
         }
-    }
-
-    private sealed class SavedOperation(MissedCompactionDetector detector, OriginState? saved, long generation)
-        : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica)
-        {
-            detector._isSaving = false;
-            if (saved is not { } state || generation != replica.Store.Generation)
-                return;
-            detector._state = state;
-            detector.Report();
-        }
-
-        internal override void Abandon(RaftReplica replica) { }
     }
 }

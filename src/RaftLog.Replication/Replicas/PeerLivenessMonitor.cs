@@ -19,7 +19,7 @@ internal sealed class PeerLivenessMonitor
     private readonly IPeerTransport _transport;
     private readonly ReplicationOptions _options;
     private readonly QuiescedGroups _groups;
-    private readonly Dictionary<RaftGroupId, (RaftReplica Group, long Nap)> _quiesced = [];
+    private readonly Dictionary<RaftGroupId, Action<WakeCause>> _quiesced = [];
     private readonly Dictionary<NodeId, long> _disconnectedSince = [];
     private readonly Dictionary<NodeId, Guid> _incarnations = [];
     private readonly ConcurrentDictionary<NodeId, long> _stableAtTick = [];
@@ -101,7 +101,7 @@ internal sealed class PeerLivenessMonitor
         List<NodeId>? lost = null;
         lock (_gate)
         {
-            _peers = [.. peers.Order(NodeOrder.Instance)];
+            _peers = [.. peers.OrderBy(static peer => peer.Value)];
             Volatile.Write(ref _isWatching, true);
             RefreshAlive(ref lost);
         }
@@ -176,35 +176,24 @@ internal sealed class PeerLivenessMonitor
     /// Registers a quiesced follower, from its pump. Returns false if that incarnation of the leader's broker is not
     /// known to be alive.
     /// </summary>
-    internal bool TryQuiesceFollower(
-        RaftReplica group,
-        long quiesceEpoch,
-        NodeId leader,
-        Guid incarnation,
-        in QuiescePoint point
-    )
+    internal bool TryQuiesceFollower(NodeId leader, Guid incarnation, in QuiescePoint point, Action<WakeCause> wake)
     {
         lock (_gate)
         {
             if (!_isWatching || !_groups.TryAddFollower(leader, incarnation, point))
                 return false;
-            _quiesced[point.Group] = (group, quiesceEpoch);
+            _quiesced[point.Group] = wake;
             return true;
         }
     }
 
     /// <summary>Registers a quiesced leader, from its pump.</summary>
-    internal void QuiesceLeader(
-        RaftReplica group,
-        long quiesceEpoch,
-        in QuiescePoint point,
-        IReadOnlyList<NodeId> followers
-    )
+    internal void QuiesceLeader(in QuiescePoint point, IReadOnlyList<NodeId> followers, Action<WakeCause> wake)
     {
         lock (_gate)
         {
             _groups.AddLeader(point, followers);
-            _quiesced[point.Group] = (group, quiesceEpoch);
+            _quiesced[point.Group] = wake;
         }
     }
 
@@ -273,7 +262,7 @@ internal sealed class PeerLivenessMonitor
         foreach (var wake in taken)
         {
             if (_quiesced.Remove(wake.Group, out var quiesced))
-                wakes.Add(new Wake(quiesced.Group, quiesced.Nap, wake.Cause));
+                wakes.Add(new Wake(quiesced, wake.Cause));
         }
     }
 
@@ -291,8 +280,8 @@ internal sealed class PeerLivenessMonitor
     {
         if (wakes is not null)
         {
-            foreach (var (group, quiesceEpoch, cause) in wakes)
-                group.Quiescence.WakeUp(quiesceEpoch, cause);
+            foreach (var (wake, cause) in wakes)
+                wake(cause);
         }
 
         if (lost is not null)
@@ -305,12 +294,5 @@ internal sealed class PeerLivenessMonitor
             LivenessChanged?.Invoke();
     }
 
-    private readonly record struct Wake(RaftReplica Group, long QuiesceEpoch, WakeCause Cause);
-
-    private sealed class NodeOrder : IComparer<NodeId>
-    {
-        public static readonly NodeOrder Instance = new();
-
-        public int Compare(NodeId x, NodeId y) => x.Value.CompareTo(y.Value);
-    }
+    private readonly record struct Wake(Action<WakeCause> Callback, WakeCause Cause);
 }

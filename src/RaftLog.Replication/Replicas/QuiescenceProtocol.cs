@@ -7,198 +7,125 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>
 /// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the
 /// leader quiesces. Any input to the core wakes the replica. At the end of that pump round the replica notifies the
-/// <c>PeerLivenessMonitor</c>, and a follower also notifies its leader.
+/// <c>PeerLivenessMonitor</c>, and a follower also notifies its leader. Used only on the pump.
 /// </summary>
-internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationServices services)
+/// <param name="id">The group.</param>
+/// <param name="node">The Raft core.</param>
+/// <param name="pump">Receives the wake-ups from <paramref name="liveness"/>.</param>
+/// <param name="offer">Decides for a leader.</param>
+/// <param name="liveness">Watches the other brokers while the group is quiesced.</param>
+/// <param name="transport">Sends the protocol's messages.</param>
+/// <param name="isIdle">Returns true if nothing outside the core has pending work.</param>
+/// <param name="leaderLost">Starts the election after the loss of the leader's broker.</param>
+internal sealed class QuiescenceProtocol(
+    RaftGroupId id,
+    RaftNode node,
+    ReplicaPump pump,
+    QuiesceOffer offer,
+    PeerLivenessMonitor liveness,
+    IPeerTransport transport,
+    Func<bool> isIdle,
+    Action<NodeId> leaderLost
+)
 {
-    private readonly RaftNode _node = replica.Node;
-    private readonly List<NodeId> _agreed = [];
-    private QuiescePoint? _offer;
-    private QuiescePoint _point;
-    private NodeId _leader = NodeId.None;
-    private bool _isQuiesced;
-    private long _quiesceEpoch;
-    private int _idleTicks;
-    private int _ticksSinceHeartbeat;
+    /// <summary>Null while the group is awake. Each quiescent period has a new instance.</summary>
+    private Period? _period;
 
-    /// <summary>Handles a leader's offer to quiesce. Thread-safe.</summary>
-    internal void Offered(NodeId from, Guid incarnation, in QuiescePoint point) =>
-        replica.Post(new OfferedOperation(this, from, incarnation, point));
+    private IEnumerable<NodeId> Followers =>
+        node.Configuration.AllMembers().Select(static member => member.Node).Where(other => other != node.SelfId);
 
-    /// <summary>Handles a follower's confirmation that it has quiesced. Thread-safe.</summary>
-    internal void Agreed(NodeId from, in QuiescePoint point) => replica.Post(new AgreedOperation(this, from, point));
-
-    /// <summary>Handles a follower's notice that it has woken. Thread-safe.</summary>
-    internal void FollowerWoke(in QuiescePoint point) => replica.Post(new FollowerWokeOperation(this, point));
-
-    /// <summary>
-    /// Wakes the replica if it is still in the quiescent period numbered <c>quiesceEpoch</c>. Thread-safe.
-    /// </summary>
-    internal void WakeUp(long quiesceEpoch, WakeCause cause) =>
-        replica.Post(new WakeUpOperation(this, quiesceEpoch, cause));
-
-    /// <summary>Called at the start of a tick. This and the following members are used only on the pump.</summary>
-    internal void TickBegan() => _ticksSinceHeartbeat++;
-
-    /// <summary>
-    /// Cancels the offer to quiesce when a heartbeat is sent, because the responses would wake this replica again.
-    /// </summary>
-    internal void OnHeartbeatSent() => (_ticksSinceHeartbeat, _offer) = (0, null);
-
-    /// <summary>
-    /// Called at the end of a tick. Offers to quiesce midway between heartbeats: after the last heartbeat's responses,
-    /// which would wake the leader, and before the next heartbeat, which would wake the followers.
-    /// </summary>
-    internal void TickEnded()
+    internal void Received(NodeId from, Guid incarnation, QuiesceStep step, QuiescePoint point)
     {
-        if (!_node.IsLeader || !services.Liveness.IsWatching || !_node.MayQuiesce || !replica.MayQuiesce)
+        switch (step)
         {
-            _idleTicks = 0;
-            _offer = null;
-            return;
-        }
-
-        if (
-            (
-                ++_idleTicks < replica.Settings.QuiesceAfterTicks
-                && !(replica.Settings.MayQuiesce && services.Awake.IsCrowded)
-            )
-            || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2
-        )
-            return;
-        var point = new QuiescePoint(replica.Id, _node.Term, _node.LastIndex);
-        _offer = point;
-        _agreed.Clear();
-        foreach (var member in _node.Configuration.AllMembers())
-        {
-            if (IsExpectedToAgree(member))
-                services.Transport.SendQuiesce(member.Node, QuiesceStep.Offer, point);
+            case QuiesceStep.Offer:
+                QuiesceAsFollower(from, incarnation, point);
+                break;
+            case QuiesceStep.Agreed:
+                QuiesceAsLeader(from, point);
+                break;
+            case QuiesceStep.Woke:
+                if (node.IsLeader && node.IsQuiesced && node.Term == point.Term)
+                    node.Wake();
+                offer.Cancel();
+                break;
+            default:
+                break; // Ignore a step from a later version; the group stays awake.
         }
     }
 
-    /// <summary>
-    /// Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke during this pump round.
-    /// </summary>
-    internal void RoundEnded()
+    /// <inheritdoc cref="QuiesceOffer.TickEnded" path="/param[@name='isCrowded']"/>
+    internal void TickEnded(bool isCrowded)
     {
-        if (!_isQuiesced || (_node.IsQuiesced && replica.Health < ReplicaHealth.Failed))
+        var mayQuiesce = node.IsLeader && liveness.IsWatching && node.MayQuiesce && isIdle();
+        var point = new QuiescePoint(id, node.Term, node.LastIndex);
+        if (!offer.TickEnded(mayQuiesce ? point : null, isCrowded))
             return;
-        _isQuiesced = false;
-        _idleTicks = 0;
-        services.Liveness.Forget(replica.Id);
+        foreach (var follower in Followers.Where(liveness.IsAlive))
+            transport.SendQuiesce(follower, QuiesceStep.Offer, point);
+    }
+
+    /// <summary>Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke or stopped.</summary>
+    internal void RoundEnded(ReplicaHealth health)
+    {
+        if (_period is not { } period || (node.IsQuiesced && health < ReplicaHealth.Failed))
+            return;
+        _period = null;
+        offer.Woke();
+        liveness.Forget(id);
 
         // A failed replica also notifies its leader, which would otherwise keep counting on it.
-        if (!_leader.IsNone && replica.Health != ReplicaHealth.Closed)
-            services.Transport.SendQuiesce(_leader, QuiesceStep.Woke, _point);
+        if (!period.Leader.IsNone && health != ReplicaHealth.Closed)
+            transport.SendQuiesce(period.Leader, QuiesceStep.Woke, period.Point);
     }
 
-    private bool IsExpectedToAgree(Member member) =>
-        member.Node != _node.SelfId && services.Liveness.IsAlive(member.Node);
-
-    private void QuiesceAsFollower(NodeId from, Guid incarnation, in QuiescePoint point)
+    private void QuiesceAsFollower(NodeId leader, Guid incarnation, QuiescePoint point)
     {
-        if (!replica.MayQuiesce || !_node.TryQuiesce(from, point.Term, point.LastIndex))
+        if (!isIdle() || !node.TryQuiesce(leader, point.Term, point.LastIndex))
             return;
-        _quiesceEpoch++;
-        if (!services.Liveness.TryQuiesceFollower(replica, _quiesceEpoch, from, incarnation, point))
+        var period = new Period(point, leader);
+        if (!liveness.TryQuiesceFollower(leader, incarnation, point, WakerOf(period)))
         {
-            _node.Wake();
+            node.Wake();
             return;
         }
 
-        (_isQuiesced, _point, _leader) = (true, point, from);
-        services.Transport.SendQuiesce(from, QuiesceStep.Agreed, point);
+        _period = period;
+        transport.SendQuiesce(leader, QuiesceStep.Agreed, point);
     }
 
-    /// <summary>
-    /// Quiesces the leader once all members on live brokers have agreed. Those members must form a quorum, so that
-    /// enough replicas notice a leader failure. The core must also see them as active; otherwise a member whose broker
-    /// just returned would stay out of the ISR until the group wakes.
-    /// </summary>
-    private void QuiesceAsLeader(NodeId from, in QuiescePoint point)
+    private void QuiesceAsLeader(NodeId from, QuiescePoint point)
     {
-        if (_offer != point || !replica.MayQuiesce)
+        if (offer.Point != point || !isIdle() || !offer.Agreed(from, node.Configuration, liveness.IsAlive, IsActive))
             return;
-        if (!_agreed.Contains(from))
-            _agreed.Add(from);
-        var followers = new List<NodeId>();
-        var voters = 0;
-        var configuration = _node.Configuration;
-        foreach (var member in configuration.AllMembers())
-        {
-            var hasAgreed = member.Node == _node.SelfId || _agreed.Contains(member.Node);
-            if (!hasAgreed && IsExpectedToAgree(member))
-                return;
-            if (hasAgreed && !(_node.TryGetProgress(member.Node, out var progress) && progress.IsActive))
-                return;
-            if (hasAgreed && configuration.IsVoter(member))
-                voters++;
-            if (member.Node != _node.SelfId)
-                followers.Add(member.Node);
-        }
-
-        if (voters <= configuration.Voters.Count / 2)
+        offer.Cancel();
+        if (!node.TryQuiesce(node.SelfId, point.Term, point.LastIndex))
             return;
-        _offer = null;
-        if (!_node.TryQuiesce(_node.SelfId, point.Term, point.LastIndex))
-            return;
-        _quiesceEpoch++;
-        (_isQuiesced, _point, _leader) = (true, point, NodeId.None);
-        services.Liveness.QuiesceLeader(replica, _quiesceEpoch, point, followers);
+        _period = new Period(point, NodeId.None);
+        liveness.QuiesceLeader(point, [.. Followers], WakerOf(_period));
     }
 
-    private void Unquiesce(long quiesceEpoch, WakeCause cause)
-    {
-        if (!_isQuiesced || quiesceEpoch != _quiesceEpoch)
-            return;
-        if (cause == WakeCause.LeaderLost)
-        {
-            _isQuiesced = false;
-            replica.Campaigns.LeaderLost(_leader);
-        }
-        else
-        {
-            _node.Wake();
-        }
-    }
+    private bool IsActive(NodeId member) => node.TryGetProgress(member, out var progress) && progress.IsActive;
 
-    private sealed class OfferedOperation(
-        QuiescenceProtocol protocol,
-        NodeId from,
-        Guid incarnation,
-        QuiescePoint point
-    ) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsFollower(from, incarnation, point);
+    /// <summary>Returns a thread-safe callback that wakes the replica, unless the period has ended.</summary>
+    private Action<WakeCause> WakerOf(Period period) =>
+        cause =>
+            pump.Post(() =>
+            {
+                if (!ReferenceEquals(_period, period))
+                    return;
+                if (cause == WakeCause.LeaderLost)
+                {
+                    _period = null;
+                    leaderLost(period.Leader);
+                }
+                else
+                {
+                    node.Wake();
+                }
+            });
 
-        internal override void Abandon(RaftReplica replica) { }
-    }
-
-    private sealed class AgreedOperation(QuiescenceProtocol protocol, NodeId from, QuiescePoint point)
-        : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsLeader(from, point);
-
-        internal override void Abandon(RaftReplica replica) { }
-    }
-
-    private sealed class FollowerWokeOperation(QuiescenceProtocol protocol, QuiescePoint point) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica)
-        {
-            if (replica.Node.IsLeader && replica.Node.IsQuiesced && replica.Node.Term == point.Term)
-                replica.Node.Wake();
-            protocol._offer = null;
-        }
-
-        internal override void Abandon(RaftReplica replica) { }
-    }
-
-    private sealed class WakeUpOperation(QuiescenceProtocol protocol, long quiesceEpoch, WakeCause cause)
-        : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => protocol.Unquiesce(quiesceEpoch, cause);
-
-        internal override void Abandon(RaftReplica replica) { }
-    }
+    /// <param name="Point">The state that the replicas agreed on.</param>
+    /// <param name="Leader">None if this replica leads.</param>
+    private sealed record Period(QuiescePoint Point, NodeId Leader);
 }

@@ -1,3 +1,4 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas.Repair;
@@ -8,27 +9,31 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// The driver of one Raft replica. It executes the effects of its <see cref="RaftNode"/> on the log, state machine and
-/// peers, in the order that <see cref="Ready"/> requires. Each responsibility has a helper class that owns its state;
-/// this class calls the helpers in order.
+/// The driver of one Raft replica. It assembles the replica's parts, calls them in order, and executes the effects of
+/// its <see cref="RaftNode"/> as <see cref="Ready"/> requires. No part knows this class
+/// (docs/internals/architecture.md).
 /// </summary>
 /// <remarks>
 /// Everything runs on the <see cref="ReplicaPump"/>, which blocks only for a truncation. Writes, fsyncs and cold
 /// reads run on other threads, which post completions.
 /// </remarks>
-internal sealed partial class RaftReplica : ILogObserver
+internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogObserver
 {
-    private readonly ReplicaPump _pump;
     private readonly ReplicationServices _services;
     private readonly IReplicaListener _listener;
-    private readonly ReplicatedLog _log;
     private readonly LogEntrySource _entries;
-    private readonly TermSource _terms;
+    private readonly MessageSender _sender;
     private readonly HardStateWriter _hardState;
+    private readonly AckDurability _durability;
     private readonly SnapshotShipping _shipping;
     private readonly SnapshotInstallation _installation;
+    private readonly MissedCompactionDetector _missedCompaction;
     private readonly ElectionReporter _elections;
-    private readonly TickOperation _tick = new();
+    private readonly EarlyCampaigns _campaigns;
+    private readonly QuiesceOffer _offer;
+    private readonly QuiescenceProtocol _quiescence;
+    private readonly RepairSource _repairSource;
+    private readonly TickOperation _tick;
     private readonly BorrowedPayloads _borrowed = new();
     private long _nodeGeneration;
     private bool _hasTicked;
@@ -44,88 +49,93 @@ internal sealed partial class RaftReplica : ILogObserver
         IReplicaListener listener
     )
     {
-        (Id, Settings, Store) = (id, settings, recovered.Log);
-        (_services, _listener) = (services, listener);
-        MissedCompaction = new MissedCompactionDetector(this, services.Io);
-        Health = recovered.IsCorrupt ? ReplicaHealth.Damaged : ReplicaHealth.Healthy;
-        Node = new RaftNode(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
-        _pump = new ReplicaPump(this, services.DrainRoundsMax, services.Truncations);
-        _log = new ReplicatedLog(recovered, state, Node, services.Calendar, settings.StateIntervalBytes);
-        _entries = new LogEntrySource(Store, ReportCorruption);
-        _terms = new TermSource(Store, _entries);
-        _shipping = new SnapshotShipping(this, services, _entries, recovered.Initial);
-        _installation = new SnapshotInstallation(this, services, recovered.Incoming, _log);
-        _elections = new ElectionReporter(this, services);
-        Members = new RaftMembers(this, services.Liveness);
-        Handover = new LeadershipHandover(this, services);
-        Campaigns = new EarlyCampaigns(this, services.FirstElections);
-        Quiescence = new QuiescenceProtocol(this, services);
-        Commands = new ReplicatedCommands(this, _log, services);
-        Reads = new ConfirmedReads(this, _log);
-        _hardState = new HardStateWriter(this, recovered, services.Journal);
-        Durability = new AckDurability(this, _hardState, services);
-        (Replay, Repair) = (recovered.Replay, new RangeRepair(this, services));
-        Corruption = new CorruptionRepair(this, services, recovered);
-        Divergence = new DivergedLogGuard(this, services.Logger);
-        CompactionTracker = new ReplicaCompactionTracker(this);
-        Backlog = new WriteBacklog(this, services);
-        Consumers = new FollowerConsumers(this);
+        (Id, Settings, Store, _services, _listener) = (id, settings, recovered.Log, services, listener);
+        var (io, logger, liveness, isAlive) = (
+            services.Io,
+            services.Logger,
+            services.Liveness,
+            (Func<NodeId, bool>)services.Liveness.IsAlive
+        );
+
+        Pump = new(RunRound, services.Options.DrainRoundsMax, services.Truncations);
+        _missedCompaction = new(Store, Pump, io, corruption => Corruption!.Found(corruption));
+        Node = new(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
+        Log = new(Store, state, recovered.Replay, Node, services.Calendar, settings.StateIntervalBytes)
+        {
+            Health = recovered.IsCorrupt ? ReplicaHealth.Damaged : ReplicaHealth.Healthy,
+            ReportCorruption = corruption => Pump.Post(() => Corruption!.Found(corruption)),
+        };
+        _entries = new(Store, Log.ReportCorruption);
+        _sender = new(id, Log, _entries, services.Transport);
+        _hardState = new(Node, recovered, settings.AcksFromMemory, services.Journal, Pump, Send, StorageFailed);
+        _durability = new(Store, _hardState, services.MemoryModeLogs);
+        Backlog = new(Log, services.Admission, services.Disk, logger);
+        Commands = new(Log, Pump, this, Backlog, services.Admission, services.Payloads);
+        Reads = new(Node, Log, Pump);
+        Members = new(Node, liveness);
+        Consumers = new(Node, Store);
+        Divergence = new(Log, logger);
+        Compaction = new(Node, Log, _hardState, _missedCompaction);
+
+        _shipping = new(Node, Log, Pump, services.OutgoingSnapshots, io, recovered.Initial);
+        _installation = new(Node, Log, Pump, new(services.Directory.Disk, Store.Directory, id), Compaction, io);
+
+        _elections = new(id, settings.AcksFromMemory, services.Observer, logger);
+        _campaigns = new(id, Node, Pump, settings, services.FirstElections);
+        Handover = new(Node, Log, Members, new(settings, services.Random), services.Leadership, liveness);
+
+        _offer = new(settings);
+        _quiescence = new(id, Node, Pump, _offer, liveness, services.Transport, IsIdle, _campaigns.LeaderLost);
+
+        Closed = new(Node, Log, recovered);
+        var scheduler = new RepairScheduler(Pump, Closed, services.Time, io);
+        Fetcher = new(Node, Store, Closed, Compaction, scheduler, _sender, isAlive);
+        Repair = new(Node, Log, Closed, scheduler, Fetcher, this, logger);
+        Corruption = new(Node, Log, recovered, Closed, Repair, new(settings, services.Random), isAlive, logger);
+        MissingSegments = new(Node, Log, Corruption, scheduler, _sender, logger);
+        _repairSource = new(Node, Log, Compaction, _sender, services.Directory, services.Payloads);
+
+        _tick = new(this);
         Store.Attach(this);
     }
 
     internal RaftGroupId Id { get; }
 
-    /// <summary>True for a witness, which holds no records and never leads (ADR 0012).</summary>
-    internal bool IsWitness => Store.Group.IsForWitness;
-
-    /// <summary>The display name, such as <c>orders-0</c>.</summary>
-    internal string Name => ReplicaFolders.NameOf(Store.Directory);
-
     internal ReplicaSettings Settings { get; }
+
+    internal ReplicaPump Pump { get; }
+
+    internal RaftNode Node { get; }
 
     internal PartitionLog Store { get; }
 
-    internal RaftMembers Members { get; }
+    internal ReplicatedLog Log { get; }
 
-    internal LeadershipHandover Handover { get; }
+    internal WriteBacklog Backlog { get; }
+
+    internal ReplicatedCommands Commands { get; }
+
+    internal ConfirmedReads Reads { get; }
+
+    internal RaftMembers Members { get; }
 
     internal FollowerConsumers Consumers { get; }
 
-    /// <summary>Starts elections before the election timeout.</summary>
-    internal EarlyCampaigns Campaigns { get; }
-
-    /// <summary>Quiesces and wakes the group.</summary>
-    internal QuiescenceProtocol Quiescence { get; }
-
-    /// <summary>Requests to the state machine.</summary>
-    internal ReplicatedCommands Commands { get; }
-
-    /// <summary>Linearizable reads.</summary>
-    internal ConfirmedReads Reads { get; }
-
-    /// <summary>Switches between durability modes.</summary>
-    internal AckDurability Durability { get; }
-
-    /// <summary>Handles log corruption.</summary>
-    internal CorruptionRepair Corruption { get; }
-
-    /// <summary>Replaces corrupt ranges with entries from other replicas.</summary>
-    internal RangeRepair Repair { get; }
-
-    /// <summary>Tracks the corrupt entries that replay skipped.</summary>
-    internal StateReplay Replay { get; }
-
-    /// <summary>Protects the log from the leader of an unclean election.</summary>
     internal DivergedLogGuard Divergence { get; }
 
-    /// <summary>The compaction progress of all replicas.</summary>
-    internal ReplicaCompactionTracker CompactionTracker { get; }
+    internal ReplicaCompactionTracker Compaction { get; }
 
-    /// <summary>Detects whether this replica missed compaction.</summary>
-    internal MissedCompactionDetector MissedCompaction { get; }
+    internal LeadershipHandover Handover { get; }
 
-    /// <summary>The entries that wait for the disk.</summary>
-    internal WriteBacklog Backlog { get; }
+    internal ClosedLog Closed { get; }
+
+    internal EntryFetcher Fetcher { get; }
+
+    internal RangeRepair Repair { get; }
+
+    internal CorruptionRepair Corruption { get; }
+
+    internal MissingSegments MissingSegments { get; }
 
     /// <summary>
     /// This replica's index in <c>AwakeReplicas</c>, which maintains it; -1 if the replica gets no ticks.
@@ -140,104 +150,20 @@ internal sealed partial class RaftReplica : ILogObserver
     /// </summary>
     internal LogSnapshot? LastState { get; private set; }
 
-    // The following members are used only on the pump unless noted.
-    internal RaftNode Node { get; }
-
-    internal ReplicaHealth Health { get; private set; }
-
-    internal LogIndex CommitIndex => _log.CommitIndex;
-
-    internal Offset HighWatermark => _log.HighWatermark;
-
-    /// <summary>Below this offset the log holds no superseded or aborted record.</summary>
-    internal Offset CleanedEnd =>
-        MissedCompaction.HasMissedCompaction ? Offset.Zero : Offset.Max(CompactionTracker.End, _log.CleanedByAll);
-
-    internal long NowMs => _services.Calendar.GetUtcNow().ToUnixTimeMilliseconds();
-
-    /// <summary>True while this replica leads. False after a stop, although the core keeps its last role.</summary>
-    internal bool IsLeader => Node.IsLeader && Health < ReplicaHealth.Failed;
-
-    /// <summary>The known leader; none once the replica has stopped.</summary>
-    internal NodeId LeaderId => Health < ReplicaHealth.Failed ? Node.LeaderId : NodeId.None;
-
-    /// <summary>
-    /// True for a running leader that has committed an entry in its term, and so may serve reads (Raft §8).
-    /// </summary>
-    internal bool CanServe => Node.IsLeader && Node.HasCommittedOwnTerm && Health < ReplicaHealth.Failed;
-
     /// <summary>True for a running follower whose committed records may be served to consumers (ADR 0033).</summary>
     internal bool CanServeAsFollower =>
         !Node.IsLeader
-        && !LeaderId.IsNone
+        && !Log.LeaderId.IsNone
         && !Node.IsSuspect
-        && _log is { KnowsHighWatermark: true, IsBeingReplaced: false }
-        && !MissedCompaction.HasMissedCompaction;
+        && Log is { KnowsHighWatermark: true, IsBeingReplaced: false }
+        && !Compaction.HasMissedCompaction;
 
     /// <summary>The number of messages waiting for the term and vote to become durable.</summary>
     internal int HeldMessages => _hardState.HeldMessages;
 
-    /// <summary>True if no pending work prevents quiescing.</summary>
-    internal bool MayQuiesce =>
-        Health == ReplicaHealth.Healthy
-        && _hardState.MayQuiesce
-        && _shipping.MayQuiesce
-        && _installation.MayQuiesce
-        && Handover.MayQuiesce
-        && Commands.MayQuiesce
-        && Reads.MayQuiesce
-        && Corruption.MayQuiesce
-        && _listener.MayQuiesce;
+    private bool IsCorrupt => Corruption.Detected is not null;
 
-    /// <summary>Posts an operation, which runs on the calling thread if the pump is idle. Thread-safe.</summary>
-    internal void Post(ReplicaOperation operation) => _pump.Post(operation);
-
-    /// <summary>Queues a callback to run after the current pump round.</summary>
-    internal void Defer(IDeferred response) => _pump.Defer(response);
-
-    internal void CheckOnPump() => _pump.CheckOnPumpThread();
-
-    /// <summary>Starts the replica. Thread-safe.</summary>
-    /// <param name="isInitialCandidate">True for the first replica of a new group, which campaigns at once.</param>
-    internal void Start(bool isInitialCandidate = false) => Post(new StartOperation(isInitialCandidate));
-
-    /// <summary>Posts a tick, unless one is already queued. Thread-safe.</summary>
-    internal void Tick() => _tick.PostTo(this);
-
-    /// <summary>
-    /// Posts a peer's message, taking ownership of one reference to each entry's payload and to
-    /// <see cref="RaftMessage.Chunk"/>. Thread-safe.
-    /// </summary>
-    internal void Step(in RaftMessage message, LogEntry[] entries) => Post(new StepOperation(message, entries));
-
-    /// <summary>Reports that messages to a peer were dropped. Thread-safe.</summary>
-    internal void PeerUnreachable(NodeId peer) => Post(new PeerUnreachableOperation(peer));
-
-    /// <summary>Reports corruption found by a read. Thread-safe.</summary>
-    internal void ReportCorruption(LogCorruption corruption) => Post(new CorruptionFoundOperation(corruption));
-
-    /// <summary>Reports that the disk or the state journal no longer accepts writes. Thread-safe.</summary>
-    internal void StorageFailed(StorageFailedException failure) => Post(new FailedOperation(failure));
-
-    /// <summary>Persists the replica's flags, and holds messages until they are durable. Pump only.</summary>
-    internal void PersistSuspectFlags() => _hardState.PersistFlags();
-
-    void ILogObserver.Ackable(LogIndex lastIndex, Term term, long generation) =>
-        Post(new AckableOperation(lastIndex, term, generation));
-
-    void ILogObserver.WritesStalled(DiskException cause) => Post(new StallOperation(cause));
-
-    void ILogObserver.WritesResumed() => Post(new StallOperation(null));
-
-    void ILogObserver.Failed(StorageFailedException failure) => StorageFailed(failure);
-
-    /// <summary>
-    /// Appends an entry as leader and applies it to the state machine immediately, so that the next command in the
-    /// round sees it. Always takes ownership of the caller's <paramref name="payload"/> reference. Right after an
-    /// accepted proposal, the caller may still stamp the offset and epoch into the payload, because it has not been
-    /// written or sent yet.
-    /// </summary>
-    internal ProposeResult Propose(
+    public ProposeResult Propose(
         EntryKind kind,
         int recordSpan,
         long appendTimeMs,
@@ -245,7 +171,7 @@ internal sealed partial class RaftReplica : ILogObserver
         out LogEntry entry
     )
     {
-        CheckOnPump();
+        Pump.CheckOnPumpThread();
         RollBefore(kind, payload, appendTimeMs);
         var result = Node.Propose(kind, recordSpan, appendTimeMs, payload, out entry);
         if (result != ProposeResult.Accepted)
@@ -256,90 +182,136 @@ internal sealed partial class RaftReplica : ILogObserver
 
         if (payload is not null)
             _borrowed.Add(payload);
-        _log.Replay(entry);
+        Log.Replay(entry);
         return result;
     }
 
-    /// <summary>
-    /// Rolls the active segment, unless it is empty, so that it can be compacted. Call it from a
-    /// <c>ReplicaOperation</c>, on a leader or a follower.
-    /// </summary>
-    internal void Roll()
+    public void Roll()
     {
-        CheckOnPump();
+        Pump.CheckOnPumpThread();
         ProcessReady();
-        if (Health == ReplicaHealth.Healthy && Store.LastIndex >= Store.LastSegmentIndex)
-            _log.Roll(freesTheLog: true);
+        if (Log.Health == ReplicaHealth.Healthy && Store.LastIndex >= Store.LastSegmentIndex)
+            Log.Roll(freesTheLog: true);
     }
 
+    void IRepairActions.RequireRefill(LogCorruption corruption) => Corruption.RequireRefill(corruption);
+
+    void IRepairActions.Reopen(Func<bool> commit, Action<bool>? completed)
+    {
+        Stop(ReplicaHealth.Failed);
+        Pump.Defer(() =>
+        {
+            if (!_services.Io.TryRun(new DelegateIoJob(CommitAndReopen)))
+                Reopen(isCommitted: false);
+        });
+
+        void CommitAndReopen()
+        {
+            var isCommitted = false;
+            try
+            {
+                isCommitted = commit();
+            }
+            finally
+            {
+                // Otherwise an unexpected exception would leave the replica stopped until the broker restarts.
+                Reopen(isCommitted);
+            }
+        }
+
+        // After a failure, reopening is delayed, because the next attempt would stop the replica again.
+        void Reopen(bool isCommitted)
+        {
+            if (isCommitted)
+                _services.Reopener.ReopenNow(this);
+            else
+                _services.Reopener.ReopenLater(this);
+            completed?.Invoke(isCommitted);
+        }
+    }
+
+    /// <summary>True if no pending work prevents quiescing.</summary>
+    private bool IsIdle() =>
+        Log.Health == ReplicaHealth.Healthy
+        && _hardState.MayQuiesce
+        && _shipping.MayQuiesce
+        && _installation.MayQuiesce
+        && Handover.MayQuiesce(IsCorrupt)
+        && Commands.MayQuiesce
+        && Reads.MayQuiesce
+        && Corruption.MayQuiesce
+        && _listener.MayQuiesce;
+
     /// <summary>
-    /// Sends a message. Messages that refer to the log are dropped once this replica no longer leads their term,
-    /// because the indexes may then hold other entries. Repair messages may be sent from any thread.
+    /// Sends a message of the core. Messages that refer to the log are dropped once this replica no longer leads their
+    /// term, because the indexes may then hold other entries.
     /// </summary>
-    internal void Send(in RaftMessage message)
+    private void Send(in RaftMessage message)
     {
         var readsLog = message.Kind is RaftMessageKind.AppendEntries or RaftMessageKind.InstallSnapshot;
         if (readsLog && !(Node.IsLeader && Node.Term == message.Term))
             return;
-        if (message.Kind == RaftMessageKind.InstallSnapshot)
-            _shipping.SendChunk(message);
-        else if (WitnessId.IsWitness(message.ToReplica))
-            _services.Transport.Send(Id, message, _terms);
-        else if (readsLog && _log.CleanedByAll is { Value: > 0 } end)
-            _services.Transport.Send(Id, message with { CleanedEnd = end }, _entries);
-        else
-            _services.Transport.Send(Id, message, _entries);
+        if (message.Kind != RaftMessageKind.InstallSnapshot)
+        {
+            _sender.Send(message);
+        }
+        else if (_shipping.TryGetChunk(message, out var bytes))
+        {
+            var chunk = _services.Payloads.Copy(bytes);
+            _sender.Send(message with { Chunk = chunk });
+            chunk.Release();
+            if (message.SnapshotDone)
+                _services.Observer?.SnapshotSent();
+        }
     }
 
-    /// <summary>Advances the commit index to <paramref name="index"/> and completes the waiting requests.</summary>
-    internal void Commit(LogIndex index)
+    /// <summary>Advances the commit index and completes the waiting requests.</summary>
+    private void Commit(LogIndex index)
     {
-        _log.Commit(index);
-        Campaigns.EndFirstElection();
+        Log.Commit(index);
+        _campaigns.EndFirstElection();
         _listener.Committed(index);
         Commands.Complete();
         Reads.Complete();
     }
 
     /// <summary>Stops the replica and fails all waiting requests.</summary>
-    internal void Stop(ReplicaHealth health, bool savesState = false)
+    private void Stop(ReplicaHealth health, bool savesState = false)
     {
-        CheckOnPump();
-        if (Health >= ReplicaHealth.Failed && health != ReplicaHealth.Closed)
+        Pump.CheckOnPumpThread();
+        if (Log.IsStopped && health != ReplicaHealth.Closed)
             return;
-        if (savesState && Health < ReplicaHealth.Failed)
-            LastState = _log.TakeDueState(isEnd: true);
-        Health = health;
+        if (savesState && !Log.IsStopped)
+            LastState = Log.TakeDueState(isEnd: true);
+        Log.Health = health;
         if (health == ReplicaHealth.Closed)
-            Durability.SetLogTicks(false);
+            _services.MemoryModeLogs.Set(Store, needsTicks: false);
         _entries.LeaderTerm = Term.None;
-        Commands.Fail(health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
+        Commands.Fail(Commands.StoppedOutcome);
         Reads.Fail();
         Handover.EndIfFinished();
-        Campaigns.EndFirstElection();
+        _campaigns.EndFirstElection();
         _shipping.Drop();
         Repair.Stopped();
         _listener.Stopped();
     }
 
-    /// <summary>
-    /// Stops the replica on its pump, so that appends have ended, and then closes the log on the calling thread.
-    /// Blocks.
-    /// </summary>
-    internal LogCheckpoint? Close(bool savesState = true)
+    private void StopAndRefill(LogCorruption corruption)
     {
-        using var stopped = new ManualResetEventSlim();
-        Post(new CloseOperation(stopped, savesState));
-        stopped.Wait();
-        if (LastState is { } state)
-            Store.SaveState(state);
-        return Store.Close();
+        Store.MarkCorrupt(corruption);
+        Stop(ReplicaHealth.Damaged);
+        RequestRefill(corruption);
     }
+
+    private void RequestRefill(LogCorruption corruption) =>
+        Pump.Defer(() => _services.Reopener.Refill(this, corruption));
+
+    private void RequestReopen() => Pump.Defer(() => _services.Reopener.ReopenLater(this));
 
     /// <summary>
     /// Runs one pump round: executes the operations and the resulting Raft effects, and notifies the listener.
     /// </summary>
-    internal void RunRound(ReplicaOperation? operation)
+    private void RunRound(ReplicaOperation? operation)
     {
         Consumers.RoundBegan();
 
@@ -349,8 +321,8 @@ internal sealed partial class RaftReplica : ILogObserver
 
         _borrowed.Release();
         Backlog.RoundEnded();
-        if (Health >= ReplicaHealth.Failed)
-            Quiescence.RoundEnded();
+        if (Log.IsStopped)
+            _quiescence.RoundEnded(Log.Health);
         UpdateTickRegistration();
         _listener.RoundEnded();
     }
@@ -363,56 +335,55 @@ internal sealed partial class RaftReplica : ILogObserver
         ReplicaOperation? running = null;
         try
         {
-            if (Health < ReplicaHealth.Failed)
-                Node.Willingness = Handover.Willingness;
+            if (!Log.IsStopped)
+                Node.Willingness = Handover.WillingnessToLead(IsCorrupt);
 
             while ((running = next) is not null)
             {
                 next = running.Next;
                 running.Next = null;
-                if (Health >= ReplicaHealth.Failed)
-                    running.Abandon(this);
+                if (Log.IsStopped)
+                    running.Abandon();
                 else
-                    running.Execute(this);
+                    running.Execute();
             }
 
-            if (Health < ReplicaHealth.Failed)
+            if (!Log.IsStopped)
             {
                 ProcessReady();
                 if (_hasTicked)
                     AfterTick();
-                SaveStateWhenDue();
+                if (Log.TakeDueState() is { } state)
+                    SaveState(state);
                 _hardState.SaveChangedFlags();
-                Quiescence.RoundEnded();
+                _quiescence.RoundEnded(Log.Health);
                 Repair.RoundEnded();
-                Corruption.RoundEnded();
+                if (Corruption.RoundEnded() is { } corruption)
+                    StopAndRefill(corruption);
             }
         }
         catch (WitnessOvertakenException e)
         {
-            Corruption.StopAndRefill(
-                new LogCorruption(CorruptionKind.Diverged, Store.Directory, 0, Store.LastIndex, e.Message)
-            );
+            StopAndRefill(new LogCorruption(CorruptionKind.Diverged, Store.Directory, 0, Store.LastIndex, e.Message));
         }
         catch (LogCorruptException e) when (e.Corruption.Kind == CorruptionKind.Diverged)
         {
             // No part of this log can be reused, so a refill is the only way to follow the leader.
-            Corruption.StopAndRefill(e.Corruption);
+            StopAndRefill(e.Corruption);
         }
-        catch (LogCorruptException e)
-            when (RedundancyCheck.OthersFormMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
+        catch (LogCorruptException e) when (RedundancyCheck.OthersFormMajority(Node.Configuration, Node.Self()))
         {
             // A truncation rebuilds the state from the remaining log, and this state machine cannot skip corrupt
             // entries.
-            Corruption.StopAndRefill(e.Corruption);
+            StopAndRefill(e.Corruption);
         }
 #pragma warning disable CA1031 // An exception must stop only this replica.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Log.GroupFailed(_services.Logger, Name, e);
+            Replication.Log.GroupFailed(_services.Logger, Log.Name, e);
             Stop(ReplicaHealth.Failed);
-            running?.OnException(this);
+            running?.OnException();
         }
     }
 
@@ -421,12 +392,12 @@ internal sealed partial class RaftReplica : ILogObserver
         _hasTicked = false;
         _listener.Ticked();
         Backlog.Ticked();
-        Handover.Ticked();
+        Handover.Ticked(IsCorrupt);
         Consumers.Ticked();
-        _shipping.Ticked();
+        _shipping.Ticked(Settings.Raft.ElectionTimeoutTicks);
         Corruption.Ticked();
         ProcessReady();
-        Quiescence.TickEnded();
+        _quiescence.TickEnded(_services.Awake.IsCrowded);
     }
 
     private void ProcessReady()
@@ -439,11 +410,17 @@ internal sealed partial class RaftReplica : ILogObserver
                 _hardState.Persist(hardState);
             if (ready.TruncateFrom is { } from)
                 Truncate(from, ready.Entries);
-            _log.Append(ready.Entries);
+            Log.Append(ready.Entries);
             _nodeGeneration = ready.LogGeneration;
-            SendOrHold(ready.Messages);
-            if (!ready.SnapshotChunks.IsEmpty)
-                _installation.Write(ready.SnapshotChunks);
+            foreach (ref readonly var message in ready.Messages)
+            {
+                if (message.Kind == RaftMessageKind.Heartbeat)
+                    _offer.HeartbeatSent();
+                _hardState.SendOrHold(message);
+            }
+
+            foreach (var chunk in ready.SnapshotChunks)
+                _installation.Write(chunk);
             if (!ready.ReadStates.IsEmpty)
                 Reads.OnReadStates(ready.ReadStates);
             var commitIndex = ready.CommitIndex;
@@ -455,7 +432,7 @@ internal sealed partial class RaftReplica : ILogObserver
             // committed at their indexes may be another leader's.
             if (roleChanged)
                 RoleChanged();
-            if (commitIndex > CommitIndex)
+            if (commitIndex > Log.CommitIndex)
                 Commit(commitIndex);
             else if (!Reads.MayQuiesce)
                 Reads.Complete();
@@ -478,35 +455,24 @@ internal sealed partial class RaftReplica : ILogObserver
         // Time-based rolling depends on the timestamp of the segment's first batch, so append that batch now.
         if (_borrowed.Bytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch)
             ProcessReady();
-        if (!_log.IsFullFor(kind, payload, _borrowed.Bytes, nowMs, out _))
+        if (!Log.IsFullFor(kind, payload, _borrowed.Bytes, nowMs, out _))
             return;
         ProcessReady();
-        if (_log.IsFullFor(kind, payload, 0, nowMs, out var freesTheLog))
-            _log.Roll(freesTheLog);
-    }
-
-    /// <summary>Sends messages once term and vote are durable.</summary>
-    internal void SendOrHold(ReadOnlySpan<RaftMessage> messages)
-    {
-        foreach (ref readonly var message in messages)
-        {
-            if (message.Kind == RaftMessageKind.Heartbeat)
-                Quiescence.OnHeartbeatSent();
-            _hardState.SendOrHold(message);
-        }
+        if (Log.IsFullFor(kind, payload, 0, nowMs, out var freesTheLog))
+            Log.Roll(freesTheLog);
     }
 
     private void Truncate(LogIndex from, ReadOnlySpan<LogEntry> replacements)
     {
-        Invariant.Check(from > CommitIndex);
+        Invariant.Check(from > Log.CommitIndex);
         if (from == new LogIndex(1))
             _hardState.ExpectNoLog();
-        _log.Truncate(from, replacements, CompactionTracker.End);
+        Log.Truncate(from, replacements, Compaction.End);
     }
 
     private void RoleChanged()
     {
-        _elections.RoleChanged();
+        _elections.RoleChanged(Node, Log);
         Consumers.Apply();
         if (Node.IsLeader)
         {
@@ -530,21 +496,17 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         if (logGeneration == Store.Generation)
             _hardState.ExpectLog();
-        Durability.ClearMemoryFlagWhenSynced();
+        _durability.ClearMemoryFlagWhenSynced();
         if (logGeneration != Store.Generation)
             return;
-        if (_log.IsBeingReplaced)
-            _installation.Finish();
-        else if (!Corruption.Withholds(lastIndex, term, _nodeGeneration))
-            Node.EntriesAckable(lastIndex, term, _nodeGeneration);
-    }
-
-    /// <summary>Called at the end of a pump round, when every replayed entry is in the log.</summary>
-    private void SaveStateWhenDue()
-    {
-        if (_log.TakeDueState() is not { } state)
+        if (!Log.IsBeingReplaced)
+        {
+            Corruption.EntriesAckable(lastIndex, term, _nodeGeneration);
             return;
-        SaveState(state);
+        }
+
+        _services.Observer?.SnapshotReceived();
+        Commit(_installation.Finish());
     }
 
     // A separate method, so that the closure is not allocated in every round.
@@ -556,11 +518,11 @@ internal sealed partial class RaftReplica : ILogObserver
     /// </summary>
     private void UpdateTickRegistration()
     {
-        _isLeaderWithPeers = Health < ReplicaHealth.Failed && Node.IsLeader && !Node.IsLoneVoter();
+        _isLeaderWithPeers = !Log.IsStopped && Node.IsLeader && !Node.IsLoneVoter();
         var needs =
-            Health < ReplicaHealth.Failed
+            !Log.IsStopped
             && !Node.IsQuiesced
-            && !Campaigns.AwaitsAdmission
+            && !_campaigns.AwaitsAdmission
             && (!Node.IsLeader || _isLeaderWithPeers || _listener.NeedsTicks);
         if (needs == _needsTicks)
             return;

@@ -1,3 +1,4 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -16,9 +17,6 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     /// <summary>The configuration the group was created with. It applies until the log contains a newer one.</summary>
     internal required RaftConfiguration Initial { get; init; }
 
-    /// <summary>The file that receives a leader's snapshot.</summary>
-    internal required IncomingSnapshot Incoming { get; init; }
-
     /// <summary>The replay that restored the state.</summary>
     internal required StateReplay Replay { get; init; }
 
@@ -34,11 +32,7 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     /// <summary>True for a closed log whose corrupt entries another replica may supply, without a leader.</summary>
     internal bool AwaitsRepair { get; init; }
 
-    /// <summary>The membership according to a source other than the log.</summary>
-    internal ReportedMembers? Reported { get; init; }
-
-    /// <summary>The failed instance of this log that was previously open in this process, or null.</summary>
-    internal PartitionLog? Failed { get; init; }
+    internal required RecoveryHints Hints { get; init; }
 
     /// <summary>False if the initial term and vote may not be durable yet.</summary>
     internal required bool IsPersisted { get; init; }

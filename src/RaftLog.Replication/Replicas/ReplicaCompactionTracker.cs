@@ -12,7 +12,12 @@ namespace RaftLog.Replication.Replicas;
 /// A replica may be wiped and refilled after it responds. Its response is therefore capped at the leader's progress at
 /// the time of the request: any entries the leader sends later are compacted at least that far.
 /// </remarks>
-internal sealed class ReplicaCompactionTracker(RaftReplica replica)
+internal sealed class ReplicaCompactionTracker(
+    RaftNode node,
+    ReplicatedLog log,
+    HardStateWriter hardState,
+    MissedCompactionDetector missed
+)
 {
     private Dictionary<Member, Offset>? _responses;
     private (Term Term, LogIndex Configuration) _requestedIn;
@@ -20,16 +25,27 @@ internal sealed class ReplicaCompactionTracker(RaftReplica replica)
     /// <summary>The offset up to which this replica's log is durably compacted.</summary>
     internal Offset End { get; set; }
 
+    /// <inheritdoc cref="MissedCompactionDetector.HasMissedCompaction"/>
+    internal bool HasMissedCompaction => missed.HasMissedCompaction;
+
+    /// <summary>Below this offset the log holds no superseded or aborted record.</summary>
+    internal Offset CleanedEnd => HasMissedCompaction ? Offset.Zero : Offset.Max(End, log.CleanedByAll);
+
+    /// <summary>Called when a snapshot has replaced the log.</summary>
+    internal void Reset()
+    {
+        End = Offset.Zero;
+        missed.Reset();
+    }
+
     /// <summary>
     /// On a leader, returns the minimum reported <see cref="End"/> of all non-witness members, and queries the members
     /// that lag.
     /// </summary>
     internal Offset PollCleanedByAll()
     {
-        var node = replica.Node;
-
         // Wait for a pending configuration change: a removed member returns if the change does not commit.
-        if (!replica.IsLeader || node.ConfigurationIndex > replica.CommitIndex)
+        if (!log.IsLeader || node.ConfigurationIndex > log.CommitIndex)
             return Offset.Zero;
         if (_responses is null || _requestedIn != (node.Term, node.ConfigurationIndex))
             (_responses, _requestedIn) = ([], (node.Term, node.ConfigurationIndex));
@@ -54,7 +70,7 @@ internal sealed class ReplicaCompactionTracker(RaftReplica replica)
     {
         if (message.Kind is not (RaftMessageKind.CleanedRequest or RaftMessageKind.CleanedResponse))
             return false;
-        var (node, sender) = (replica.Node, new Member(message.From, message.FromReplica));
+        var sender = new Member(message.From, message.FromReplica);
         if (message.Term != node.Term || message.ToReplica != node.ReplicaUuid || message.CleanedEnd < Offset.Zero)
             return true;
         if (message.Kind == RaftMessageKind.CleanedRequest)
@@ -69,20 +85,20 @@ internal sealed class ReplicaCompactionTracker(RaftReplica replica)
     /// tombstones expire before the member has received them (<see cref="MissedCompactionDetector"/>).
     /// </summary>
     private bool IsBeingRefilled(Member member) =>
-        replica.Node.TryGetProgress(member.Node, out var progress)
+        node.TryGetProgress(member.Node, out var progress)
         && progress is { LostAcknowledgedTail: true } or { IsSuspect: true, IsInSync: false };
 
     private void Send(RaftMessageKind kind, Member to, Offset end) =>
-        replica.SendOrHold([
+        hardState.SendOrHold(
             new RaftMessage
             {
                 Kind = kind,
-                From = replica.Node.SelfId,
-                FromReplica = replica.Node.ReplicaUuid,
+                From = node.SelfId,
+                FromReplica = node.ReplicaUuid,
                 To = to.Node,
                 ToReplica = to.ReplicaUuid,
-                Term = replica.Node.Term,
+                Term = node.Term,
                 CleanedEnd = end,
-            },
-        ]);
+            }
+        );
 }

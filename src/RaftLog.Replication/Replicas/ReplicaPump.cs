@@ -5,14 +5,14 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Runs a group's operations in order, on one thread at a time. A thread that posts to an idle pump drains the mailbox;
-/// other threads only enqueue.
+/// other threads only enqueue. A <em>round</em> runs all operations that were queued when it began.
 /// </summary>
 /// <remarks>
 /// Responses to clients are deferred until the end of a round; if the mailbox is empty, the pump releases the group
 /// first. After a bounded number of rounds, draining moves to the thread pool, so that a busy group never monopolizes a
 /// socket thread. A round that may truncate the log reads the disk, so it moves to a thread that may block.
 /// </remarks>
-internal sealed class ReplicaPump(RaftReplica replica, int roundsMax, IIoScheduler truncations)
+internal sealed class ReplicaPump(Action<ReplicaOperation> runRound, int roundsMax, IIoScheduler truncations)
 {
     [ThreadStatic]
     private static List<IDeferred>? SpareList;
@@ -43,7 +43,30 @@ internal sealed class ReplicaPump(RaftReplica replica, int roundsMax, IIoSchedul
         Drain(operation);
     }
 
-    /// <summary>Queues a callback to run after the current round.</summary>
+    /// <param name="execute">Runs on the pump.</param>
+    /// <param name="abandon">Runs instead if the replica has stopped.</param>
+    /// <param name="onException">Runs if <paramref name="execute"/> threw, and so stopped the replica.</param>
+    internal void Post(Action execute, Action? abandon = null, Action? onException = null) =>
+        Post(new DelegateOperation(execute, abandon, onException));
+
+    /// <summary>Runs a function on the pump, and completes with its result after that round.</summary>
+    /// <param name="query">The function.</param>
+    /// <param name="whenStopped">Runs instead if the replica has stopped.</param>
+    internal Task<T> QueryAsync<T>(Func<T> query, Func<T> whenStopped)
+    {
+        var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() => Respond(query()), Abandon, Abandon);
+        return completion.Task;
+
+        void Abandon() => Respond(whenStopped());
+
+        void Respond(T result) => Defer(() => completion.TrySetResult(result));
+    }
+
+    /// <inheritdoc cref="Defer(IDeferred)"/>
+    internal void Defer(Action callback) => Defer(new DelegateDeferred(callback));
+
+    /// <summary>Queues a callback to run after the current round. Pump only.</summary>
     internal void Defer(IDeferred response)
     {
         CheckOnPumpThread();
@@ -73,7 +96,7 @@ internal sealed class ReplicaPump(RaftReplica replica, int roundsMax, IIoSchedul
 
     private bool MayTruncate(ReplicaOperation? operation)
     {
-        while (operation is not null && !operation.MayTruncate(replica))
+        while (operation is not null && !operation.MayTruncate)
             operation = operation.Next;
         return operation is not null;
     }
@@ -91,7 +114,7 @@ internal sealed class ReplicaPump(RaftReplica replica, int roundsMax, IIoSchedul
     private bool RunRound(ReplicaOperation operation)
     {
         _thread = Environment.CurrentManagedThreadId;
-        replica.RunRound(operation);
+        runRound(operation);
         _thread = 0;
         if (_deferred is not { } responses)
             return true;
@@ -138,5 +161,19 @@ internal sealed class ReplicaPump(RaftReplica replica, int roundsMax, IIoSchedul
             response.Deliver();
         responses.Clear();
         SpareList = responses;
+    }
+
+    private sealed class DelegateOperation(Action execute, Action? abandon, Action? onException) : ReplicaOperation
+    {
+        internal override void Execute() => execute();
+
+        internal override void Abandon() => abandon?.Invoke();
+
+        internal override void OnException() => onException?.Invoke();
+    }
+
+    private sealed class DelegateDeferred(Action callback) : IDeferred
+    {
+        public void Deliver() => callback();
     }
 }

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -16,125 +18,48 @@ namespace RaftLog.Replication.Replicas;
 /// be used or repaired is quarantined if the other voters form a majority. The replica then restarts with an empty log
 /// and the same term and vote, and is suspect until its leader has refilled it. Without such a majority, the log stays
 /// closed until it is repaired.
-/// A replica that was reassigned away and returns is refilled from an empty log, because the journal kept its term,
-/// vote and refilling flag.
+/// An instance opens its replica once. A replica that was reassigned away and returns is refilled from an empty log,
+/// because the journal kept its term, vote and refilling flag.
 /// </remarks>
-internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogger logger)
+internal sealed class ReplicaRecovery(
+    ReplicaStorage storage,
+    RaftGroupId key,
+    string directory,
+    IReadOnlyList<Member> voters,
+    LogOptions options,
+    IReplicatedState state,
+    RecoveryHints hints,
+    ILogger logger
+)
 {
-    /// <summary>
-    /// The membership reported by a leader or known before reopening. Used if the log cannot provide it.
-    /// </summary>
-    internal ReportedMembers? Reported { get; init; }
+    private readonly List<LogCorruption> _skippedRanges = [];
+    private JournaledReplica _replica;
+    private ReplicaFlags _persistedFlags;
 
-    /// <summary>See <see cref="RestoredState.ElectionFloor"/>.</summary>
-    internal LogPosition? ElectionFloor { get; init; }
+    private bool IsWitness => key.IsForWitness;
 
-    /// <summary>True for a witness, which is stored separately from any full replica of the same partition.</summary>
-    internal bool IsWitness { get; init; }
+    private string Name => ReplicaFolders.NameOf(directory);
 
-    /// <summary>
-    /// True if a replica without a journal record starts as a suspect, because a rollback may have erased its
-    /// acknowledged entries.
-    /// </summary>
-    internal bool MarksNewAsSuspect { get; init; }
-
-    /// <summary>
-    /// This replica's previous, closed log instance, if it had a disk failure or an unreadable tail in this process;
-    /// otherwise null.
-    /// </summary>
-    /// <remarks>
-    /// That instance knows the fsynced position, so a shorter log counts as corrupt. Entries acknowledged from memory
-    /// may have been silently dropped from the page cache. Such a replica is therefore suspect, as after a power loss,
-    /// even if the broker restarts before reopening it.
-    /// </remarks>
-    internal PartitionLog? Failed { get; init; }
-
-    internal RecoveredReplica Open(
-        RaftGroupId id,
-        string directory,
-        IReadOnlyList<Member> voters,
-        LogOptions options,
-        IReplicatedState state,
-        bool acksFromMemory,
-        LogCorruption? knownCorruption = null
-    )
+    internal RecoveredReplica Open()
     {
-        var key = IsWitness ? id.ForWitness : id;
-        var isKnown = environment.Journal.TryGet(key, out var replica);
-        if (!isKnown)
-        {
-            var flags =
-                (acksFromMemory ? ReplicaFlags.MemoryDurability : ReplicaFlags.None)
-                | (MarksNewAsSuspect ? ReplicaFlags.Suspect : ReplicaFlags.None);
-            var uuid = IsWitness ? WitnessId.Of(environment.Directory.NodeUuid) : environment.Directory.NodeUuid;
-            replica = new JournaledReplica(Term.Zero, NodeId.None, uuid, flags);
-            environment.Journal.Save(key, replica);
-            PrepareFolder(directory);
-        }
-
-        // A replica that was recently open in this process, or was reassigned away, may have a vote that is not durable
-        // yet.
-        var mayHavePendingSaves =
-            isKnown
-            && (Failed is not null || knownCorruption is not null || (replica.Flags & ReplicaFlags.Refilling) != 0);
-        var isPersisted = !mayHavePendingSaves || environment.Journal.IsFullySynced;
-        var persistedFlags = replica.Flags;
-        if (
-            (replica.Flags & ReplicaFlags.MemoryDurability) != 0
-            && (Failed is { Failure: not null } || ReadOnlyLog.HasFailedSync(environment.Directory.Disk, directory))
-        )
-        {
-            replica = replica with { Flags = replica.Flags | ReplicaFlags.Suspect };
-
-            // Opening the log clears the failed-fsync marker, so persist the suspect flag first. A running broker does
-            // not wait for a stalled journal.
-            if (Failed is null || environment.Journal.IsFullySynced)
-                PersistSuspectFlag(key);
-        }
-
-        var services = ServicesOf(environment) with
-        {
-            BeforeTruncatingCorruptTail = corruption =>
-            {
-                Log.CorruptTailTruncated(logger, ReplicaFolders.NameOf(directory), corruption.ToString());
-                PersistSuspectFlag(key);
-                replica = replica with { Flags = replica.Flags | ReplicaFlags.Suspect };
-                persistedFlags |= ReplicaFlags.Suspect;
-            },
-        };
+        var isPersisted = LoadJournalRecord();
         var recovered = OpenLog(CorruptionTolerance.None);
-        if (knownCorruption is { } found)
+        if (hints.Corruption is { } found)
             recovered.Log.MarkCorrupt(found);
-        var skippedRanges = new List<LogCorruption>();
-        var replay = TryRestoreState(recovered, state, skippedRanges);
-        var isRefilled = false;
+        var replay = TryRestoreState(recovered);
+        var initial = RaftConfiguration.Create(voters);
         var policy = new CorruptLogPolicy(
-            RaftConfiguration.Create(voters),
-            Reported,
-            new Member(environment.Directory.NodeId, replica.ReplicaUuid)
+            initial,
+            hints.Reported,
+            new Member(storage.Directory.NodeId, _replica.ReplicaUuid)
         );
 
         // No election relies on a refilling replica's log, so its refill can simply restart. A witness has no records,
         // but a full replica may need its vote, so its log is kept if the read error may be transient.
         var isWaitedFor = !IsWitness || recovered.Log.Corruption is { Kind: CorruptionKind.UnreadableEnd };
-        var mustRefill = knownCorruption is not null || !isWaitedFor || (replica.Flags & ReplicaFlags.Refilling) != 0;
-        if (
-            recovered.Log.Corruption
-                is { Kind: not (CorruptionKind.UnsupportedFormat or CorruptionKind.ForeignGroup) } openFailure
-            && recovered.HasSegments
-            && !mustRefill
-        )
-        {
-            recovered.Log.Close();
-            recovered = state.MayLackEntries
-                ? policy.Open(OpenLog, openFailure)
-                : policy.CloseForRepair(OpenLog, openFailure);
-            if (recovered.HasDiscardedTail)
-                Log.EndLost(logger, ReplicaFolders.NameOf(directory), openFailure.ToString());
-            if (recovered.Log.Corruption is null)
-                skippedRanges.AddRange(recovered.SkippedRanges);
-            replay = TryRestoreState(recovered, state, skippedRanges);
-        }
+        var mustRefill = hints.Corruption is not null || !isWaitedFor || (_replica.Flags & ReplicaFlags.Refilling) != 0;
+        if (!mustRefill && TryOpenDespiteCorruption(recovered, policy) is { } tolerated)
+            (recovered, replay) = (tolerated, TryRestoreState(tolerated));
 
         // A log written by a later release is valid and is left for that release. Other logs are quarantined only once
         // another replica leads.
@@ -142,33 +67,11 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             recovered.Log.Corruption is { Kind: not CorruptionKind.UnsupportedFormat }
             && (mustRefill || policy.MayBeRefilled(recovered));
         var awaitsLeader = mayBeRefilled && !mustRefill && recovered.HasSegments;
-        if (mayBeRefilled && !awaitsLeader)
+        var isRefilled = mayBeRefilled && !awaitsLeader;
+        if (isRefilled)
         {
-            // Corruption is not null: mayBeRefilled is true only for a corrupt log.
-            var reason = recovered.Log.Corruption!.ToString();
-            if (IsWitness)
-                Log.WitnessBeginsAnew(logger, ReplicaFolders.NameOf(directory), reason);
-            else
-                Log.ReplicaQuarantined(logger, ReplicaFolders.NameOf(directory), reason);
-            recovered.Log.Close();
-
-            // Drop the checkpoint, which would make the empty log look corrupt at the next startup.
-            environment.Checkpoint?.Forget(key, LogIndex.Zero);
-            if (IsWitness)
-                environment.Directory.MoveToTrash(directory);
-            else
-                environment.Directory.Quarantine(directory);
-            recovered = PartitionLog.Open(
-                environment.Directory.Disk,
-                directory,
-                key,
-                options,
-                checkpoint: null,
-                services
-            );
-            Invariant.Check(recovered.Log.Corruption is null && recovered.Log.LastIndex == LogIndex.Zero);
-            state.Restore(LogIndex.Zero, default);
-            (isRefilled, replay) = (true, new StateReplay(recovered.Log, state));
+            recovered = ReplaceWithEmpty(recovered.Log, keepsCopy: !IsWitness);
+            replay = new StateReplay(recovered.Log, state);
         }
 
         // The read error may be transient, so fail and allow a retry.
@@ -178,110 +81,187 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             throw new StorageFailedException(unread.Path, unread.Problem);
         }
 
-        if (IsLogAheadOfJournal(recovered.Log, replica))
-            (replica, isPersisted) = (replica with { Term = recovered.Log.LastTerm, Vote = NodeId.None }, false);
+        if (IsLogAheadOfJournal(recovered.Log))
+            (_replica, isPersisted) = (_replica with { Term = recovered.Log.LastTerm, Vote = NodeId.None }, false);
         if (recovered.Log.Corruption is { } remaining)
-            Log.ReplicaDamaged(logger, ReplicaFolders.NameOf(directory), remaining.ToString());
+            Log.ReplicaDamaged(logger, Name, remaining.ToString());
         var isCorrupt = recovered.Log.Corruption is not null;
         return new RecoveredReplica(
             recovered.Log,
-            Restore(recovered, replica, voters, isCorrupt, isRefilled),
-            persistedFlags,
+            Restore(recovered, isCorrupt, isRefilled),
+            _persistedFlags,
             isCorrupt
         )
         {
-            Initial = RaftConfiguration.Create(voters),
-            Incoming = new IncomingSnapshot(environment.Directory.Disk, directory, id),
+            Initial = initial,
+
             IsPersisted = isPersisted,
             Replay = replay,
-            SkippedRanges = isRefilled ? [] : skippedRanges,
+            SkippedRanges = isRefilled ? [] : _skippedRanges,
             MayLackConfiguration = recovered.MayLackConfiguration && recovered.HasDiscardedTail,
             AwaitsLeader = awaitsLeader,
             AwaitsRepair = policy.MayBeRepaired(recovered),
-            Reported = Reported,
-            Failed = Failed,
+            Hints = hints,
         };
+    }
 
-        RecoveredLog OpenLog(CorruptionTolerance tolerance)
+    /// <summary>Reads or creates the record. Returns false if its term and vote may not be durable yet.</summary>
+    private bool LoadJournalRecord()
+    {
+        var isKnown = storage.Journal.TryGet(key, out _replica);
+        if (!isKnown)
         {
-            if (tolerance == CorruptionTolerance.DiscardTail)
-            {
-                // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the log's lost
-                // tail.
-                PersistSuspectFlag(key);
-                environment.Checkpoint?.Forget(key, LogIndex.Zero);
-            }
-            else if (tolerance == CorruptionTolerance.ContinueAfterLostTail && !state.MayLackEntries)
-            {
-                // The repair restores the tail only up to the checkpoint. Later entries may have been acknowledged.
-                PersistSuspectFlag(key);
-            }
-
-            var log = PartitionLog.Open(
-                environment.Directory.Disk,
-                directory,
-                key,
-                options,
-                LastSynced(key, replica),
-                services,
-                hasFailed: Failed is { Failure: not null },
-                tolerance
-            );
-            if (log.Outcome == RecoveryOutcome.TornTail)
-                Log.TornTail(logger, ReplicaFolders.NameOf(directory), log.BytesTruncated);
-            if (IsLogMissing(log, replica))
-                log.Log.MarkCorrupt(MissingLog(directory));
-            return log;
+            var flags =
+                (options.SyncMode == SyncMode.Memory ? ReplicaFlags.MemoryDurability : ReplicaFlags.None)
+                | (hints.MarksNewAsSuspect ? ReplicaFlags.Suspect : ReplicaFlags.None);
+            var uuid = IsWitness ? WitnessId.Of(storage.Directory.NodeUuid) : storage.Directory.NodeUuid;
+            _replica = new JournaledReplica(Term.Zero, NodeId.None, uuid, flags);
+            storage.Journal.Save(key, _replica);
+            PrepareFolder();
         }
+
+        // A replica that was recently open in this process, or was reassigned away, may have a vote that is not durable
+        // yet.
+        var mayHavePendingSaves =
+            isKnown
+            && (
+                hints.Failed is not null
+                || hints.Corruption is not null
+                || (_replica.Flags & ReplicaFlags.Refilling) != 0
+            );
+        var isPersisted = !mayHavePendingSaves || storage.Journal.IsFullySynced;
+        _persistedFlags = _replica.Flags;
+        if (
+            (_replica.Flags & ReplicaFlags.MemoryDurability) != 0
+            && (hints.Failed is { Failure: not null } || ReadOnlyLog.HasFailedSync(storage.Directory.Disk, directory))
+        )
+        {
+            _replica = _replica with { Flags = _replica.Flags | ReplicaFlags.Suspect };
+
+            // Opening the log clears the failed-fsync marker, so persist the suspect flag first. A running broker does
+            // not wait for a stalled journal.
+            if (hints.Failed is null || storage.Journal.IsFullySynced)
+                PersistSuspectFlag();
+        }
+
+        return isPersisted;
+    }
+
+    private RecoveredLog OpenLog(CorruptionTolerance tolerance)
+    {
+        if (tolerance == CorruptionTolerance.DiscardTail)
+        {
+            // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the log's lost
+            // tail.
+            PersistSuspectFlag();
+            storage.ForgetCheckpoint(key);
+        }
+        else if (tolerance == CorruptionTolerance.ContinueAfterLostTail && !state.MayLackEntries)
+        {
+            // The repair restores the tail only up to the checkpoint. Later entries may have been acknowledged.
+            PersistSuspectFlag();
+        }
+
+        var log = PartitionLog.Open(
+            storage.Directory.Disk,
+            directory,
+            key,
+            options,
+            LastSynced(),
+            storage.Logs with
+            {
+                BeforeTruncatingCorruptTail = BeforeTruncatingCorruptTail,
+            },
+            hasFailed: hints.Failed is { Failure: not null },
+            tolerance
+        );
+        if (log.Outcome == RecoveryOutcome.TornTail)
+            Log.TornTail(logger, Name, log.BytesTruncated);
+        if (IsLogMissing(log))
+            log.Log.MarkCorrupt(MissingLog());
+        return log;
+    }
+
+    private void BeforeTruncatingCorruptTail(LogCorruption corruption)
+    {
+        Log.CorruptTailTruncated(logger, Name, corruption.ToString());
+        PersistSuspectFlag();
+        _replica = _replica with { Flags = _replica.Flags | ReplicaFlags.Suspect };
+        _persistedFlags |= ReplicaFlags.Suspect;
+    }
+
+    /// <summary>
+    /// Closes a corrupt log, and opens it again as the policy decides. Null if there is nothing to try.
+    /// </summary>
+    private RecoveredLog? TryOpenDespiteCorruption(RecoveredLog recovered, CorruptLogPolicy policy)
+    {
+        if (
+            !recovered.HasSegments
+            || recovered.Log.Corruption
+                is not { Kind: not (CorruptionKind.UnsupportedFormat or CorruptionKind.ForeignGroup) } openFailure
+        )
+            return null;
+        recovered.Log.Close();
+        recovered = state.MayLackEntries
+            ? policy.Open(OpenLog, openFailure)
+            : policy.CloseForRepair(OpenLog, openFailure);
+        if (recovered.HasDiscardedTail)
+            Log.EndLost(logger, Name, openFailure.ToString());
+        if (recovered.Log.Corruption is null)
+            _skippedRanges.AddRange(recovered.SkippedRanges);
+        return recovered;
+    }
+
+    /// <summary>Moves a corrupt log away, and opens an empty log that the leader refills.</summary>
+    private RecoveredLog ReplaceWithEmpty(PartitionLog corrupt, bool keepsCopy)
+    {
+        var reason = $"{corrupt.Corruption}";
+        if (IsWitness)
+            Log.WitnessBeginsAnew(logger, Name, reason);
+        else
+            Log.ReplicaQuarantined(logger, Name, reason);
+        corrupt.Close();
+        storage.ForgetCheckpoint(key);
+        if (keepsCopy)
+            storage.Directory.Quarantine(directory);
+        else
+            storage.Directory.MoveToTrash(directory);
+        var empty = storage.OpenLog(key, directory, options);
+        Invariant.Check(empty.Log.Corruption is null && empty.Log.LastIndex == LogIndex.Zero);
+        state.Restore(LogIndex.Zero, default);
+        return empty;
     }
 
     /// <summary>
     /// Durably marks the replica as suspect. Call it before removing the evidence, so that a crash cannot leave the
     /// replica trusted. Blocks.
     /// </summary>
-    private void PersistSuspectFlag(RaftGroupId key)
+    private void PersistSuspectFlag()
     {
-        environment.Journal.AddFlags(key, ReplicaFlags.Suspect);
-        environment.Journal.MakeDurable();
+        storage.Journal.AddFlags(key, ReplicaFlags.Suspect);
+        storage.Journal.MakeDurable();
     }
-
-    /// <summary>Creates the services shared by a broker's logs.</summary>
-    internal static LogServices ServicesOf(ReplicationEnvironment environment) =>
-        new(
-            environment.Flusher,
-            environment.Payloads,
-            environment.TailBudget,
-            environment.Checkpoint,
-            environment.Directory.Folders
-        )
-        {
-            FreeDiskBytesMin = environment.Options.FreeDiskBytesMin,
-            Reserve = environment.Directory.Reserve,
-            Wal = environment.Wal,
-        };
 
     /// <summary>
     /// Returns the position up to which the log is known to be durable. A refilling replica ignores the startup
     /// checkpoint, because the replica may since have been reassigned away and returned empty.
     /// </summary>
-    private LogCheckpoint? LastSynced(RaftGroupId key, in JournaledReplica replica)
+    private LogCheckpoint? LastSynced()
     {
-        if (Failed is not null)
-            return Failed.Synced;
-        return (replica.Flags & ReplicaFlags.Refilling) == 0 && environment.Checkpoints.TryGetValue(key, out var known)
-            ? known
-            : null;
+        if (hints.Failed is not null)
+            return hints.Failed.Synced;
+        return (_replica.Flags & ReplicaFlags.Refilling) == 0 ? storage.CheckpointAtStartup(key) : null;
     }
 
     /// <summary>
     /// Creates the directory now instead of at the first append, so that partitions opened together share a directory
     /// fsync.
     /// </summary>
-    private void PrepareFolder(string directory)
+    private void PrepareFolder()
     {
         try
         {
-            environment.Directory.Folders.Prepare(directory);
+            storage.Directory.Folders.Prepare(directory);
         }
         catch (DiskException)
         {
@@ -293,9 +273,9 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// True if the journal lists a log that is missing. An empty replica with its old identity could elect a leader
     /// that lacks acknowledged entries.
     /// </summary>
-    private static bool IsLogMissing(RecoveredLog recovered, in JournaledReplica replica) =>
-        (replica.Flags & (ReplicaFlags.HasLog | ReplicaFlags.Refilling)) == ReplicaFlags.HasLog
-        && !MayHaveLostAll(recovered, replica)
+    private bool IsLogMissing(RecoveredLog recovered) =>
+        (_replica.Flags & (ReplicaFlags.HasLog | ReplicaFlags.Refilling)) == ReplicaFlags.HasLog
+        && !MayHaveLostAll(recovered)
         && recovered.Log.Corruption is null
         && recovered.Log.LastIndex == LogIndex.Zero
         && recovered.LatestSnapshot is null;
@@ -305,18 +285,18 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// power loss with <c>quorum-memory</c> durability or through a dropped log tail. The replica is then refilled. Its
     /// segment file must still exist, because the file name and header are durable before the first entry.
     /// </summary>
-    private static bool MayHaveLostAll(RecoveredLog recovered, in JournaledReplica replica) =>
-        recovered.HasSegments && (recovered.HasDiscardedTail || (replica.Flags & ReplicaFlags.Suspect) != 0);
+    private bool MayHaveLostAll(RecoveredLog recovered) =>
+        recovered.HasSegments && (recovered.HasDiscardedTail || (_replica.Flags & ReplicaFlags.Suspect) != 0);
 
     /// <summary>
     /// True if a suspect replica's log has a higher term than its journal record. This can happen when a data directory
     /// is copied from a running broker. The lost vote is harmless, because a suspect's vote does not count toward a
     /// majority.
     /// </summary>
-    private static bool IsLogAheadOfJournal(PartitionLog log, in JournaledReplica replica) =>
-        (replica.Flags & ReplicaFlags.Suspect) != 0 && log.Corruption is null && log.LastTerm > replica.Term;
+    private bool IsLogAheadOfJournal(PartitionLog log) =>
+        (_replica.Flags & ReplicaFlags.Suspect) != 0 && log.Corruption is null && log.LastTerm > _replica.Term;
 
-    private static LogCorruption MissingLog(string directory) =>
+    private LogCorruption MissingLog() =>
         new(
             CorruptionKind.Missing,
             directory,
@@ -329,17 +309,13 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// Replays the log into the state machine. Log recovery does not check the data before the checkpoint, so
     /// corruption in that data first appears during this replay. The log is then marked corrupt.
     /// </summary>
-    private static StateReplay TryRestoreState(
-        RecoveredLog recovered,
-        IReplicatedState state,
-        List<LogCorruption> skippedRanges
-    )
+    private StateReplay TryRestoreState(RecoveredLog recovered)
     {
         var replay = new StateReplay(recovered.Log, state);
         try
         {
             if (recovered.Log.Corruption is null)
-                replay.RestoreAtOpen(recovered.LatestSnapshot, skippedRanges);
+                replay.RestoreAtOpen(recovered.LatestSnapshot, _skippedRanges);
         }
         catch (LogCorruptException e)
         {
@@ -349,30 +325,24 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         return replay;
     }
 
-    private RestoredState Restore(
-        RecoveredLog recovered,
-        in JournaledReplica replica,
-        IReadOnlyList<Member> voters,
-        bool isCorrupt,
-        bool isRefilled
-    )
+    private RestoredState Restore(RecoveredLog recovered, bool isCorrupt, bool isRefilled)
     {
         var log = recovered.Log;
         var boundary = log.FirstIndex - 1;
-        var (atBoundary, later) = Configurations(recovered, voters, boundary);
+        var (atBoundary, later) = Configurations(recovered, boundary);
         var current = later.Count > 0 ? later[^1].Configuration : atBoundary;
-        var missed = MissedConfiguration(replica.Flags, recovered, current);
+        var missed = MissedConfiguration(_replica.Flags, recovered, current);
         return new RestoredState
         {
-            HardState = new HardState(replica.Term, replica.Vote, replica.ReplicaUuid),
+            HardState = new HardState(_replica.Term, _replica.Vote, _replica.ReplicaUuid),
             Configuration = atBoundary,
             LaterConfigurations = later,
             AckableIndex = log.LastIndex,
             CommitIndex = boundary,
-            IsSuspect = isCorrupt || isRefilled || missed is not null || IsSuspect(replica.Flags, recovered, current),
-            IsRefilling = isRefilled || (replica.Flags & ReplicaFlags.Refilling) != 0,
+            IsSuspect = isCorrupt || isRefilled || missed is not null || IsSuspect(_replica.Flags, recovered, current),
+            IsRefilling = isRefilled || (_replica.Flags & ReplicaFlags.Refilling) != 0,
             MissedConfiguration = missed,
-            ElectionFloor = ElectionFloor,
+            ElectionFloor = hints.ElectionFloor,
         };
     }
 
@@ -387,7 +357,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             (flags & ReplicaFlags.Suspect) != 0
             && (
                 IsWitness
-                || current.HasOthersThan(environment.Directory.NodeId)
+                || current.HasOthersThan(storage.Directory.NodeId)
                 || (flags & ReplicaFlags.MemoryDurability) != 0
             )
         );
@@ -400,15 +370,16 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     {
         if (IsWitness || ((flags & ReplicaFlags.Suspect) == 0 && !recovered.HasDiscardedTail))
             return null;
-        return Reported?.NotBefore(recovered) is { } members && members.Voters.Any(voter => !current.IsVoter(voter))
-            ? Reported.Index ?? new LogIndex(long.MaxValue)
+        return
+            hints.Reported?.NotBefore(recovered) is { } members && members.Voters.Any(voter => !current.IsVoter(voter))
+            ? hints.Reported.Index ?? new LogIndex(long.MaxValue)
             : null;
     }
 
-    private static (
+    private (
         RaftConfiguration AtBoundary,
         List<(LogIndex Index, RaftConfiguration Configuration)> Later
-    ) Configurations(RecoveredLog recovered, IReadOnlyList<Member> voters, LogIndex boundary)
+    ) Configurations(RecoveredLog recovered, LogIndex boundary)
     {
         var atBoundary = RaftConfiguration.Create(voters);
         var later = new List<(LogIndex Index, RaftConfiguration Configuration)>();

@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Raft;
 
 namespace RaftLog.Replication.Replicas;
@@ -31,24 +32,25 @@ internal sealed record ReplicaSettings
     internal long StateIntervalBytes { get; init; } = 64 << 20;
 
     /// <summary>Derives the settings from the broker's options.</summary>
-    /// <param name="environment">The broker.</param>
+    /// <param name="options">The broker's options.</param>
+    /// <param name="self">The broker.</param>
     /// <param name="acksFromMemory">See <see cref="AcksFromMemory"/>.</param>
     /// <param name="announcesCommits">
     /// True if followers also read the state, and so must learn of commits immediately.
     /// </param>
     internal static ReplicaSettings Of(
-        ReplicationEnvironment environment,
+        ReplicationOptions options,
+        NodeId self,
         bool acksFromMemory,
         bool announcesCommits = false
     )
     {
-        var options = environment.Options;
         return new ReplicaSettings
         {
             Raft = options.TuneRaft(
                 new RaftOptions
                 {
-                    SelfId = environment.Directory.NodeId,
+                    SelfId = self,
                     ElectionTimeoutTicks = options.ElectionTimeoutTicks,
                     HeartbeatTicks = options.HeartbeatTicks,
                     InSyncTicks = (int)Math.Clamp(options.ReplicaLagMax / options.TickInterval, 1, int.MaxValue),

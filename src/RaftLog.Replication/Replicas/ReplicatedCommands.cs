@@ -7,15 +7,48 @@ namespace RaftLog.Replication.Replicas;
 /// Runs commands against a group's state machine, and completes each when the state it wrote or read is committed. Used
 /// only on the pump unless noted.
 /// </summary>
-internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log, ReplicationServices services)
+internal sealed class ReplicatedCommands(
+    ReplicatedLog log,
+    ReplicaPump pump,
+    ILogAppender appender,
+    WriteBacklog backlog,
+    DiskAdmission admission,
+    PayloadPool payloads
+)
 {
     private readonly Queue<PendingCommand> _pending = new();
 
     /// <summary>True if no command is pending.</summary>
     internal bool MayQuiesce => _pending.Count == 0;
 
+    /// <inheritdoc cref="WriteBacklog.AcceptsCommands"/>
+    internal bool AcceptsCommands => backlog.AcceptsCommands;
+
+    internal CommandOutcome StoppedOutcome =>
+        log.Health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError;
+
     /// <summary>Submits a command. Thread-safe.</summary>
-    internal void Submit(ReplicatedCommand decision) => replica.Post(new SubmitOperation(this, decision));
+    internal void Submit(ReplicatedCommand decision)
+    {
+        // Only Decide and Propose throw, and both run before the command is completed.
+        pump.Post(() => Run(decision), Abandon, Abandon);
+
+        void Abandon() => Respond(decision, StoppedOutcome);
+    }
+
+    /// <summary>Submits a command that is given as functions. Thread-safe.</summary>
+    /// <param name="decide">See <see cref="ReplicatedCommand.Decide"/>.</param>
+    /// <param name="describe">Converts the outcome, outside the pump.</param>
+    internal Task<T> SubmitAsync<T>(Func<long, byte[]?> decide, Func<CommandOutcome, T> describe)
+    {
+        var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Submit(new DelegateCommand(payloads, decide, outcome => completion.TrySetResult(describe(outcome))));
+        return completion.Task;
+    }
+
+    /// <summary>Like the other overload, and returns true if the command was committed.</summary>
+    internal Task<bool> SubmitAsync(Func<long, byte[]?> decide) =>
+        SubmitAsync(decide, static outcome => outcome == CommandOutcome.Committed);
 
     /// <summary>
     /// Appends a command whose commit the caller tracks. Returns its index, or null if it is rejected.
@@ -23,12 +56,12 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log,
     internal LogIndex? TryPropose(byte[] command)
     {
         if (
-            !replica.Backlog.AcceptsCommands
-            || replica.Propose(EntryKind.Command, 0, replica.NowMs, services.Payloads.Copy(command), out var entry)
+            !AcceptsCommands
+            || appender.Propose(EntryKind.Command, 0, log.NowMs, payloads.Copy(command), out var entry)
                 != ProposeResult.Accepted
         )
             return null;
-        services.UseDiskSpace(command.Length);
+        admission.UseSpace(command.Length);
         return entry.Index;
     }
 
@@ -51,23 +84,23 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log,
 
     private void Run(ReplicatedCommand decision)
     {
-        if (!replica.Node.IsLeader || !replica.Node.HasCommittedOwnTerm)
+        if (!log.CanServe)
         {
             Respond(decision, CommandOutcome.NotLeader);
             return;
         }
 
-        if (!replica.Backlog.AcceptsCommands)
+        if (!AcceptsCommands)
         {
             Respond(decision, CommandOutcome.StorageError);
             return;
         }
 
-        var nowMs = replica.NowMs;
+        var nowMs = log.NowMs;
         var command = decision.Decide(nowMs);
         if (
             command is not null
-            && replica.Propose(EntryKind.Command, 0, nowMs, command, out _) != ProposeResult.Accepted
+            && appender.Propose(EntryKind.Command, 0, nowMs, command, out _) != ProposeResult.Accepted
         )
         {
             Respond(decision, CommandOutcome.NotLeader);
@@ -82,26 +115,19 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log,
     }
 
     private void Respond(ReplicatedCommand decision, CommandOutcome outcome) =>
-        replica.Defer(new CommandCompletion(decision, outcome));
+        pump.Defer(() => decision.Completed(outcome));
 
     private readonly record struct PendingCommand(LogIndex Index, ReplicatedCommand Decision);
 
-    private sealed class CommandCompletion(ReplicatedCommand decision, CommandOutcome outcome) : IDeferred
+    private sealed class DelegateCommand(
+        PayloadPool payloads,
+        Func<long, byte[]?> decide,
+        Action<CommandOutcome> completed
+    ) : ReplicatedCommand
     {
-        public void Deliver() => decision.Completed(outcome);
-    }
+        protected internal override Payload? Decide(long nowMs) =>
+            decide(nowMs) is { } command ? payloads.Copy(command) : null;
 
-    private sealed class SubmitOperation(ReplicatedCommands commands, ReplicatedCommand decision) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica) => commands.Run(decision);
-
-        internal override void Abandon(RaftReplica replica) =>
-            commands.Respond(
-                decision,
-                replica.Health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError
-            );
-
-        // Only Decide and Propose throw, and both run before the command is completed.
-        internal override void OnException(RaftReplica replica) => Abandon(replica);
+        protected internal override void Completed(CommandOutcome outcome) => completed(outcome);
     }
 }

@@ -7,8 +7,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Keeps a replica's log and state machine in step. Appended entries are applied immediately, truncated entries are
-/// rolled back, and committed entries become visible. Used only on the pump.
+/// A replica's log with its state machine, commit index and health. Appended entries are applied immediately, truncated
+/// entries are rolled back, and committed entries become visible. Used only on the pump unless noted.
 /// </summary>
 internal sealed class ReplicatedLog
 {
@@ -20,7 +20,7 @@ internal sealed class ReplicatedLog
 
     private readonly PartitionLog _log;
     private readonly IReplicatedState _state;
-    private readonly StateReplay _replay;
+
     private readonly RaftNode _node;
     private readonly TimeProvider _time;
     private readonly long _stateIntervalBytes;
@@ -34,20 +34,55 @@ internal sealed class ReplicatedLog
     private long _bytesSinceState;
 
     internal ReplicatedLog(
-        RecoveredReplica recovered,
+        PartitionLog log,
         IReplicatedState state,
+        StateReplay replay,
         RaftNode node,
         TimeProvider time,
         long stateIntervalBytes
     )
     {
-        (_log, _state, _node, _time, _stateIntervalBytes) = (recovered.Log, state, node, time, stateIntervalBytes);
-        CommitIndex = recovered.Restored.CommitIndex;
-        HighWatermark = _log.FirstOffset;
-        _replayedIndex = _recoveredEnd = _log.LastIndex;
-        _uncommitted.Enqueue(new AppendedEntry(_log.LastIndex, _log.EndOffset));
-        (_replay, _bytesSinceState) = (recovered.Replay, recovered.Replay.BytesReplayed);
+        (_log, _state, _node, _time, _stateIntervalBytes) = (log, state, node, time, stateIntervalBytes);
+        (CommitIndex, HighWatermark) = (node.CommitIndex, log.FirstOffset);
+        _replayedIndex = _recoveredEnd = log.LastIndex;
+        _uncommitted.Enqueue(new AppendedEntry(log.LastIndex, log.EndOffset));
+        (Replayer, _bytesSinceState) = (replay, replay.BytesReplayed);
     }
+
+    /// <summary>The files. Thread-safe to read.</summary>
+    internal PartitionLog Store => _log;
+
+    /// <summary>The display name, such as <c>orders-0</c>. Thread-safe.</summary>
+    internal string Name => ReplicaFolders.NameOf(_log.Directory);
+
+    /// <summary>True for a witness, which holds no records and never leads (ADR 0012). Thread-safe.</summary>
+    internal bool IsWitness => _log.Group.IsForWitness;
+
+    /// <summary>Knows the corrupt entries that the state lacks.</summary>
+    internal StateReplay Replayer { get; }
+
+    /// <summary>Starts the repair of corruption that a read has found. Thread-safe.</summary>
+    internal required Action<LogCorruption> ReportCorruption { get; init; }
+
+    internal ReplicaHealth Health { get; set; }
+
+    /// <summary>
+    /// True once the replica has failed, is closed for corruption or was closed. It never runs again.
+    /// </summary>
+    internal bool IsStopped => Health >= ReplicaHealth.Failed;
+
+    internal Term Term => _node.Term;
+
+    /// <summary>True while this replica leads. False after a stop, although the core keeps its last role.</summary>
+    internal bool IsLeader => _node.IsLeader && !IsStopped;
+
+    /// <summary>The known leader; none once the replica has stopped.</summary>
+    internal NodeId LeaderId => IsStopped ? NodeId.None : _node.LeaderId;
+
+    /// <summary>
+    /// True for a running leader that has committed an entry in its term, and so may serve reads (Raft §8).
+    /// </summary>
+    internal bool CanServe => IsLeader && _node.HasCommittedOwnTerm;
 
     /// <summary>The last committed entry.</summary>
     internal LogIndex CommitIndex { get; private set; }
@@ -72,7 +107,8 @@ internal sealed class ReplicatedLog
     /// <summary>See <see cref="IReplicatedState.CleanedByAll"/>.</summary>
     internal Offset CleanedByAll => _state.CleanedByAll;
 
-    private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>The wall clock that dates entries. Thread-safe.</summary>
+    internal long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>
     /// Applies an entry to the state. A leader does this when proposing, so that the next command in the round sees it.
@@ -212,8 +248,8 @@ internal sealed class ReplicatedLog
         }
 
         // This reads the entries after the newest snapshot. The pump has moved to a thread that may block.
-        _replay.RestoreAfterTruncation();
-        (_replayedIndex, _bytesSinceState) = (_log.LastIndex, _replay.BytesReplayed);
+        Replayer.RestoreAfterTruncation();
+        (_replayedIndex, _bytesSinceState) = (_log.LastIndex, Replayer.BytesReplayed);
     }
 
     /// <summary>Advances the commit index to <paramref name="index"/> and updates the high watermark.</summary>
@@ -239,7 +275,7 @@ internal sealed class ReplicatedLog
     internal void ResetTo(LogSnapshot snapshot)
     {
         // A witness needs only the terms.
-        if (_log.Group.IsForWitness)
+        if (IsWitness)
             snapshot = snapshot with { State = default };
         _log.ResetTo(snapshot, NowMs);
         _state.Restore(snapshot.LastIndex, snapshot.State.Span);

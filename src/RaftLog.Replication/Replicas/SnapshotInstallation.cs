@@ -11,47 +11,62 @@ namespace RaftLog.Replication.Replicas;
 /// which post their results. Used only on the pump.
 /// </summary>
 internal sealed class SnapshotInstallation(
-    RaftReplica replica,
-    ReplicationServices services,
+    RaftNode node,
+    ReplicatedLog log,
+    ReplicaPump pump,
     IncomingSnapshot incoming,
-    ReplicatedLog log
+    ReplicaCompactionTracker compaction,
+    IIoScheduler io
 )
 {
-    private readonly RaftNode _node = replica.Node;
-    private readonly IncomingSnapshot _incoming = incoming;
-    private readonly Queue<IIoJob> _jobs = new();
+    private readonly Queue<Job> _jobs = new();
     private SnapshotDescriptor? _installing;
 
     /// <summary>True if no snapshot is being written or installed.</summary>
     internal bool MayQuiesce => _installing is null && _jobs.Count == 0;
 
-    internal void Write(ReadOnlySpan<SnapshotChunk> chunks)
+    internal void Write(SnapshotChunk chunk)
     {
-        foreach (ref readonly var chunk in chunks)
+        chunk.Bytes?.AddReference();
+        Run(chunk.Snapshot, chunk.Bytes, () =>
         {
-            chunk.Bytes?.AddReference();
-            Run(new WriteChunkJob(this, replica, chunk));
-        }
+            incoming.Write(chunk.Offset, chunk.Bytes is null ? default : chunk.Bytes.Span);
+            return () => node.SnapshotChunkWritten(chunk);
+        });
     }
 
     /// <summary>Starts installing a fully written snapshot.</summary>
-    internal void Install(SnapshotDescriptor snapshot) => Run(new CompleteJob(this, replica, snapshot));
+    internal void Install(SnapshotDescriptor descriptor) =>
+        Run(descriptor, null, () =>
+            incoming.Complete(descriptor.Length) is { } snapshot
+            && snapshot.LastIndex == descriptor.LastIndex
+            && snapshot.LastTerm == descriptor.LastTerm
+            && snapshot.EndOffset == descriptor.EndOffset
+                ? () => Replace(descriptor, snapshot)
+                : null
+        );
 
-    /// <summary>Completes the install once the log reset is durable.</summary>
-    internal void Finish()
+    /// <summary>Completes the install once the log reset is durable. Returns the index to commit.</summary>
+    internal LogIndex Finish()
     {
         var snapshot = _installing!;
         _installing = null;
         log.ReplacementIsDurable();
-        services.Observer?.SnapshotReceived();
-        _node.SnapshotInstalled(snapshot);
-        replica.Commit(snapshot.LastIndex);
+        node.SnapshotInstalled(snapshot);
+        return snapshot.LastIndex;
+    }
+
+    private void Replace(SnapshotDescriptor descriptor, LogSnapshot snapshot)
+    {
+        _installing = descriptor;
+        log.ResetTo(snapshot);
+        compaction.Reset();
     }
 
     /// <summary>Runs jobs one at a time and in order, regardless of the number of I/O threads.</summary>
-    private void Run(IIoJob job)
+    private void Run(SnapshotDescriptor snapshot, Payload? bytes, Func<Action?> work)
     {
-        _jobs.Enqueue(job);
+        _jobs.Enqueue(new Job(snapshot, bytes, work));
         if (_jobs.Count == 1)
             RunNext();
     }
@@ -59,114 +74,43 @@ internal sealed class SnapshotInstallation(
     private void RunNext()
     {
         // Treat a full I/O queue like a disk failure. The leader retries the transfer.
-        while (_jobs.TryPeek(out var job) && !services.Io.TryRun(job))
+        while (_jobs.TryPeek(out var job) && !io.TryRun(new DelegateIoJob(() => Work(job))))
+        {
+            _jobs.Dequeue().Bytes?.Release();
+            node.SnapshotInstallFailed(job.Snapshot);
+        }
+    }
+
+    private void Work(Job job)
+    {
+        Action? then = null;
+        try
+        {
+            then = job.Work();
+        }
+        catch (DiskException)
+        {
+            // The leader restarts the transfer. Log writes detect a persistent disk failure.
+        }
+
+        pump.Post(Continue, abandon: () => job.Bytes?.Release());
+
+        void Continue()
         {
             _jobs.Dequeue();
-            ((IRejectableJob)job).Rejected();
-        }
-    }
-
-    private void JobEnded()
-    {
-        _jobs.Dequeue();
-        RunNext();
-    }
-
-    private void Install(SnapshotDescriptor descriptor, LogSnapshot? snapshot)
-    {
-        if (
-            snapshot is null
-            || snapshot.LastIndex != descriptor.LastIndex
-            || snapshot.LastTerm != descriptor.LastTerm
-            || snapshot.EndOffset != descriptor.EndOffset
-        )
-        {
-            _node.SnapshotInstallFailed(descriptor);
-            return;
-        }
-
-        _installing = descriptor;
-        log.ResetTo(snapshot);
-        replica.CompactionTracker.End = Offset.Zero;
-        replica.MissedCompaction.Reset();
-    }
-
-    private interface IRejectableJob
-    {
-        void Rejected();
-    }
-
-    private sealed class WriteChunkJob(SnapshotInstallation installation, RaftReplica owner, SnapshotChunk chunk)
-        : ReplicaOperation,
-            IIoJob,
-            IRejectableJob
-    {
-        private bool _isWritten;
-
-        public void Run()
-        {
-            try
-            {
-                installation._incoming.Write(chunk.Offset, chunk.Bytes is null ? default : chunk.Bytes.Span);
-                _isWritten = true;
-            }
-            catch (DiskException)
-            {
-                // The leader restarts the transfer. Log writes detect a persistent disk failure.
-            }
-
-            owner.Post(this);
-        }
-
-        public void Rejected()
-        {
-            chunk.Bytes?.Release();
-            installation._node.SnapshotInstallFailed(chunk.Snapshot);
-        }
-
-        internal override void Execute(RaftReplica replica)
-        {
-            chunk.Bytes?.Release();
-            installation.JobEnded();
-            if (_isWritten)
-                replica.Node.SnapshotChunkWritten(chunk);
+            RunNext();
+            if (then is null)
+                node.SnapshotInstallFailed(job.Snapshot);
             else
-                replica.Node.SnapshotInstallFailed(chunk.Snapshot);
-        }
+                then();
 
-        internal override void Abandon(RaftReplica replica) => chunk.Bytes?.Release();
+            // The core reads the chunk's length, so the payload may return to its pool only now.
+            job.Bytes?.Release();
+        }
     }
 
-    private sealed class CompleteJob(
-        SnapshotInstallation installation,
-        RaftReplica owner,
-        SnapshotDescriptor descriptor
-    ) : ReplicaOperation, IIoJob, IRejectableJob
-    {
-        private LogSnapshot? _snapshot;
-
-        public void Run()
-        {
-            try
-            {
-                _snapshot = installation._incoming.Complete(descriptor.Length);
-            }
-            catch (DiskException)
-            {
-                // Treated as an incomplete snapshot.
-            }
-
-            owner.Post(this);
-        }
-
-        public void Rejected() => installation._node.SnapshotInstallFailed(descriptor);
-
-        internal override void Execute(RaftReplica replica)
-        {
-            installation.JobEnded();
-            installation.Install(descriptor, _snapshot);
-        }
-
-        internal override void Abandon(RaftReplica replica) { }
-    }
+    /// <param name="Snapshot">The snapshot that is being received.</param>
+    /// <param name="Bytes">A reference that the job owns.</param>
+    /// <param name="Work">Blocks, and returns the continuation for the pump; null if the transfer has failed.</param>
+    private sealed record Job(SnapshotDescriptor Snapshot, Payload? Bytes, Func<Action?> Work);
 }

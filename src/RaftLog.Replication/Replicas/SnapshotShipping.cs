@@ -11,14 +11,15 @@ namespace RaftLog.Replication.Replicas;
 /// on I/O threads, which post their results. Used only on the pump.
 /// </summary>
 internal sealed class SnapshotShipping(
-    RaftReplica replica,
-    ReplicationServices services,
-    IEntrySource entries,
+    RaftNode node,
+    ReplicatedLog log,
+    ReplicaPump pump,
+    SnapshotBudget budget,
+    IIoScheduler io,
     RaftConfiguration initialConfiguration
 )
 {
-    private readonly RaftNode _node = replica.Node;
-    private readonly PartitionLog _log = replica.Store;
+    private readonly PartitionLog _log = log.Store;
     private readonly List<NodeId> _unavailable = [];
     private SnapshotDescriptor? _outgoing;
     private byte[] _outgoingBytes = [];
@@ -36,36 +37,32 @@ internal sealed class SnapshotShipping(
     {
         if (_isReading || SnapshotBoundary() is not { } firstIndex)
             return;
-        _isReading = services.Io.TryRun(new DelegateIoJob(() => replica.Post(Read(firstIndex))));
+        _isReading = io.TryRun(new DelegateIoJob(() => Read(firstIndex)));
     }
 
-    /// <summary>Attaches the chunk's bytes to the core's message and sends it.</summary>
-    internal void SendChunk(in RaftMessage message)
+    /// <summary>Finds the bytes for an InstallSnapshot message. Returns false if the message must be dropped.</summary>
+    internal bool TryGetChunk(in RaftMessage message, out ReadOnlySpan<byte> chunk)
     {
+        chunk = default;
         if (message.Snapshot is not { } snapshot)
-            return;
+            return false;
         if (_outgoing is null || _outgoing.LastIndex < snapshot.LastIndex || _outgoingBytes.Length == 0)
         {
             // The snapshot is not in memory: it came from an earlier leader, or was released. Load it; the core resends
             // the chunk after a timeout.
             Read();
-            return;
+            return false;
         }
 
         if (snapshot != _outgoing)
         {
             _unavailable.Add(message.To);
-            return;
+            return false;
         }
 
         _idleTicks = 0;
-        var chunk = services.Payloads.Copy(
-            _outgoingBytes.AsSpan(checked((int)message.SnapshotOffset), message.SnapshotLength)
-        );
-        services.Transport.Send(replica.Id, message with { Chunk = chunk }, entries);
-        chunk.Release();
-        if (message.SnapshotDone)
-            services.Observer?.SnapshotSent();
+        chunk = _outgoingBytes.AsSpan(checked((int)message.SnapshotOffset), message.SnapshotLength);
+        return true;
     }
 
     /// <summary>
@@ -73,15 +70,15 @@ internal sealed class SnapshotShipping(
     /// </summary>
     internal void ReportUnavailable()
     {
-        foreach (var node in _unavailable)
-            _node.SnapshotUnavailable(node);
+        foreach (var follower in _unavailable)
+            node.SnapshotUnavailable(follower);
         _unavailable.Clear();
     }
 
     /// <summary>Releases the cached snapshot after two idle election timeouts.</summary>
-    internal void Ticked()
+    internal void Ticked(int electionTimeoutTicks)
     {
-        if (++_idleTicks > 2 * replica.Settings.Raft.ElectionTimeoutTicks)
+        if (++_idleTicks > 2 * electionTimeoutTicks)
             Drop();
     }
 
@@ -90,7 +87,7 @@ internal sealed class SnapshotShipping(
     {
         if (_outgoingBytes.Length == 0)
             return;
-        services.OutgoingSnapshots.Return(_outgoingBytes.Length);
+        budget.Return(_outgoingBytes.Length);
         _outgoingBytes = [];
     }
 
@@ -104,17 +101,22 @@ internal sealed class SnapshotShipping(
         return firstIndex > new LogIndex(1) ? firstIndex : null;
     }
 
-    private ReadOperation Read(LogIndex firstIndex)
+    private void Read(LogIndex firstIndex)
     {
         try
         {
             var snapshot = _log.ReadSnapshot(firstIndex);
-            return new ReadOperation(this, snapshot, lostAt: snapshot is null ? firstIndex : null);
+            pump.Post(() =>
+            {
+                Loaded(snapshot);
+                if (snapshot is null)
+                    Lost(firstIndex);
+            });
         }
         catch (StorageFailedException)
         {
             // The core requests the snapshot again at the next tick.
-            return new ReadOperation(this, snapshot: null, lostAt: null);
+            pump.Post(() => Loaded(null));
         }
     }
 
@@ -125,9 +127,9 @@ internal sealed class SnapshotShipping(
     private void Lost(LogIndex firstIndex)
     {
         // If the log has been trimmed in the meantime, the trim deleted the snapshot, so there is no corruption.
-        if (firstIndex != _log.FirstIndex || _node.Configuration.Voters.Count == 1)
+        if (firstIndex != _log.FirstIndex || node.Configuration.Voters.Count == 1)
             return;
-        replica.ReportCorruption(
+        log.ReportCorruption(
             new LogCorruption(
                 CorruptionKind.BadSnapshot,
                 _log.Directory,
@@ -142,14 +144,14 @@ internal sealed class SnapshotShipping(
     {
         _isReading = false;
         Drop();
-        if (snapshot is null || snapshot.LastIndex > replica.CommitIndex || snapshot.LastIndex < _log.FirstIndex - 1)
+        if (snapshot is null || snapshot.LastIndex > log.CommitIndex || snapshot.LastIndex < _log.FirstIndex - 1)
             return;
         if (snapshot.LastTerm != _log.TermAt(snapshot.LastIndex))
             return;
-        var bytes = snapshot.Encode(replica.Id);
+        var bytes = snapshot.Encode(_log.Group);
 
         // If the budget is exhausted, the core requests the snapshot again at the next tick.
-        if (!services.OutgoingSnapshots.TryTake(bytes.Length))
+        if (!budget.TryTake(bytes.Length))
             return;
         _outgoingBytes = bytes;
         _idleTicks = 0;
@@ -162,7 +164,7 @@ internal sealed class SnapshotShipping(
             ConfigurationOf(snapshot),
             _outgoingBytes.Length
         );
-        _node.SnapshotTaken(_outgoing);
+        node.SnapshotTaken(_outgoing);
     }
 
     private RaftConfiguration ConfigurationOf(LogSnapshot snapshot)
@@ -176,21 +178,5 @@ internal sealed class SnapshotShipping(
             : throw new InvalidDataException(
                 $"The configuration of the snapshot at {snapshot.LastIndex} cannot be read by this version of RaftLog."
             );
-    }
-
-    /// <param name="shipping">The requester.</param>
-    /// <param name="snapshot">The snapshot; null if the read failed.</param>
-    /// <param name="lostAt">The log's first index, if its snapshot is missing or corrupt.</param>
-    private sealed class ReadOperation(SnapshotShipping shipping, LogSnapshot? snapshot, LogIndex? lostAt)
-        : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica)
-        {
-            shipping.Loaded(snapshot);
-            if (lostAt is { } firstIndex)
-                shipping.Lost(firstIndex);
-        }
-
-        internal override void Abandon(RaftReplica replica) { }
     }
 }

@@ -25,7 +25,13 @@ internal sealed class SuspectMarker(StateJournal journal) : IStateSaveListener
     internal void Post(RaftReplica replica)
     {
         Interlocked.Increment(ref _awaited);
-        replica.Post(new MarkSuspectOperation(this));
+
+        // The first save adds no flag, and completes once the replica's earlier saves are durable. A stopped replica
+        // saves nothing more, so its flag is set in the journal for when it reopens.
+        replica.MarkSuspect(
+            () => Save(replica.Store.Group, ReplicaFlags.None),
+            () => Save(replica.Store.Group, ReplicaFlags.Suspect)
+        );
     }
 
     internal void Persist(RaftGroupId group)
@@ -54,21 +60,5 @@ internal sealed class SuspectMarker(StateJournal journal) : IStateSaveListener
     {
         if (Interlocked.Decrement(ref _awaited) == 0)
             _persisted.TrySetResult();
-    }
-
-    private sealed class MarkSuspectOperation(SuspectMarker marker) : ReplicaOperation
-    {
-        internal override void Execute(RaftReplica replica)
-        {
-            // A witness may not know the current voters, but it is never the only voter.
-            if (replica.IsWitness || replica.Node.Configuration.HasOthersThan(replica.Node.SelfId))
-                replica.Node.Distrust();
-            replica.PersistSuspectFlags();
-            // This save adds no flag. It completes once the earlier saves are durable.
-            marker.Save(replica.Store.Group, ReplicaFlags.None);
-        }
-
-        /// <summary>A stopped replica saves nothing more, so set the flag in the journal for when it reopens.</summary>
-        internal override void Abandon(RaftReplica replica) => marker.Save(replica.Store.Group, ReplicaFlags.Suspect);
     }
 }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
@@ -7,7 +9,7 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>
 /// Tracks a replica's entries that are waiting to be written to disk. Used only on the pump unless noted.
 /// </summary>
-internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices services)
+internal sealed class WriteBacklog(ReplicatedLog log, DiskAdmission admission, DiskMonitor disk, ILogger logger)
 {
     private volatile DiskException? _stallCause;
     private long _countedBytes;
@@ -23,10 +25,7 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     /// </summary>
     internal bool AcceptsCommands =>
         _stallCause is not { } cause
-        || (
-            cause.Failure == DiskFailure.Full
-            && services.Directory.Reserve.CanRelease(replica.Store.PendingBytes, ReservePriority.Command)
-        );
+        || (cause.Failure == DiskFailure.Full && admission.ReserveCovers(log.Store.PendingBytes));
 
     /// <summary>
     /// Accounts for entries from the leader. Returns false if they exceed the memory limit; the message is then
@@ -39,18 +38,18 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
             bytes += entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
         if (bytes == 0)
             return true;
-        if (!services.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0))
+        if (!admission.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0))
             return false;
-        services.UseDiskSpace(bytes);
+        admission.UseSpace(bytes);
         return true;
     }
 
     /// <summary>Updates the broker's total of unwritten bytes.</summary>
     internal void RoundEnded()
     {
-        var bytes = replica.Health < ReplicaHealth.Failed ? replica.Store.PendingBytes : 0;
+        var bytes = log.IsStopped ? 0 : log.Store.PendingBytes;
         if (bytes != _countedBytes)
-            services.Unwritten.Add(bytes - _countedBytes);
+            admission.Unwritten.Add(bytes - _countedBytes);
         _countedBytes = bytes;
     }
 
@@ -60,11 +59,11 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     /// </summary>
     internal void Ticked()
     {
-        var log = replica.Store;
-        if (_stallCause is null && log.AckableIndex < _sample.End && log.Generation == _sample.Generation)
-            services.Disk.RecordWait(_sample.Tick, replica.IsLeader);
+        var store = log.Store;
+        if (_stallCause is null && store.AckableIndex < _sample.End && store.Generation == _sample.Generation)
+            disk.RecordWait(_sample.Tick, log.IsLeader);
         else
-            _sample = (log.LastIndex, log.Generation, services.Disk.Now);
+            _sample = (store.LastIndex, store.Generation, disk.Now);
     }
 
     /// <summary>Records and logs the start of a stall, or its end if the cause is null.</summary>
@@ -72,17 +71,17 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     {
         _stallCause = cause;
         if (cause is null)
-            Log.WritesResumed(services.Logger, replica.Name);
+            Log.WritesResumed(logger, log.Name);
         else if (cause.Failure == DiskFailure.Full)
-            Log.DiskFull(services.Logger, replica.Name);
+            Log.DiskFull(logger, log.Name);
         else
-            Log.OutOfResources(services.Logger, replica.Name, cause.Message);
+            Log.OutOfResources(logger, log.Name, cause.Message);
     }
 
     /// <summary>Retries any stalled writes. Thread-safe.</summary>
     internal void Retry()
     {
         if (_stallCause is not null)
-            replica.Store.RetryAfterDiskFull();
+            log.Store.RetryAfterDiskFull();
     }
 }

@@ -16,13 +16,12 @@ internal static class TrimCommand
     internal const byte Type = 1;
     private const byte Version = 1;
 
-    internal static Payload Write(PayloadPool pool, Offset logStartOffset)
+    internal static byte[] ToBytes(Offset logStartOffset)
     {
-        var payload = pool.Rent(Length);
-        payload.Span[0] = Type;
-        payload.Span[1] = Version;
-        BinaryPrimitives.WriteInt64LittleEndian(payload.Span[2..], logStartOffset.Value);
-        return payload;
+        var bytes = new byte[Length];
+        (bytes[0], bytes[1]) = (Type, Version);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(2), logStartOffset.Value);
+        return bytes;
     }
 
     /// <exception cref="InvalidDataException">

@@ -24,7 +24,7 @@ public sealed class RemoteStorage : IDisposable
     private readonly AsyncSlots _uploads;
     private readonly IObjectStore _store;
     private readonly NodeId _node;
-    private readonly TimeProvider _time;
+
     private long _lastUpload;
     private Task? _probe;
     private (int Count, long Timestamp) _probeFailures;
@@ -38,7 +38,7 @@ public sealed class RemoteStorage : IDisposable
         ILogger logger
     )
     {
-        (_store, Options, _node, _time, Logger) = (store, options, node, time, logger);
+        (_store, Options, _node, Time, Logger) = (store, options, node, time, logger);
         Client = new ObjectStoreClient(store, options.RequestTimeout, time, logger, _stopping.Token);
         Cache = new RemoteCache(options, time);
         _uploads = new AsyncSlots(options.ConcurrentUploads);
@@ -61,6 +61,8 @@ public sealed class RemoteStorage : IDisposable
 
     /// <summary>The memory that the read cache uses.</summary>
     public long CachedBytes => Cache.Bytes;
+
+    internal TimeProvider Time { get; }
 
     internal RemoteCache Cache { get; }
 
@@ -88,7 +90,7 @@ public sealed class RemoteStorage : IDisposable
     internal void Tick()
     {
         Cache.RemoveIdle();
-        if (_time.GetElapsedTime(Volatile.Read(ref _lastUpload)) > IdleBufferLifetime)
+        if (Time.GetElapsedTime(Volatile.Read(ref _lastUpload)) > IdleBufferLifetime)
             _idleWriters.Clear();
         if (
             BackupId is not { } id
@@ -97,7 +99,7 @@ public sealed class RemoteStorage : IDisposable
         )
             return;
         if (
-            _time.GetElapsedTime(_probeFailures.Timestamp)
+            Time.GetElapsedTime(_probeFailures.Timestamp)
             >= ExponentialBackoff.Delay(ProbeDelayMin, ProbeDelayMax, _probeFailures.Count)
         )
             _probe = ProbeAsync($"{id}/probes/");
@@ -114,7 +116,7 @@ public sealed class RemoteStorage : IDisposable
         }
         finally
         {
-            Volatile.Write(ref _lastUpload, _time.GetTimestamp());
+            Volatile.Write(ref _lastUpload, Time.GetTimestamp());
             _idleWriters.Push(writer);
         }
     }
@@ -136,7 +138,7 @@ public sealed class RemoteStorage : IDisposable
         }
         catch (ObjectStoreException)
         {
-            _probeFailures = (_probeFailures.Count + 1, _time.GetTimestamp());
+            _probeFailures = (_probeFailures.Count + 1, Time.GetTimestamp());
         }
     }
 

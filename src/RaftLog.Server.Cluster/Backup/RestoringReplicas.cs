@@ -31,7 +31,7 @@ internal sealed class RestoringReplicas(
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(30);
 
-    private readonly ReplicaRestorer _restorer = new(host);
+    private readonly ReplicaRestorer _restorer = host.Restorer;
     private readonly AsyncSlots _slots = new(ConcurrentRestores);
     private readonly ConcurrentDictionary<RaftGroupId, Task> _running = [];
     private readonly ConcurrentDictionary<RaftGroupId, PartitionUpload> _failures = [];

@@ -47,7 +47,7 @@ internal sealed class PeerDirectory
     internal void ConnectToSeeds() => _network.SetPeers(_seeds);
 
     /// <summary>Enables failure detection for the peers, which allows Raft groups to quiesce.</summary>
-    internal void StartFailureDetection() => _host.SetPeers([.. Others]);
+    internal void StartFailureDetection() => _host.Peers.Set([.. Others]);
 
     /// <summary>Updates the peers from the registered brokers. Thread-safe.</summary>
     internal void ApplyMetadata(MetadataImage image)
@@ -112,6 +112,6 @@ internal sealed class PeerDirectory
         var changed = peers.ToImmutable();
         Volatile.Write(ref _peers, changed);
         _network.SetPeers(changed);
-        _host.SetPeers([.. changed.Keys]);
+        _host.Peers.Set([.. changed.Keys]);
     }
 }

@@ -14,7 +14,7 @@ internal static class IsolationCheck
 
     internal static HealthCheck Run(BrokerNode node, ClusterMember member)
     {
-        if (node.Network is not { } network || !member.Metadata.IsStale || node.Host.AlivePeers.Count > 0)
+        if (node.Network is not { } network || !member.Metadata.IsStale || node.Host.Peers.Alive.Count > 0)
             return new HealthCheck(Name, true, "not isolated");
 
         var (image, refusing) = (member.Metadata.Image, network.Refusing);

@@ -71,7 +71,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
             .. node
                 .Host.Partitions.UserTopicsFirst(static each => each.Name)
                 .Select(ExplainCopy)
-                .Concat(node.Host.WitnessedPartitions.Select(ExplainWitness).Order(StringComparer.Ordinal))
+                .Concat(node.Host.Witnesses.Partitions.Select(ExplainWitness).Order(StringComparer.Ordinal))
                 .OfType<string>(),
         ];
     }
@@ -79,7 +79,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     /// <summary>The idle replicas on a hung disk stay in the ISR, but could not vote or acknowledge.</summary>
     private IEnumerable<string> SlowDisks() =>
         node
-            .Host.AlivePeers.Where(peer => node.Host.Disk.StateOf(peer) != DiskState.Healthy)
+            .Host.Peers.Alive.Where(peer => node.Host.Disk.StateOf(peer) != DiskState.Healthy)
             .Select(static peer => $"the disk of broker {peer} is slow or hung");
 
     private IEnumerable<string> Metadata()
@@ -160,7 +160,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
                 new TopicPartition(topic.Name, partition.Index),
                 partition,
                 inSyncMin: 1,
-                node.Host.IsWitnessSuspect(group)
+                node.Host.Witnesses.IsSuspect(group)
             )
             : null;
 

@@ -256,7 +256,7 @@ internal sealed class BrokerNode
         if (_network is null)
             return;
         Peers!.ConnectToSeeds();
-        _network.Start(Host, Calls);
+        _network.Start(Host.Peers, Calls);
 
         // Check the history before the first write, so that a rejected directory stays unchanged.
         var formation = _formation.Completed;

@@ -92,7 +92,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     private bool HasLostController => _registration.IsControllerUnreachable && !IsController;
 
     /// <inheritdoc/>
-    public bool IsReachable(NodeId broker) => broker == SelfId || Host.AlivePeers.Contains(broker);
+    public bool IsReachable(NodeId broker) => broker == SelfId || Host.Peers.Alive.Contains(broker);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() =>

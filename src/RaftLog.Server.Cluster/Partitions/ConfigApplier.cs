@@ -40,7 +40,7 @@ internal sealed class ConfigApplier(ReplicationHost host, ConfigLookup configs)
             foreach (var partition in topic.Partitions)
             {
                 if (host.TryGet(topic.GroupOf(partition.Index), out var open) && settings != open.Settings)
-                    ReplicationHost.Configure(open, settings);
+                    open.Configure(settings);
             }
         }
     }

@@ -72,7 +72,7 @@ internal sealed class WitnessApplier(
     /// </summary>
     internal void SweepLeftovers(MetadataImage image)
     {
-        foreach (var group in host.ListWitnessLeftovers())
+        foreach (var group in host.Witnesses.ListLeftovers())
         {
             if (
                 !image.TryGetPartition(group, out var partition)
@@ -89,7 +89,7 @@ internal sealed class WitnessApplier(
     private void Open(TopicImage topic, PartitionImage partition) => tryOpen(topic, partition, () =>
         {
             var group = topic.GroupOf(partition.Index);
-            host.OpenWitness(
+            host.Witnesses.Open(
                 group,
                 NameOf(topic, partition),
                 [.. partition.FirstVoters.Select(static v => new Member(v.Node, v.NodeUuid))]
@@ -101,8 +101,8 @@ internal sealed class WitnessApplier(
         tryApply(topic, partition.Index, () =>
         {
             var group = topic.GroupOf(partition.Index);
-            host.DeleteExcludedWitness(group, NameOf(topic, partition), partition.State.LeaderEpoch, excludedAt);
-            if (!host.HasWitness(group))
+            host.Witnesses.DeleteExcluded(group, NameOf(topic, partition), partition.State.LeaderEpoch, excludedAt);
+            if (!host.Witnesses.IsOpen(group))
                 _open.TryRemove(group, out _);
         });
 

@@ -26,7 +26,7 @@ internal sealed class ShareHost(
 
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
 
-    public ShareSettings SettingsOf(Partition partition, string groupId)
+    public ShareSettings SettingsOf(PartitionView partition, string groupId)
     {
         var image = cluster.Image;
         var group = cluster.Configs.GroupSettings(image, groupId);
@@ -84,7 +84,7 @@ internal sealed class ShareHost(
     /// <summary>
     /// A letter that fails in its own dead-letter topic is not copied again, because that would never end.
     /// </summary>
-    private static bool HasDeadLetters(GroupSettings group, Partition source) =>
+    private static bool HasDeadLetters(GroupSettings group, PartitionView source) =>
         group.DeadLetterTopic.Length > 0 && group.DeadLetterTopic != source.Name.Topic;
 
     /// <summary>Returns the transaction outcomes that are known for some batches. May read the disk.</summary>
@@ -97,7 +97,7 @@ internal sealed class ShareHost(
         {
             var first = new RecordBatchHeader(records.Batches[0].Span).BaseOffset;
             var end = Offset.Min(stableEnd, records.Ranges[^1].End);
-            return (stableEnd, first < end ? records.Partition.AbortedBetween(first, end) : AbortedTransactions.None);
+            return (stableEnd, first < end ? records.AbortedBetween(first, end) : AbortedTransactions.None);
         }
         catch (LogCorruptException)
         {

@@ -55,7 +55,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
 
         if (target.IsStillAtEnd)
             return;
-        var version = partition.StatusVersion;
+        var version = partition.View.StatusVersion;
         var status = partition.Status;
         var error = Check(status, target);
         target.Begin(error, status);

@@ -18,6 +18,9 @@ internal sealed class FetchTarget(FetchQuery query)
     private long _sentLogStartOffset = NeverSent;
     private int? _versionAtEnd;
 
+    // Kept beside the partition, so that checking the version of many partitions costs one cache miss each.
+    private PartitionView? _view;
+
     /// <summary>The fetch parameters.</summary>
     internal FetchQuery Query { get; set; } = query;
 
@@ -74,7 +77,7 @@ internal sealed class FetchTarget(FetchQuery query)
     {
         KnownName = name;
         Group = group;
-        Partition = partition;
+        (Partition, _view) = (partition, partition?.View);
         (PreferredReadReplica, AllowsFollower) = (null, false);
         Begin(error, default);
     }
@@ -98,14 +101,14 @@ internal sealed class FetchTarget(FetchQuery query)
     internal void SetAtEnd(int statusVersion) => _versionAtEnd = statusVersion;
 
     /// <summary>True if another read pass would again find nothing.</summary>
-    internal bool IsStillAtEnd => _versionAtEnd is { } version && version == Partition?.StatusVersion;
+    internal bool IsStillAtEnd => _versionAtEnd is { } version && version == _view?.StatusVersion;
 
     /// <summary>Like <see cref="IsStillAtEnd"/>, but also true if an equal status has been published since.</summary>
     internal bool ConfirmStillAtEnd()
     {
         if (_versionAtEnd is null || Partition is not { } partition)
             return false;
-        var version = partition.StatusVersion;
+        var version = partition.View.StatusVersion;
         if (version != _versionAtEnd && partition.Status != Status)
             return false;
         _versionAtEnd = version;

@@ -74,7 +74,7 @@ public class OutageStatusTests
         // A quiesced leader does not notice by itself that its followers are gone.
         await Waiting.UntilAsync(() => outage.Replicas == 1 || live.Cluster[1].Server!.Node.Host.QuiescedCount >= 3);
         await outage.Begin(live.Cluster);
-        await Waiting.UntilAsync(() => live.Cluster[1].Server!.Node.Host.AlivePeers.Count == 2 - outage.Down);
+        await Waiting.UntilAsync(() => live.Cluster[1].Server!.Node.Host.Peers.Alive.Count == 2 - outage.Down);
 
         List<string> wrong = [];
         var failure = await Xunit.Record.ExceptionAsync(() =>

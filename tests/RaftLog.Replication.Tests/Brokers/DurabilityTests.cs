@@ -45,7 +45,7 @@ public sealed class DurabilityTests
         cluster.Open(settings: new PartitionSettings { SyncsBeforeAck = beganWithFsyncs });
         cluster.Run(1000);
         foreach (var node in cluster.Nodes)
-            ReplicationHost.Configure(node.Partition(), new PartitionSettings { SyncsBeforeAck = false });
+            node.Partition().Configure(new PartitionSettings { SyncsBeforeAck = false });
         cluster.Run(100);
 
         cluster.Produce();

@@ -52,7 +52,7 @@ public sealed class FailedDiskTests
         node.Disk.BeforeChange = (operation, path) =>
         {
             if (operation == DiskOperation.Delete && path.EndsWith(".sync-failed", StringComparison.Ordinal))
-                ReplicationHost.Configure(old, changed);
+                old.Configure(changed);
         };
 
         cluster.RunUntil(() => node.Partition() != old, 5000, "reopened");

@@ -277,7 +277,7 @@ public sealed class LeadershipTests
         Assert.NotEqual(1, cluster.Leader()!.Id.Value);
 
         cluster[1].Disk.CapacityBytes = null;
-        cluster[1].Host!.RetryAfterDiskFull();
+        cluster[1].Host!.SpaceCheck.RetryWrites();
         cluster.RunUntil(() => cluster.Leader()!.Id.Value == 1, 70_000, "led by the preferred again");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }
@@ -299,7 +299,7 @@ public sealed class LeadershipTests
         foreach (var node in cluster.Nodes)
         {
             node.Disk.CapacityBytes = null;
-            node.Host!.RetryAfterDiskFull();
+            node.Host!.SpaceCheck.RetryWrites();
         }
 
         cluster.Run(1000);
@@ -332,7 +332,7 @@ public sealed class LeadershipTests
         for (var i = 0; i < 50; i++)
         {
             foreach (var node in cluster.Nodes)
-                node.Host!.PeerUnreachable(new NodeId(1));
+                node.Host!.Peers.PeerUnreachable(new NodeId(1));
             cluster.Run(100);
         }
 

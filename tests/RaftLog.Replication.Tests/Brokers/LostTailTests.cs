@@ -146,7 +146,7 @@ public sealed class LostTailTests
     /// </summary>
     private static void LoseEnd(TestNode node, int? bytes)
     {
-        node.Checkpoint!.Write(node.Host!.TakeCheckpoints(), clean: false);
+        node.Checkpoint!.Write(node.Host!.Checkpoints.Positions(), clean: false);
         node.Kill(isNoticed: true);
         if (bytes is null)
             return;

@@ -200,7 +200,7 @@ public sealed class QuiescenceTests
         var follower = cluster.Nodes.First(n => n != leader);
         cluster.ForgetTraffic();
 
-        follower.Host!.Deliver(
+        follower.Host!.Peers.Deliver(
             ReplicationTestCluster.Group(3),
             new Raft.RaftMessage
             {

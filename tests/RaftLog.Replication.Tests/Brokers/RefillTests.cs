@@ -357,7 +357,7 @@ public sealed class RefillTests
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 60);
         cluster.Run(500);
-        cluster[1].Checkpoint!.Write(cluster[1].Host!.TakeCheckpoints(), clean: false);
+        cluster[1].Checkpoint!.Write(cluster[1].Host!.Checkpoints.Positions(), clean: false);
         foreach (var node in cluster.Nodes)
             node.Kill(isNoticed: true);
         using (
@@ -387,7 +387,7 @@ public sealed class RefillTests
         Fill(cluster, 60);
         cluster.Run(500);
         var node = cluster[1];
-        node.Checkpoint!.Write(node.Host!.TakeCheckpoints(), clean: false);
+        node.Checkpoint!.Write(node.Host!.Checkpoints.Positions(), clean: false);
         node.Kill();
         using (var file = node.Disk.Open($"{FolderOf(node)}/00000000000000000001.log", DiskOpenMode.ReadWrite))
         {
@@ -515,7 +515,7 @@ public sealed class RefillTests
     private static void RequireRefill(TestNode node)
     {
         var replica = node.Partition().Replica;
-        replica.ReportCorruption(
+        replica.Log.ReportCorruption(
             new LogCorruption(CorruptionKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted")
         );
     }

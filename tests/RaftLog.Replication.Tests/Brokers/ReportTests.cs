@@ -84,7 +84,7 @@ public sealed class ReportTests
             cluster[3].Kill(isNoticed: true);
             cluster.Run(millisecondsAway);
             cluster[3].Start();
-            cluster.RunUntil(() => cluster[1].Host!.AlivePeers.Contains(cluster[3].Id), 200, "it is heard");
+            cluster.RunUntil(() => cluster[1].Host!.Peers.Alive.Contains(cluster[3].Id), 200, "it is heard");
             cluster.Slow(3, 1);
             cluster.ForgetTraffic();
             for (var i = 0; i < 15 && cluster.Traffic.GetValueOrDefault("Agreed") < 2; i++)

@@ -47,7 +47,7 @@ public sealed class SlowDiskTests
     {
         using var cluster = LedByBrokerOne();
         foreach (var node in cluster.Nodes)
-            node.Partition().Replica.Handover.Prefer(cluster[1].Id);
+            node.Partition().PreferLeader(cluster[1].Id);
         cluster[1].Flushes = false;
         cluster.Run(30_000);
         Assert.NotEqual(cluster[1], cluster.Leader());

@@ -30,7 +30,7 @@ public sealed class StateMachineReplicaRefillTests
             Say(cluster, groups, words, $"word {i}");
         var stopped = groups[victim - 1].Replica;
 
-        stopped.ReportCorruption(
+        stopped.Log.ReportCorruption(
             new LogCorruption(CorruptionKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted")
         );
         cluster.RunUntil(
@@ -52,7 +52,7 @@ public sealed class StateMachineReplicaRefillTests
         Assert.All(words, w => Assert.Equal(words[0].Said, w.Said));
         Assert.True(words[victim - 1].Restores > 1);
         Assert.Single(cluster[victim].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
-        Assert.Equal(ReplicaHealth.Damaged, stopped.Health);
+        Assert.Equal(ReplicaHealth.Damaged, stopped.Log.Health);
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class StateMachineReplicaRefillTests
         for (var i = 0; i < 8; i++)
             Say(cluster, groups, words, $"word {i}");
         cluster.Run(500);
-        cluster[3].Checkpoint!.Write(cluster[3].Host!.TakeCheckpoints(), clean: false);
+        cluster[3].Checkpoint!.Write(cluster[3].Host!.Checkpoints.Positions(), clean: false);
         cluster[3].Kill(isNoticed: true);
         using (var file = cluster[3].Disk.Open("words/00000000000000000001.log", DiskOpenMode.ReadWrite))
             file.SetLength(400);
@@ -162,7 +162,7 @@ public sealed class StateMachineReplicaRefillTests
             Assert.Equal((ReplicaHealth.Damaged, true), (groups[2].Status.Health, groups[2].Status.AwaitsLeader));
             var logs = isStopped
                 ? cluster[3].Host!.Stop().Select(static log => (log.Key, log.Value))
-                : cluster[3].Host!.TakeCheckpoints();
+                : cluster[3].Host!.Checkpoints.Positions();
             cluster[3].Checkpoint!.Write(logs, clean: false);
             cluster[3].Kill(isNoticed: true);
         }
@@ -230,7 +230,7 @@ public sealed class StateMachineReplicaRefillTests
         Say(cluster, groups, words, "the last word");
         cluster.Run(1000);
 
-        Assert.Equal(ReplicaHealth.Failed, stopped.Health);
+        Assert.Equal(ReplicaHealth.Failed, stopped.Log.Health);
         Assert.Equal(ReplicaHealth.Healthy, groups[victim - 1].Status.Health);
         Assert.All(words, w => Assert.Equal(words[0].Said, w.Said));
         Assert.InRange(words[0].Said.Count, 301, 302);

@@ -269,7 +269,7 @@ public sealed class SuspectMarkerTests
     private static void Produce(ReplicationTestCluster cluster, int batches)
     {
         cluster.RunUntil(
-            () => cluster.Leader() is { } leader && leader.Partition().Replica.CanServe,
+            () => cluster.Leader() is { } leader && leader.Partition().Replica.Log.CanServe,
             20_000,
             "a leader"
         );

@@ -112,7 +112,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
             }
         );
         DistrustACopy(Host);
-        Host.SetPeers([.. cluster.Nodes.Select(n => n.Id)]);
+        Host.Peers.Set([.. cluster.Nodes.Select(n => n.Id)]);
         if (!opens)
             return;
         foreach (var (partition, voters, settings) in _opened)
@@ -153,7 +153,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
         if (!isNoticed)
             return;
         foreach (var other in cluster.Nodes)
-            other.Host?.PeerUnreachable(id);
+            other.Host?.Peers.PeerUnreachable(id);
     }
 
     /// <summary>Replaces the stopped node's disk with an earlier copy.</summary>
@@ -199,7 +199,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
         );
 
     private void OpenWitnessNow(int partition, IReadOnlyList<Member> voters) =>
-        Host!.OpenWitness(ReplicationTestCluster.Group(partition), new TopicPartition("orders", partition), voters);
+        Host!.Witnesses.Open(ReplicationTestCluster.Group(partition), new TopicPartition("orders", partition), voters);
 
     private sealed class RandomAdapter(DeterministicRandom random) : IRandom
     {
@@ -260,7 +260,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
                 node.Id,
                 message.To,
                 message.Kind.ToString(),
-                host => host.Deliver(group, copy, taken),
+                host => host.Peers.Deliver(group, copy, taken),
                 () => Release(copy, taken)
             );
         }
@@ -269,7 +269,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
         {
             if (IsAlive)
                 cluster.Transmit(node.Id, to, "node heartbeat", host =>
-                    host.HeartbeatReceived(node.Id, Incarnation, heartbeat)
+                    host.Peers.HeartbeatReceived(node.Id, Incarnation, heartbeat)
                 );
         }
 
@@ -278,7 +278,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
             var copy = point;
             if (IsAlive)
                 cluster.Transmit(node.Id, to, step.ToString(), host =>
-                    host.QuiesceReceived(node.Id, Incarnation, step, copy)
+                    host.Peers.QuiesceReceived(node.Id, Incarnation, step, copy)
                 );
         }
 

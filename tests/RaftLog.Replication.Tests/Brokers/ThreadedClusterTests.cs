@@ -63,7 +63,7 @@ public sealed class ThreadedClusterTests
         internal void Add(Machine machine)
         {
             _machines[machine.Id] = machine;
-            machine.Host.SetPeers([.. Enumerable.Range(1, Nodes).Select(id => new NodeId(id))]);
+            machine.Host.Peers.Set([.. Enumerable.Range(1, Nodes).Select(id => new NodeId(id))]);
         }
 
         internal void Open(int group)
@@ -236,16 +236,16 @@ public sealed class ThreadedClusterTests
             }
 
             LogEntry[] taken = [.. list];
-            _network.Post(message.To, host => host.Deliver(group, copy, taken));
+            _network.Post(message.To, host => host.Peers.Deliver(group, copy, taken));
         }
 
         public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat) =>
-            _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, heartbeat));
+            _network.Post(to, host => host.Peers.HeartbeatReceived(Id, _incarnation, heartbeat));
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point)
         {
             var copy = point;
-            _network.Post(to, host => host.QuiesceReceived(Id, _incarnation, step, copy));
+            _network.Post(to, host => host.Peers.QuiesceReceived(Id, _incarnation, step, copy));
         }
 
         public void ExtendReadTimeout(TimeSpan timeout)

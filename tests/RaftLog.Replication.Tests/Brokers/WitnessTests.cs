@@ -119,7 +119,7 @@ public sealed class WitnessTests
 
         cluster[3].Start();
         cluster.RunUntil(
-            () => ReplicaOf(cluster[3]) is { Health: ReplicaHealth.Healthy, Node.IsRefilling: false },
+            () => ReplicaOf(cluster[3]) is { Log.Health: ReplicaHealth.Healthy, Node.IsRefilling: false },
             5000,
             "filled again"
         );
@@ -173,17 +173,17 @@ public sealed class WitnessTests
         Produce(cluster);
         cluster.Run(500);
         var (leader, host) = (cluster.Leader()!.Partition(), cluster[3].Host!);
-        Assert.Equal((false, false), (host.IsWitnessSuspect(leader.Id), leader.HasUnhealthyWitness));
+        Assert.Equal((false, false), (host.Witnesses.IsSuspect(leader.Id), leader.HasUnhealthyWitness));
 
-        host.DeleteExcludedWitness(leader.Id, leader.Name, leader.Status.LeaderEpoch);
+        host.Witnesses.DeleteExcluded(leader.Id, leader.Name, leader.Status.LeaderEpoch);
         cluster[3].OpenWitness(0, cluster.Voters());
         cluster[3].Flushes = false;
         Produce(cluster);
         cluster.RunUntil(() => leader.HasUnhealthyWitness, 2000, "the leader knows");
-        Assert.True(host.IsWitnessSuspect(leader.Id));
+        Assert.True(host.Witnesses.IsSuspect(leader.Id));
 
         cluster[3].Flushes = true;
-        cluster.RunUntil(() => !host.IsWitnessSuspect(leader.Id) && !leader.HasUnhealthyWitness, 3000, "refilled");
+        cluster.RunUntil(() => !host.Witnesses.IsSuspect(leader.Id) && !leader.HasUnhealthyWitness, 3000, "refilled");
     }
 
     [Fact]
@@ -248,7 +248,7 @@ public sealed class WitnessTests
         for (var i = 0; i < 60; i++)
             Produce(cluster);
         cluster.Run(500);
-        newest.Checkpoint!.Write(newest.Host!.TakeCheckpoints(), clean: false);
+        newest.Checkpoint!.Write(newest.Host!.Checkpoints.Positions(), clean: false);
         newest.Kill(isNoticed: true);
         var folder = newest
             .Disk.ListDirectories("")
@@ -301,11 +301,13 @@ public sealed class WitnessTests
         // Deleting each broker's old role (replica or witness) leaves its new role intact.
         var report = cluster.Leader()!.Partition().Report!;
         Assert.True(cluster[2].DeleteExcluded(report));
-        Assert.True(cluster[3].Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term));
-        Assert.False(
-            cluster[3].Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term)
+        Assert.True(
+            cluster[3].Host!.Witnesses.DeleteExcluded(report.Group, new TopicPartition("orders", 0), report.Term)
         );
-        Assert.Empty(cluster[3].Host!.ListWitnessLeftovers());
+        Assert.False(
+            cluster[3].Host!.Witnesses.DeleteExcluded(report.Group, new TopicPartition("orders", 0), report.Term)
+        );
+        Assert.Empty(cluster[3].Host!.Witnesses.ListLeftovers());
         cluster[1].Kill(isNoticed: true);
         cluster.RunUntil(() => cluster.Leader()?.Id.Value == 3, 3000, "the new copy leads");
         Produce(cluster);
@@ -365,12 +367,12 @@ public sealed class WitnessTests
         var host = cluster[3].Host!;
         Assert.Empty(host.Partitions);
         Assert.Empty(host.ListLeftovers());
-        Assert.Equal([ReplicationTestCluster.Group()], host.WitnessedPartitions);
+        Assert.Equal([ReplicationTestCluster.Group()], host.Witnesses.Partitions);
         Assert.Equal([ReplicationTestCluster.Group()], host.ListReplicas());
 
         host.DeletePartitions([(ReplicationTestCluster.Group(), new TopicPartition("orders", 0))]);
         cluster.Run(100);
-        Assert.Empty(host.WitnessedPartitions);
+        Assert.Empty(host.Witnesses.Partitions);
         Assert.Empty(host.ListReplicas());
         Assert.DoesNotContain(cluster[3].Disk.ListDirectories(""), name =>
             name.StartsWith("orders", StringComparison.Ordinal)
@@ -379,7 +381,7 @@ public sealed class WitnessTests
     }
 
     private static bool DeleteWitness(TestNode node, PartitionReport report) =>
-        node.Host!.DeleteExcludedWitness(
+        node.Host!.Witnesses.DeleteExcluded(
             report.Group,
             new TopicPartition("orders", 0),
             report.Term,
@@ -391,14 +393,14 @@ public sealed class WitnessTests
         && leader.Partition().Replica.Node.CommittedConfiguration.Equals(RaftConfiguration.Create(voters));
 
     private static RaftReplica ReplicaOf(TestNode node) =>
-        node.Has(0) ? node.Partition().Replica : node.Host!.FindWitness(ReplicationTestCluster.Group())!;
+        node.Has(0) ? node.Partition().Replica : node.Host!.Witnesses.Find(ReplicationTestCluster.Group())!;
 
     /// <summary>Asserts that the live replicas have all records, and that the witness has caught up.</summary>
     private static void AssertWhole(ReplicationTestCluster cluster, int records)
     {
         cluster.Run(1000);
-        var last = cluster.Leader()!.Partition().Replica.CommitIndex;
-        Assert.All(cluster.Nodes.Where(node => node.IsUp), node => Assert.Equal(last, ReplicaOf(node).CommitIndex));
+        var last = cluster.Leader()!.Partition().Replica.Log.CommitIndex;
+        Assert.All(cluster.Nodes.Where(node => node.IsUp), node => Assert.Equal(last, ReplicaOf(node).Log.CommitIndex));
         Assert.All(cluster.Nodes.Where(node => node.IsUp && node.Has(0)), node =>
             Assert.Equal(records, node.Partition().Status.HighWatermark.Value)
         );

@@ -389,7 +389,7 @@ public sealed class CompactedPartitionTests : IDisposable
         _cluster.RunUntil(() => Holds(_cluster[1]) == "1:b=1 2:a= 3:c=1", 3000, "the first pass");
         var first = _cluster[1].Partition();
         Corruption.FlipBatch(_cluster[1].Disk, RefillTests.FolderOf(_cluster[1]), offset: 0);
-        first.Replica.ReportCorruption(Corruption.Find(first.Replica.Store)[0]);
+        first.Replica.Log.ReportCorruption(Corruption.Find(first.Replica.Store)[0]);
         _cluster.Run(1000);
         Assert.NotNull(first.Corruption);
 
@@ -438,7 +438,7 @@ public sealed class CompactedPartitionTests : IDisposable
     private void Configure(PartitionSettings settings)
     {
         foreach (var node in _cluster.Nodes)
-            ReplicationHost.Configure(node.Partition(), settings);
+            node.Partition().Configure(settings);
     }
 
     private long Write(string text, RecordBatchOptions? options = null)

@@ -45,7 +45,7 @@ public sealed class DeadLetterQueueTests : IShareHost, IShareWaiter
 
     void IShareWaiter.Wake() { }
 
-    ShareSettings IShareHost.SettingsOf(Partition partition, string groupId) => new() { HasDeadLetters = true };
+    ShareSettings IShareHost.SettingsOf(PartitionView partition, string groupId) => new() { HasDeadLetters = true };
 
     void IShareHost.WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed)
     {

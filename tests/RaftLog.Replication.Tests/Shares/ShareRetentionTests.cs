@@ -129,7 +129,7 @@ public sealed class ShareRetentionTests : IShareHost, IShareReaderLookup
         long? AgeMs() => broker.Partition.Shares.Progress[0].OldestAgeMsAt(new Offset(2), unixMs: 10_000);
     }
 
-    ShareSettings IShareHost.SettingsOf(Partition partition, string groupId) =>
+    ShareSettings IShareHost.SettingsOf(PartitionView partition, string groupId) =>
         new()
         {
             HasDeadLetters = _hasDeadLetters,

@@ -66,7 +66,7 @@ public sealed class TieredShareTests : IShareHost, IShareWaiter
 
     void IShareWaiter.Wake() => _wakeUps++;
 
-    ShareSettings IShareHost.SettingsOf(Partition partition, string groupId) =>
+    ShareSettings IShareHost.SettingsOf(PartitionView partition, string groupId) =>
         new()
         {
             HasDeadLetters = true,

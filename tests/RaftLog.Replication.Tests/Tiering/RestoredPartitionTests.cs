@@ -113,7 +113,7 @@ public class RestoredPartitionTests
         broker.Produce(30, key: 1);
         broker.Pass(5);
 
-        ReplicationHost.Configure(broker.Partition, Compacted);
+        broker.Partition.Configure(Compacted);
         broker.Produce(1, key: 1, isTombstone: true);
         broker.Produce(10, key: 2);
         broker.Pass(30);

@@ -35,11 +35,12 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
                 Cleaner = new() { Interval = TimeSpan.Zero },
                 RetentionInterval = TimeSpan.FromSeconds(1),
             },
-            time => new RemoteStorage(Store, options ?? Small, new NodeId(1), time, NullLogger.Instance)
-            {
-                BackupId = backupId,
-                Folder = Folder,
-            }
+            time =>
+                Storage = new RemoteStorage(Store, options ?? Small, new NodeId(1), time, NullLogger.Instance)
+                {
+                    BackupId = backupId,
+                    Folder = Folder,
+                }
         );
     }
 
@@ -70,7 +71,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
 
     internal Broker Broker { get; }
 
-    internal RemoteStorage Storage => Broker.Host.Dependencies.Remote!;
+    internal RemoteStorage Storage { get; private set; } = null!;
 
     internal Partition Partition => Broker.Host.Partitions.Single();
 
@@ -100,7 +101,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
     {
         var backup = Finish(new RestorePoints(Storage, "a", Broker.Group).FindAsync([]))!;
         backup = Finish(backup.CopyToAsync(Folder.Own.Id, Broker.Group.TopicId, nowMs: 1, nonce: 1));
-        var restore = new ReplicaRestorer(Broker.Host).RestoreAsync(
+        var restore = Broker.Host.Restorer.RestoreAsync(
             backup,
             new("orders", 0),
             settings,

@@ -85,13 +85,13 @@ public class TieredPartitionTests
         broker.Pass(5);
         var oldest = broker.DataKeys[0];
 
-        ReplicationHost.Configure(broker.Partition, TieredBroker.Evicting with { RetentionBytes = 44_000 });
+        broker.Partition.Configure(TieredBroker.Evicting with { RetentionBytes = 44_000 });
         broker.Pass(9);
 
         Assert.InRange(broker.Partition.Status.LogStartOffset.Value, 85, 120);
         Assert.Equal(ReadStatus.OffsetOutOfRange, broker.Read(0).Status);
         Assert.Contains(oldest, broker.DataKeys);
-        ReplicationHost.Configure(broker.Partition, TieredBroker.Evicting with { RetentionMs = 1000 });
+        broker.Partition.Configure(TieredBroker.Evicting with { RetentionMs = 1000 });
         broker.Pass(40);
         Assert.EndsWith(".manifest", Assert.Single(broker.Store.Objects.Keys), StringComparison.Ordinal);
     }
@@ -180,7 +180,7 @@ public class TieredPartitionTests
         var replica = broker.Partition.Replica;
         Corruption.FlipBatch(broker.Disk, replica.Store.Directory, 20);
 
-        replica.ReportCorruption(Assert.Single(Corruption.Find(replica.Store)));
+        replica.Log.ReportCorruption(Assert.Single(Corruption.Find(replica.Store)));
         broker.Pass(3);
 
         Assert.Empty(Corruption.Find(broker.Partition.Replica.Store));
@@ -216,12 +216,12 @@ public class TieredPartitionTests
         broker.Pass(5);
         var localStart = (int)broker.Partition.Tiering.Status.LocalStartOffset.Value;
 
-        ReplicationHost.Configure(broker.Partition, Whole with { Tiering = default });
+        broker.Partition.Configure(Whole with { Tiering = default });
         broker.Produce(50);
         broker.Pass(60);
         Assert.Equal((50, 100), (broker.Partition.Tiering.Status.TieredEndOffset?.Value, broker.ReadAll().Count));
 
-        ReplicationHost.Configure(broker.Partition, Whole with { Tiering = new() { DeletesObjects = true } });
+        broker.Partition.Configure(Whole with { Tiering = new() { DeletesObjects = true } });
         broker.Pass(30);
         Assert.Empty(broker.Store.Objects);
         Assert.Equal(Enumerable.Range(localStart, 100 - localStart), broker.ReadAll());

@@ -22,7 +22,7 @@ public class TieringFaultTests
         broker.Pass(6);
 
         broker.Store.Objects.Clear();
-        ReplicationHost.Configure(broker.Partition, TieredBroker.Evicting);
+        broker.Partition.Configure(TieredBroker.Evicting);
         broker.Pass(5);
 
         Assert.True(broker.Partition.Tiering.HasEvictedRecords);

@@ -74,7 +74,7 @@ public sealed class StableReadTests : IDisposable
         var (before, end) = (_steps.Partition.Status, new Offset(100));
         _steps.Trim(21);
         Assert.Equal(40, _steps.Partition.AbortedBetween(Offset.Zero, end).Count);
-        _steps.Partition.ForgetAborted(new Offset(98));
+        _steps.Partition.Compaction.Compactor.ForgetAborted(new Offset(98));
         Assert.Equal(
             new AbortedTransaction(7, end - 2, end - 1),
             Assert.Single(_steps.Partition.AbortedBetween(Offset.Zero, end))

@@ -82,7 +82,7 @@ public sealed class FollowerFetchTests
         // The last running broker has no controller either, but it is not isolated.
         await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(3));
         await TestCluster.EventuallyAsync(() =>
-            cluster[2].Member.Metadata.IsStale && cluster[2].Node.Host.AlivePeers.Count == 0
+            cluster[2].Member.Metadata.IsStale && cluster[2].Node.Host.Peers.Alive.Count == 0
         );
         Assert.True(await IsReadyAsync(2));
 

@@ -111,7 +111,7 @@ public sealed class HealthTests
 
         disk.HealFaults();
         await TestCluster.EventuallyAsync(() =>
-            cluster[3].Node.Host.WitnessedPartitions.Any() && !cluster[3].Member.Unopened.Any()
+            cluster[3].Node.Host.Witnesses.Partitions.Any() && !cluster[3].Member.Unopened.Any()
         );
     }
 
@@ -315,7 +315,7 @@ public sealed class HealthTests
             new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
             7
         );
-        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.WitnessedPartitions.Any());
+        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.Witnesses.Partitions.Any());
         await RestartableAsync(cluster, 1, 2, 3);
 
         await cluster.KillAsync(2);

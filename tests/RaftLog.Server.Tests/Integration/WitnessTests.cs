@@ -59,7 +59,7 @@ public sealed class WitnessTests
         Assert.Empty(partition.OfflineReplicas);
         Assert.Equal([1, 2], Assert.Single(Assert.Single(described.Topics).Partitions).ReplicaNodes);
         Assert.DoesNotContain(Assert.Single(folders.Results).Topics, static topic => topic.Name == "orders");
-        Assert.NotEmpty(cluster[3].Node.Host.WitnessedPartitions);
+        Assert.NotEmpty(cluster[3].Node.Host.Witnesses.Partitions);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class WitnessTests
 
         await cluster.StartAsync(3);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
-        Assert.Single(cluster[3].Node.Host.WitnessedPartitions);
+        Assert.Single(cluster[3].Node.Host.Witnesses.Partitions);
 
         var moved = await client.RoundTripAsync<
             AlterPartitionReassignmentsRequest,
@@ -118,7 +118,7 @@ public sealed class WitnessTests
             )
         );
         await TestCluster.EventuallyAsync(() =>
-            cluster[2].Node.Host.WitnessedPartitions.Any() && !cluster[3].Node.Host.WitnessedPartitions.Any()
+            cluster[2].Node.Host.Witnesses.Partitions.Any() && !cluster[3].Node.Host.Witnesses.Partitions.Any()
         );
         await TestCluster.EventuallyAsync(() =>
             !cluster[2].Node.Host.Partitions.Any() && cluster[3].Node.Host.Partitions.Any()
@@ -127,7 +127,7 @@ public sealed class WitnessTests
         // After a restart, each broker reopens its replica or witness.
         await cluster.KillAsync(2);
         await cluster.StartAsync(2);
-        Assert.Single(cluster[2].Node.Host.WitnessedPartitions);
+        Assert.Single(cluster[2].Node.Host.Witnesses.Partitions);
         Assert.Empty(cluster[2].Node.Host.Partitions);
     }
 

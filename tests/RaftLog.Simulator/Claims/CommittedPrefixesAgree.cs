@@ -136,12 +136,12 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         var log = group.Store;
         var next = LogIndex.Max(after + 1, log.FirstIndex);
         Skip(group, next - 1, log.FirstOffset);
-        while (next <= group.CommitIndex)
+        while (next <= group.Log.CommitIndex)
         {
             using var lease = new EntryLease();
             try
             {
-                if (log.ReadEntries(next, group.CommitIndex, 1 << 20, lease) != LogReadStatus.Hit)
+                if (log.ReadEntries(next, group.Log.CommitIndex, 1 << 20, lease) != LogReadStatus.Hit)
                     throw new ViolationException(
                         "CommittedEntriesAreReadable",
                         $"node {node.Id} {group.Id} index {next}"
@@ -152,7 +152,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
             {
                 Skip(
                     group,
-                    LogIndex.Min(corrupt.Corruption.NextIndex - 1, group.CommitIndex),
+                    LogIndex.Min(corrupt.Corruption.NextIndex - 1, group.Log.CommitIndex),
                     corrupt.Corruption.EndOffset
                 );
                 next = corrupt.Corruption.NextIndex;
@@ -163,7 +163,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
                     && (node.IsCorruptionExpected[group.Id.Partition] || node.IsDying)
                 )
             {
-                Skip(group, group.CommitIndex, default);
+                Skip(group, group.Log.CommitIndex, default);
                 return;
             }
 
@@ -180,7 +180,11 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     /// <summary>Checks that a witness's committed entries have the same terms as on the other replicas.</summary>
     internal void CommitsTerms(Node node, RaftReplica witness, LogIndex after)
     {
-        for (var index = LogIndex.Max(after + 1, witness.Store.FirstIndex); index <= witness.CommitIndex; index += 1)
+        for (
+            var index = LogIndex.Max(after + 1, witness.Store.FirstIndex);
+            index <= witness.Log.CommitIndex;
+            index += 1
+        )
         {
             if (
                 index <= LastIndex
@@ -278,7 +282,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         while (LastIndex < last)
         {
             _ghost.Add(new CommittedEntryDigest(Term.None, 0, group.Node.Term));
-            _unseenEnd = Offset.Max(_unseenEnd, Offset.Max(endOffset, group.HighWatermark));
+            _unseenEnd = Offset.Max(_unseenEnd, Offset.Max(endOffset, group.Log.HighWatermark));
             Compaction?.Missed(group.Store.EndOffset);
             IsComplete = false;
         }
@@ -292,7 +296,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     {
         if (Compaction is null || entry.Kind is not (EntryKind.Gap or EntryKind.Data))
             return false;
-        var last = LogIndex.Min(entry.LastIndex, group.CommitIndex);
+        var last = LogIndex.Min(entry.LastIndex, group.Log.CommitIndex);
         if (_lost.IsGone(group.Node.Term, last, out var lost))
         {
             if (lost is not { } gone || (gone.IsKnown && gone.Term != entry.Term))

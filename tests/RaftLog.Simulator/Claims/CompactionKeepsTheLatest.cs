@@ -123,7 +123,11 @@ internal sealed class CompactionKeepsTheLatest(World world)
     /// </summary>
     private HashSet<Offset>? Read(Node node, Partition partition, out Offset end)
     {
-        var (log, committed, held) = (partition.Replica.Store, partition.Replica.CommitIndex, new HashSet<Offset>());
+        var (log, committed, held) = (
+            partition.Replica.Store,
+            partition.Replica.Log.CommitIndex,
+            new HashSet<Offset>()
+        );
         var read = end = log.FirstOffset;
         try
         {

@@ -117,7 +117,7 @@ internal sealed class CorruptionHeals(World world, List<Node> nodes, Clients cli
             found
         );
         foreach (var corruption in found)
-            replica.ReportCorruption(corruption);
+            replica.Log.ReportCorruption(corruption);
         return (found.FirstOrDefault() ?? replica.Store.Corruption ?? replica.Corruption.Detected) is { } left
             ? $"node {node.Id}: {left}; "
             : "";

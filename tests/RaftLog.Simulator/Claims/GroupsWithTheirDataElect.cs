@@ -12,7 +12,7 @@ internal sealed class GroupsWithTheirDataElect(Swarm swarm, IReadOnlyList<Node> 
     internal bool Applies(int group, CommittedPrefixesAgree committed)
     {
         var running = machines
-            .Where(node => node.IsUp && node.Replicas[group].Health == ReplicaHealth.Healthy)
+            .Where(node => node.IsUp && node.Replicas[group].Log.Health == ReplicaHealth.Healthy)
             .ToList();
 
         // A replica that has lost its whole log holds nothing, even if nothing is committed yet.

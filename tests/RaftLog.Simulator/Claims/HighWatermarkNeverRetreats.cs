@@ -14,7 +14,7 @@ internal sealed class HighWatermarkNeverRetreats
 
     internal void Seen(Node node, RaftReplica group, Offset before, Offset committedEnd)
     {
-        var current = group.HighWatermark;
+        var current = group.Log.HighWatermark;
         if (current < before)
             throw new ViolationException(
                 nameof(HighWatermarkNeverRetreats),
@@ -28,7 +28,7 @@ internal sealed class HighWatermarkNeverRetreats
                 "OnlyCommittedIsShown",
                 $"node {node.Id} {group.Id} shows {current}, committed is up to {committedEnd}"
             );
-        if (!group.CanServe)
+        if (!group.Log.CanServe)
             return;
         var term = group.Node.Term;
         if (_shown.TryGetValue(group.Id, out var shown))

@@ -27,7 +27,7 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
     {
         var replica = node.Partitions[group].Replica;
         var isOvertaken = isInMemory && replica.Store.Corruption is { Kind: Storage.Log.CorruptionKind.Diverged };
-        if (node.IsBeyondRepair(group) || !(replica.MissedCompaction.HasMissedCompaction || isOvertaken))
+        if (node.IsBeyondRepair(group) || !(replica.Compaction.HasMissedCompaction || isOvertaken))
             return;
         world.Statistics.Sometimes("copy left behind by compaction");
         lost.Lose(node, group);
@@ -41,17 +41,20 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
     internal void Check(Node node, int group, CommittedPrefixesAgree committed)
     {
         var partition = node.Partitions[group];
-        if (partition.Replica.IsLeader && node.IsBeyondRepair(group))
+        if (partition.Replica.Log.IsLeader && node.IsBeyondRepair(group))
             committed.Compaction?.LedByDamaged();
         if (world.Statistics.Events < _dueAt.GetValueOrDefault((node.Id, group)))
             return;
         var (now, before) = (
-            (partition, partition.CompactionProgress, partition.Replica.CanServe),
+            (partition, partition.CompactionProgress, partition.Replica.Log.CanServe),
             _checked.GetValueOrDefault((node.Id, group))
         );
-        if (now == before || node.IsDying || partition.Replica.Health >= ReplicaHealth.Failed)
+        if (now == before || node.IsDying || partition.Replica.Log.Health >= ReplicaHealth.Failed)
             return;
-        if (partition != before.Partition && partition.Replica.CommitIndex < partition.Replica.Store.LastSegmentIndex)
+        if (
+            partition != before.Partition
+            && partition.Replica.Log.CommitIndex < partition.Replica.Store.LastSegmentIndex
+        )
             return;
         if (partition == before.Partition && partition.CompactionProgress != before.Progress)
             world.Statistics.Sometimes("log compacted");

@@ -56,10 +56,10 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
         if (!node.IsUp || node.IsDying || !_open.TryGetValue(node, out var open))
             return;
         var (replica, core) = (open.Group.Replica, open.Group.Replica.Node);
-        if (replica.Health != ReplicaHealth.Healthy)
+        if (replica.Log.Health != ReplicaHealth.Healthy)
             throw new ViolationException(
                 "NoReplicaFails",
-                $"node {node.Id} metadata is {replica.Health}: {node.Errors.Last}"
+                $"node {node.Id} metadata is {replica.Log.Health}: {node.Errors.Last}"
             );
         core.Validate();
         if (!core.IsLeader || !_leaderships.Add((node, node.Incarnation, core.Term)))

@@ -76,7 +76,9 @@ internal sealed class ShareWorkload
 
     internal void RequireEnded(Node leader, int partition)
     {
-        var cleanedEnd = _nodes.Where(static node => node.IsUp).Max(node => node.Replicas[partition].CleanedEnd);
+        var cleanedEnd = _nodes
+            .Where(static node => node.IsUp)
+            .Max(node => node.Replicas[partition].Compaction.CleanedEnd);
         foreach (var ledger in _ledgers.Where(ledger => ledger.Partition == partition))
             // Drain has seen the progress.
             ledger.RequireEnded(leader.Partitions[partition], ProgressOf(leader, ledger)!.StartOffset, cleanedEnd);
@@ -85,7 +87,7 @@ internal sealed class ShareWorkload
     private static ShareProgress? ProgressOf(Node node, ShareLedger ledger) =>
         node.Partitions[ledger.Partition].Shares.Progress.FirstOrDefault(group => group.GroupId == ledger.GroupId);
 
-    private ShareLedger LedgerOf(Partition partition, string groupId) =>
+    private ShareLedger LedgerOf(PartitionView partition, string groupId) =>
         _ledgers.First(ledger => ledger.Partition == partition.Id.Partition && ledger.GroupId == groupId);
 
     private void Act()
@@ -170,12 +172,13 @@ internal sealed class ShareWorkload
 
     private sealed class Host(ShareWorkload workload, Node node) : IShareHost
     {
-        public ShareSettings SettingsOf(Partition partition, string groupId)
+        public ShareSettings SettingsOf(PartitionView partition, string groupId)
         {
             if (node.WallOffset > workload._clockAheadMax)
                 workload._clockAheadMax = node.WallOffset;
             var ledger = workload.LedgerOf(partition, groupId);
-            ledger.LeadersCleanedEnd = Offset.Max(ledger.LeadersCleanedEnd, partition.Replica.CleanedEnd);
+            if (node.Host?.TryGet(partition.Id, out var open) == true)
+                ledger.LeadersCleanedEnd = Offset.Max(ledger.LeadersCleanedEnd, open!.Replica.Compaction.CleanedEnd);
             return ledger.Settings;
         }
 

@@ -95,7 +95,7 @@ internal sealed class TransactionWorkload
         {
             if (
                 !IsTrusted(node, group)
-                || node.Partitions[group].Replica.CommitIndex != led.Replica.CommitIndex
+                || node.Partitions[group].Replica.Log.CommitIndex != led.Replica.Log.CommitIndex
                 || node.Partitions[group].Replica.Store.LastIndex != led.Replica.Store.LastIndex
             )
                 continue;
@@ -132,7 +132,7 @@ internal sealed class TransactionWorkload
         && node.IsUp
         && !node.IsDying
         && node.Partitions[group].Replica
-            is { Health: < ReplicaHealth.Failed, MissedCompaction.HasMissedCompaction: false } replica
+            is { Log.Health: < ReplicaHealth.Failed, Compaction.HasMissedCompaction: false } replica
         && _lastSound.GetValueOrDefault((node.Id, group)) == (replica, replica.Store.Generation);
 
     private void Act()

@@ -8,8 +8,8 @@ namespace RaftLog.Replication.Partitions.Delivery;
 /// finishes the records. A new leader repeats an interrupted write, so a letter may appear twice.
 /// </summary>
 /// <remarks>
-/// The writes go round the failed records in offset order. The next write starts after a failed write's records, so a
-/// letter that cannot be read or written does not block the others.
+/// The writes cycle through the failed records in offset order. The next write starts after a failed write's records,
+/// so a letter that cannot be read or written does not block the others.
 /// </remarks>
 internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
 {
@@ -38,7 +38,7 @@ internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
         _isWriting = true;
         var from = group.State.Archiving.Any(range => range.End > _next) ? _next : Offset.Zero;
         var ranges = Between(group.State.Archiving, from, RangeMap.Unbounded);
-        leader.Commits.Await(new ShareReply(leader.Partition.Replica, committed => Read(ranges, committed)));
+        leader.Commits.Await(leader.Shares.ReplyTo(committed => Read(ranges, committed)));
     }
 
     private static List<ShareRange> Between(IEnumerable<ShareRange> ranges, Offset first, Offset end) =>
@@ -84,7 +84,8 @@ internal sealed class DeadLetterQueue(ShareLeader leader, GroupDelivery group)
             group.State.GroupId,
             ranges,
             read.Batches?.Batches ?? [],
-            _failuresTotal
+            _failuresTotal,
+            leader.Reader.AbortedBetween
         );
         leader.Host.WriteDeadLetters(records, outcome =>
         {

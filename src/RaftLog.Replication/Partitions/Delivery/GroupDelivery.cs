@@ -14,10 +14,10 @@ internal sealed class GroupDelivery
     private bool _isClosed;
     private bool _isBackoffTooLong;
 
-    internal GroupDelivery(ShareLeader leader, string groupId, ShareState stored)
+    internal GroupDelivery(ShareLeader leader, string groupId, ShareState stored, SuspectLocks suspects)
     {
         _leader = leader;
-        State = new SharePartition(groupId, stored, leader.ContextOf(groupId), leader.Partition.Shares.Suspects);
+        State = new SharePartition(groupId, stored, leader.ContextOf(groupId), suspects);
         Fetches = new ShareFetchQueue(leader, this);
         DeadLetters = new DeadLetterQueue(leader, this);
         Oldest = new OldestRecord(leader, this);
@@ -46,7 +46,7 @@ internal sealed class GroupDelivery
     /// Nothing is delivered before the start offset is committed. Otherwise a new leader could choose a later start,
     /// and skip records that were delivered but never acknowledged.
     /// </summary>
-    internal bool MayDeliver => StartIndex <= _leader.Partition.Replica.CommitIndex && !_leader.Commits.IsStalled;
+    internal bool MayDeliver => StartIndex <= _leader.Log.CommitIndex && !_leader.Commits.IsStalled;
 
     /// <summary>Brings the state up to date with the clocks, the configs and the log start offset.</summary>
     internal void Advance()
@@ -74,7 +74,7 @@ internal sealed class GroupDelivery
     /// Runs work on the pump. If this instance is closed by then, disposes the work's input. Thread-safe.
     /// </summary>
     internal void Post(Action work, IDisposable? input = null) =>
-        _leader.Partition.Shares.Post(input is null ? null : _ => input.Dispose(), (_, failed) =>
+        _leader.Shares.Post(input is null ? null : _ => input.Dispose(), (_, failed) =>
         {
             if (_isClosed)
             {

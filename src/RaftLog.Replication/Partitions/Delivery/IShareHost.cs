@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Partitions.Delivery;
 
@@ -7,7 +8,7 @@ namespace RaftLog.Replication.Partitions.Delivery;
 public interface IShareHost
 {
     /// <summary>Returns a group's current settings for a partition.</summary>
-    ShareSettings SettingsOf(Partition partition, string groupId);
+    ShareSettings SettingsOf(PartitionView partition, string groupId);
 
     /// <summary>Starts writing dead letters, and calls <paramref name="completed"/> once, on any thread.</summary>
     void WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed);
@@ -21,12 +22,16 @@ public interface IShareHost
 /// The batches with those offsets, valid until the write completes. Retention or compaction may have removed records.
 /// </param>
 /// <param name="Failures">The number of the group's writes that have failed on this leader.</param>
+/// <param name="AbortedBetween">
+/// Lists the source's aborted transactions in a range of stable offsets. May block.
+/// </param>
 public sealed record FailedRecords(
-    Partition Partition,
+    PartitionView Partition,
     string GroupId,
     IReadOnlyList<ShareRange> Ranges,
     IReadOnlyList<ReadOnlyMemory<byte>> Batches,
-    int Failures
+    int Failures,
+    Func<Offset, Offset, AbortedTransactions> AbortedBetween
 );
 
 /// <summary>The result of a dead-letter write.</summary>

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
 
@@ -16,21 +17,33 @@ namespace RaftLog.Replication.Partitions.Delivery;
 )]
 public sealed class PartitionShares
 {
-    private readonly Partition _partition;
+    private readonly PartitionView _partition;
+    private readonly ReplicatedLog _log;
+    private readonly ReplicaPump _pump;
+    private readonly ReplicatedCommands _commands;
+    private readonly ConfirmedReads _reads;
     private readonly ShareTable _table;
-    private readonly ReplicationServices _services;
-    private readonly PartitionServices _shared;
+    private readonly ShareLogReader _reader;
+    private readonly ShareServices _services;
     private volatile ShareLeader? _leader;
 
     /// <summary>The groups that the coordinators reported for this retention check; null if unknown.</summary>
     private volatile string[]? _readers;
 
     internal PartitionShares(
-        Partition partition,
+        PartitionView partition,
+        ReplicatedLog log,
+        ReplicaPump pump,
+        ReplicatedCommands commands,
+        ConfirmedReads reads,
         ShareTable table,
-        ReplicationServices services,
-        PartitionServices shared
-    ) => (_partition, _table, _services, _shared) = (partition, table, services, shared);
+        ShareLogReader reader,
+        ShareServices services
+    )
+    {
+        (_partition, _log, _pump, _commands, _reads) = (partition, log, pump, commands, reads);
+        (_table, _reader, _services) = (table, reader, services);
+    }
 
     /// <summary>
     /// The progress of each group as of the last pump round. Empty unless this replica delivers records.
@@ -42,10 +55,6 @@ public sealed class PartitionShares
         _readers is { } readers && _partition.Status.CanServe
             ? Progress.UnionBy(readers.Select(ProgressAtStart), static group => group.GroupId)
             : Progress;
-
-    internal SuspectLocks Suspects => _shared.Suspects;
-
-    internal BatchCutter Cutter => _shared.Cutter;
 
     /// <summary>Returns the progress of a group without state that will start at the log start offset.</summary>
     public ShareProgress ProgressAtStart(string groupId)
@@ -71,7 +80,7 @@ public sealed class PartitionShares
     /// may decompress.
     /// </summary>
     public void CutBatches(ShareFetch fetch) =>
-        fetch.Records.ReplaceBatches(batch => Cutter.Cut(_partition.Id, batch, fetch.Records.Ranges));
+        fetch.Records.ReplaceBatches(batch => _services.Cutter.Cut(_partition.Id, batch, fetch.Records.Ranges));
 
     /// <summary>Releases the records of a fetch whose response will not be sent.</summary>
     public void Undo(ShareFetch fetch) =>
@@ -109,7 +118,7 @@ public sealed class PartitionShares
     /// Creates a group's state at the first record at or after a time, or else at the high watermark.
     /// </summary>
     public void StartAtTime(string groupId, long timestampMs, Action<ShareResult> completed) =>
-        new ShareLogReader(_partition, _services).FindOffset(timestampMs, start =>
+        _reader.FindOffset(timestampMs, start =>
         {
             if (start is null)
                 completed(new ShareResult(ErrorCode.KafkaStorageError));
@@ -121,12 +130,14 @@ public sealed class PartitionShares
     /// Runs work on the leader's pump. On any other replica, the callback receives an error. Thread-safe.
     /// </summary>
     internal void Post(Action<ShareResult>? completed, Action<ShareLeader, ShareReply> work) =>
-        _partition.Replica.Post(new Operation(this, new ShareReply(_partition.Replica, completed), work));
+        _pump.Post(new Operation(this, ReplyTo(completed), work));
+
+    internal ShareReply ReplyTo(Action<ShareResult>? completed) => new(_pump, completed);
 
     /// <summary>Makes a leader resume its timers and dead letters without waiting for a request. Thread-safe.</summary>
     internal void Resume()
     {
-        if (_table.IsUsed && _shared.ShareHost is not null && _partition.Status.CanServe)
+        if (_table.IsUsed && _services.Host is not null && _partition.Status.CanServe)
             Post(null, static (_, _) => { });
     }
 
@@ -189,7 +200,7 @@ public sealed class PartitionShares
             work(leader, group, reply);
         });
 
-    private bool Leads(Term term) => _partition.Replica.CanServe && _partition.Replica.Node.Term == term;
+    private bool Leads(Term term) => _log.CanServe && _log.Term == term;
 
     private ShareLeader? CurrentLeader()
     {
@@ -206,23 +217,33 @@ public sealed class PartitionShares
     /// Reads use the published status, so deliveries start only once that status is of the current term.
     /// </summary>
     private ShareLeader? TryBeginLeading() =>
-        _partition.Status is { CanServe: true } status && Leads(status.LeaderEpoch) && _shared.ShareHost is { } host
-            ? _leader = new ShareLeader(_partition, _table, host, _services)
+        _partition.Status is { CanServe: true } status && Leads(status.LeaderEpoch) && _services.Host is { } host
+            ? _leader = new ShareLeader(
+                this,
+                _partition,
+                _log,
+                new(_log, _commands),
+                _reads,
+                _table,
+                _reader,
+                host,
+                _services
+            )
             : null;
 
     private sealed class Operation(PartitionShares shares, ShareReply reply, Action<ShareLeader, ShareReply> work)
         : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica)
+        internal override void Execute()
         {
             if ((shares.CurrentLeader() ?? shares.TryBeginLeading()) is { } leader)
                 work(leader, reply);
             else
-                Abandon(replica);
+                Abandon();
         }
 
-        internal override void Abandon(RaftReplica replica) => reply.Send(ShareResult.NotLeader);
+        internal override void Abandon() => reply.Send(ShareResult.NotLeader);
 
-        internal override void OnException(RaftReplica replica) => Abandon(replica);
+        internal override void OnException() => Abandon();
     }
 }

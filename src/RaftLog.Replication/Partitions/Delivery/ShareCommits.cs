@@ -12,7 +12,7 @@ namespace RaftLog.Replication.Partitions.Delivery;
 /// Updates that Raft rejects are proposed again, because discarding them would require discarding the locks too. No
 /// records are acquired meanwhile, which bounds the updates.
 /// </remarks>
-internal sealed class ShareCommits(RaftReplica replica)
+internal sealed class ShareCommits(ReplicatedLog log, ReplicatedCommands commands)
 {
     private readonly List<ShareUpdate> _updates = [];
     private readonly List<ShareReply> _unproposed = [];
@@ -35,7 +35,7 @@ internal sealed class ShareCommits(RaftReplica replica)
     internal void Propose(long lastEpoch, bool usesVersion2)
     {
         var command = new ShareCommand(IsCheckpoint: false, lastEpoch, _updates) { UsesVersion2 = usesVersion2 };
-        var index = _updates.Count == 0 ? LastIndex : replica.Commands.TryPropose(command.ToBytes());
+        var index = _updates.Count == 0 ? LastIndex : commands.TryPropose(command.ToBytes());
         IsStalled = index is null;
         if (index is null)
             return;
@@ -47,9 +47,9 @@ internal sealed class ShareCommits(RaftReplica replica)
 
     internal void RoundEnded()
     {
-        while (_uncommitted.TryPeek(out var next) && next.Index <= replica.CommitIndex)
+        while (_uncommitted.TryPeek(out var next) && next.Index <= log.CommitIndex)
             _uncommitted.Dequeue().Reply.Send();
-        if (!replica.Backlog.AcceptsCommands)
+        if (!commands.AcceptsCommands)
             Fail(new ShareResult(ErrorCode.KafkaStorageError, "The leader's disk is full."));
     }
 

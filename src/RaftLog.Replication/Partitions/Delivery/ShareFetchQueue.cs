@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
 
 namespace RaftLog.Replication.Partitions.Delivery;
@@ -25,7 +24,7 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     private bool _skipsEvicted;
 
     /// <summary>Local records are delivered even while the object store is slow or down.</summary>
-    private Offset ReadableStart => _skipsEvicted ? leader.Partition.Replica.Store.FirstOffset : Offset.Zero;
+    private Offset ReadableStart => _skipsEvicted ? leader.Log.Store.FirstOffset : Offset.Zero;
 
     internal void Add(ShareFetch fetch, ShareReply reply)
     {
@@ -58,7 +57,7 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
         _waiters.Clear();
     }
 
-    private void Wake(IShareWaiter waiter) => new ShareReply(leader.Partition.Replica, _ => waiter.Wake()).Send();
+    private void Wake(IShareWaiter waiter) => leader.Shares.ReplyTo(_ => waiter.Wake()).Send();
 
     private Offset ReadableEnd() =>
         group.State.Settings.OnlyStable
@@ -153,11 +152,11 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     private void Complete(ErrorCode error)
     {
         var (fetch, reply) = _fetches.Dequeue();
-        var replica = leader.Partition.Replica;
-        if (fetch.Records.Count == 0 || replica.Node.TryLeaseRead(out _))
+
+        if (fetch.Records.Count == 0 || leader.Reads.HasLease)
             Send(fetch, reply, new ShareResult(error));
         else
-            replica.Reads.Confirm(new LeadershipCheck(this, leader, fetch, reply));
+            SendWhenConfirmed(fetch, reply);
         if (error != ErrorCode.None || !fetch.Records.IsResponseEmpty || fetch.Waiter is not { } waiter)
             return;
         _waiters.RemoveAll(parked => parked.Waiter == waiter || !parked.Waiter.IsWaiting);
@@ -175,20 +174,15 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     }
 
     /// <summary>Keeps a deposed leader from delivering records that were accepted on its successor.</summary>
-    private sealed class LeadershipCheck(ShareFetchQueue queue, ShareLeader leader, ShareFetch fetch, ShareReply reply)
-        : IReadWaiter
-    {
-        public void Confirmed(Offset highWatermark) =>
-            queue.Send(
+    private void SendWhenConfirmed(ShareFetch fetch, ShareReply reply) =>
+        leader.Reads.Confirm(confirmed =>
+        {
+            if (confirmed is null)
+                leader.Shares.Undo(fetch);
+            Send(
                 fetch,
                 reply,
-                leader.Partition.Replica.Node.Term == leader.Term ? default : ShareResult.NotLeader
+                confirmed is not null && leader.Log.Term == leader.Term ? default : ShareResult.NotLeader
             );
-
-        public void Failed()
-        {
-            leader.Partition.Shares.Undo(fetch);
-            queue.Send(fetch, reply, ShareResult.NotLeader);
-        }
-    }
+        });
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Replicas;
@@ -21,7 +22,7 @@ internal sealed class ShareLeader : IDisposable
     /// <summary>Bounds how late a record is after a step of the wall clock.</summary>
     private const int TimerMsMax = 10_000;
 
-    private readonly ReplicationServices _services;
+    private readonly ShareServices _services;
     private readonly Dictionary<string, GroupDelivery> _groups = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
     private volatile GroupDelivery[] _all = [];
@@ -29,24 +30,41 @@ internal sealed class ShareLeader : IDisposable
     private long _timerDueMs;
     private bool _isProposalPosted;
 
-    internal ShareLeader(Partition partition, ShareTable table, IShareHost host, ReplicationServices services)
+    internal ShareLeader(
+        PartitionShares shares,
+        PartitionView partition,
+        ReplicatedLog log,
+        ShareCommits commits,
+        ConfirmedReads reads,
+        ShareTable table,
+        ShareLogReader reader,
+        IShareHost host,
+        ShareServices services
+    )
     {
-        (Partition, Host, _services, _lastEpoch) = (partition, host, services, table.LastEpoch);
-        Term = partition.Replica.Node.Term;
-        Commits = new ShareCommits(partition.Replica);
-        Reader = new ShareLogReader(partition, services);
+        (Shares, Partition, Log, Commits, Reads, Reader) = (shares, partition, log, commits, reads, reader);
+        (Host, _services, _lastEpoch, Term) = (host, services, table.LastEpoch, log.Term);
         foreach (var (groupId, stored) in table.Groups)
-            _groups.Add(groupId, new GroupDelivery(this, groupId, stored) { StartIndex = LogIndex.Zero });
+            _groups.Add(
+                groupId,
+                new GroupDelivery(this, groupId, stored, services.Suspects) { StartIndex = LogIndex.Zero }
+            );
         _all = [.. _groups.Values];
         _timer = services.Calendar.CreateTimer(
             static shares => ((PartitionShares)shares!).Post(null, static (leader, _) => leader.TimerFired()),
-            partition.Shares,
+            shares,
             TimeSpan.Zero,
             Timeout.InfiniteTimeSpan
         );
     }
 
-    internal Partition Partition { get; }
+    internal PartitionShares Shares { get; }
+
+    internal PartitionView Partition { get; }
+
+    internal ReplicatedLog Log { get; }
+
+    internal ConfirmedReads Reads { get; }
 
     internal IShareHost Host { get; }
 
@@ -77,13 +95,7 @@ internal sealed class ShareLeader : IDisposable
     internal GroupDelivery? Find(string groupId) => _groups.GetValueOrDefault(groupId);
 
     internal ShareContext ContextOf(string groupId) =>
-        new(
-            Host.SettingsOf(Partition, groupId),
-            Partition.Replica.NowMs,
-            UptimeMs,
-            Partition.Status.LogStartOffset,
-            _groups.Count
-        )
+        new(Host.SettingsOf(Partition, groupId), Log.NowMs, UptimeMs, Partition.Status.LogStartOffset, _groups.Count)
         {
             ExpiredEnd = Offset.Min(ExpiredEnd, Partition.Status.LastStableOffset),
         };
@@ -112,7 +124,7 @@ internal sealed class ShareLeader : IDisposable
                 ++_lastEpoch,
                 Offset.Max(status.LogStartOffset, Offset.Min(offset, status.HighWatermark))
             );
-            _groups[groupId] = new GroupDelivery(this, groupId, state);
+            _groups[groupId] = new GroupDelivery(this, groupId, state, _services.Suspects);
             Commits.Add(state.ToUpdate(groupId));
         }
         else if (_groups.Remove(groupId))
@@ -152,7 +164,7 @@ internal sealed class ShareLeader : IDisposable
         if (!hasChanges || _isProposalPosted || Commits.IsStalled)
             return;
         _isProposalPosted = true;
-        Partition.Shares.Post(null, static (leader, _) => leader.Propose());
+        Shares.Post(null, static (leader, _) => leader.Propose());
     }
 
     private void TimerFired()

@@ -1,6 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Partitions.Remote;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
@@ -29,18 +29,26 @@ internal readonly record struct ShareRead(ErrorCode Error, BatchLease? Batches =
 /// <summary>
 /// Performs all log reads of share groups. Never blocks, and never decodes records on the calling thread.
 /// </summary>
-internal sealed class ShareLogReader(Partition partition, ReplicationServices services)
+internal sealed class ShareLogReader(
+    PartitionView partition,
+    PartitionReader reader,
+    PartitionTiering tiering,
+    ShareServices services
+)
 {
     private static readonly ShareRead Failed = new(ErrorCode.KafkaStorageError);
     private static readonly TimeSpan StoreRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StoreSearchTimeout = TimeSpan.FromSeconds(5);
+
+    /// <inheritdoc cref="AbortedScan.Between"/>
+    internal AbortedTransactions AbortedBetween(Offset from, Offset end) => reader.Aborted.Between(from, end);
 
     /// <summary>Calls <paramref name="completed"/> once: either before returning, or later on any thread.</summary>
     internal void Read(ShareReadQuery query, Action<ShareRead> completed)
     {
         if (!query.ReadsDueTimes)
         {
-            var read = partition.Read(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
+            var read = reader.Read(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
             if (read.Batches is { } lease && !lease.Batches.Any(LogRun.HasGaps))
             {
                 completed(Scan(query, read));
@@ -63,11 +71,9 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
 
         async Task<Offset?> FindAsync()
         {
-            var local = partition.FindByTimestamp(timestampMs);
-            var evicted = partition.Tiering.HasEvictedRecords
-                ? await partition
-                    .Tiering.FindByTimestampAsync(timestampMs)
-                    .WaitAsync(StoreSearchTimeout, services.Calendar)
+            var local = reader.FindByTimestamp(timestampMs, onlyStable: false);
+            var evicted = tiering.HasEvictedRecords
+                ? await tiering.FindByTimestampAsync(timestampMs).WaitAsync(StoreSearchTimeout, services.Calendar)
                 : null;
             return (evicted ?? local)?.Offset ?? end;
         }
@@ -81,7 +87,7 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
             ? read.Partition.AbortedBetween(lease.FirstOffset, lease.EndOffset)
             : AbortedTransactions.None;
         var runs = LogRun.Scan(lease.Batches, aborted, query.ReadsDueTimes, batch =>
-            partition.Shares.Cutter.Find(partition.Id, batch.Span)
+            services.Cutter.Find(partition.Id, batch.Span)
         );
         return new ShareRead(ErrorCode.None, lease, runs);
     }
@@ -98,13 +104,13 @@ internal sealed class ShareLogReader(Partition partition, ReplicationServices se
     /// <summary>Blocks while it reads the disk, but not while it waits for the object store.</summary>
     private async Task<ShareRead> ReadAsync(ShareReadQuery query)
     {
-        var read = partition.Read(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
+        var read = reader.Read(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
         if (read.Status == ReadStatus.NotInMemory)
-            read = partition.ReadFromDisk(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
+            read = reader.ReadFromDisk(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
         if (read.Status != ReadStatus.Remote)
             return Scan(query, read);
 
-        var remote = partition.Tiering.ReadAsync(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
+        var remote = tiering.ReadAsync(query.From, query.BytesMax, atLeastOne: true, query.OnlyStable);
         if (query.StoreWaitMax is not { } waitMax)
             return Scan(query, await remote);
         try

@@ -4,7 +4,7 @@ using RaftLog.Replication.Shares;
 namespace RaftLog.Replication.Partitions.Delivery;
 
 /// <summary>Passes a result to a callback after the pump round, so that no request completes on the pump.</summary>
-internal sealed class ShareReply(RaftReplica replica, Action<ShareResult>? completed) : IDeferred
+internal sealed class ShareReply(ReplicaPump pump, Action<ShareResult>? completed) : IDeferred
 {
     private ShareResult? _result;
 
@@ -14,7 +14,7 @@ internal sealed class ShareReply(RaftReplica replica, Action<ShareResult>? compl
         if (_result is not null || completed is null)
             return;
         _result = result;
-        replica.Defer(this);
+        pump.Defer(this);
     }
 
     void IDeferred.Deliver() => completed?.Invoke(_result.GetValueOrDefault());

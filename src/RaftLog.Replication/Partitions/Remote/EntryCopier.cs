@@ -7,12 +7,14 @@ namespace RaftLog.Replication.Partitions.Remote;
 
 /// <summary>Copies stable entries from the local log into one object, in short steps. Blocks.</summary>
 /// <param name="partition">The partition.</param>
+/// <param name="source">Its log.</param>
 /// <param name="writer">The empty object.</param>
 /// <param name="from">The start. Entries below the log start offset are skipped.</param>
 /// <param name="endOffset">The end, at most the last stable offset.</param>
 /// <param name="endIndex">The index at that end, if the range must end exactly where an existing object ends.</param>
 internal sealed class EntryCopier(
-    Partition partition,
+    PartitionView partition,
+    TieredLog source,
     ObjectWriter writer,
     EntryBoundary from,
     Offset endOffset,
@@ -21,7 +23,7 @@ internal sealed class EntryCopier(
 {
     private const int StepBytes = 1 << 20;
 
-    private readonly PartitionLog _log = partition.Replica.Store;
+    private readonly PartitionLog _log = source.Store;
     private bool _isStopped;
 
     /// <summary>The position of the next entry to copy.</summary>
@@ -51,7 +53,7 @@ internal sealed class EntryCopier(
             // only for batches that are read after it.
             var last = lease.Entries[^1];
             lease.Dispose();
-            writer.AddAborted(partition.AbortedBetween(Next.Offset, Offset.Min(last.EndOffset, endOffset)));
+            writer.AddAborted(source.Aborted.Between(Next.Offset, Offset.Min(last.EndOffset, endOffset)));
             Read(last.LastIndex, lease);
         }
 

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Log;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Partitions.Remote;
@@ -8,21 +9,23 @@ namespace RaftLog.Replication.Partitions.Remote;
 /// Lets a replica evict only the records whose objects this broker can read. The catalog proves only that the objects
 /// were in the leader's store, which a wrong <c>tiering.url</c> makes a different store. Thread-safe.
 /// </summary>
-internal sealed class EvictionCheck(Partition partition, RemoteState state, RemoteStorage storage, TimeProvider time)
+internal sealed class EvictionCheck(
+    PartitionView partition,
+    PartitionLog log,
+    RemoteState state,
+    ILogTrimmer trims,
+    RemoteStorage storage
+)
 {
     private Task _check = Task.CompletedTask;
-    private long _verifiedEnd;
+
     private long _failedAt;
     private volatile string? _problem;
-
-    /// <summary>The offset below which the objects of all local records were readable.</summary>
-    internal Offset VerifiedEnd => new(Volatile.Read(ref _verifiedEnd));
 
     /// <summary>The reason that the replica keeps segments that it should evict; null if there is none.</summary>
     internal string? Problem => Next < state.EvictableEnd ? _problem : null;
 
-    private Offset Next =>
-        Offset.Max(VerifiedEnd, Offset.Max(partition.Status.LogStartOffset, partition.Replica.Store.FirstOffset));
+    private Offset Next => Offset.Max(trims.VerifiedEnd, Offset.Max(partition.Status.LogStartOffset, log.FirstOffset));
 
     /// <summary>Starts a check if an eviction waits for one. Called only by maintenance.</summary>
     internal void Tick()
@@ -31,7 +34,7 @@ internal sealed class EvictionCheck(Partition partition, RemoteState state, Remo
             Next < state.EvictableEnd
             && _check.IsCompleted
             && storage.Client.AcceptsReads
-            && (_problem is null || time.GetElapsedTime(_failedAt) >= storage.Options.RequestTimeout)
+            && (_problem is null || storage.Time.GetElapsedTime(_failedAt) >= storage.Options.RequestTimeout)
         )
             _check = CheckAsync();
     }
@@ -46,7 +49,7 @@ internal sealed class EvictionCheck(Partition partition, RemoteState state, Remo
             await foreach (var row in objects.WalkAsync(state.Catalog.Rows, row => row.Overlaps(Next, end)))
             {
                 await objects.ReadFooterAsync(row);
-                Volatile.Write(ref _verifiedEnd, Offset.Min(row.End.Offset, end).Value);
+                trims.VerifiedEnd = Offset.Min(row.End.Offset, end);
             }
 
             _problem = null;
@@ -55,7 +58,7 @@ internal sealed class EvictionCheck(Partition partition, RemoteState state, Remo
         {
             if (_problem is null)
                 TieringLog.EvictionBlocked(storage.Logger, partition.Name, e.Message);
-            _failedAt = time.GetTimestamp();
+            _failedAt = storage.Time.GetTimestamp();
             _problem = $"Eviction is blocked. {e.Message} Check that all brokers have the same tiering.url.";
         }
         catch (ObjectStoreException)
@@ -63,6 +66,6 @@ internal sealed class EvictionCheck(Partition partition, RemoteState state, Remo
             // The store's client reports the outage, and the check continues after it.
         }
 
-        partition.DropSegments();
+        trims.PostDropSegments();
     }
 }

@@ -1,7 +1,10 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
-using RaftLog.Replication.Replicas;
+using RaftLog.Raft;
+using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Partitions.Remote;
 
@@ -9,15 +12,17 @@ namespace RaftLog.Replication.Partitions.Remote;
 /// One term of a partition's leader: the dependencies of its uploads, and commands that are fenced by the term.
 /// </summary>
 internal sealed record LeaderTerm(
-    Partition Partition,
-    PartitionState State,
-    ReplicationServices Services,
+    PartitionView Partition,
+    TieredLog Source,
+    ILogTrimmer Trims,
     RemoteStorage Storage,
+    IIoScheduler Io,
+    IRandom Random,
     string BackupId,
     Term Term
 )
 {
-    internal PartitionLog Log => Partition.Replica.Store;
+    internal PartitionLog Log => Source.Store;
 
     internal RemoteStorageOptions Options => Storage.Options;
 
@@ -30,7 +35,7 @@ internal sealed record LeaderTerm(
 
     internal bool IsCurrent => Partition.Status is { CanServe: true } status && status.LeaderEpoch == Term;
 
-    internal long NewNonce() => ((long)Services.Random.Next(1 << 30) << 30) + Services.Random.Next(1 << 30);
+    internal long NewNonce() => ((long)Random.Next(1 << 30) << 30) + Random.Next(1 << 30);
 
     /// <summary>Uploads an object under a new name, and returns its row.</summary>
     internal async Task<RemoteObject> PutAsync(RemoteObject unnamed, ReadOnlyMemory<byte> content)
@@ -47,7 +52,7 @@ internal sealed record LeaderTerm(
         return Settings.Uploads
             && from < stable
             && (
-                RetentionOf(catalog).BytesBetween(from, stable) >= Options.ObjectBytes
+                Source.RetentionOf(catalog).BytesBetween(from, stable) >= Options.ObjectBytes
                 || EvictableEnd(catalog, isDiskLow, Offset.Min(stable, Log.SegmentBoundaries[^1].BaseOffset)) > from
             );
     }
@@ -59,42 +64,10 @@ internal sealed record LeaderTerm(
         Partition.Settings is { Compaction: null, IsInternal: false, Tiering: { Uploads: true } settings }
         && (isDiskLow || settings is not { LocalRetentionBytes: null, LocalRetentionMs: null })
         // The objects of a formerly compacted topic must lose their deleted keys first.
-        && Offset.Max(catalog.CleanedEnd, LogStart) >= State.CleanedByAll
-            ? RetentionOf(catalog).LocalStart(settings, isDiskLow, limit, Options.ObjectBytes)
+        && Offset.Max(catalog.CleanedEnd, LogStart) >= Source.State.CleanedByAll
+            ? Source.RetentionOf(catalog).LocalStart(settings, isDiskLow, limit, Options.ObjectBytes)
             : Offset.Zero;
 
-    /// <summary>
-    /// Runs <paramref name="decide"/> on the pump, and appends the command that it returns, if any. Completes when the
-    /// command, and the state that was read, are committed.
-    /// </summary>
-    /// <exception cref="UploadBlockedException">The term has ended, or the disk accepts no command.</exception>
-    internal async Task RunAsync(Func<byte[]?> decide)
-    {
-        var command = new FencedCommand(this, decide);
-        Partition.Replica.Commands.Submit(command);
-        if (!await command.IsCommitted)
-            throw new UploadBlockedException("The leader is changing, or cannot write to its log.");
-    }
-
-    private TieredRetention RetentionOf(RemoteCatalog catalog) =>
-        new(catalog, Log.SegmentBoundaries, Log.EndOffset, Services.IsClockTrusted ? Partition.Replica.NowMs : null);
-
-    private sealed class FencedCommand(LeaderTerm leader, Func<byte[]?> decide) : ReplicatedCommand
-    {
-        private readonly TaskCompletionSource<bool> _completion = new(
-            TaskCreationOptions.RunContinuationsAsynchronously
-        );
-        private bool _isInTerm;
-
-        internal Task<bool> IsCommitted => _completion.Task;
-
-        protected internal override Payload? Decide(long nowMs)
-        {
-            _isInTerm = leader.Partition.Replica.Node.Term == leader.Term;
-            return _isInTerm && decide() is { } command ? leader.Services.Payloads.Copy(command) : null;
-        }
-
-        protected internal override void Completed(CommandOutcome outcome) =>
-            _completion.TrySetResult(_isInTerm && outcome == CommandOutcome.Committed);
-    }
+    /// <inheritdoc cref="TieredLog.RunAsync"/>
+    internal Task RunAsync(Func<byte[]?> decide) => Source.RunAsync(Term, decide);
 }

@@ -23,7 +23,7 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
 
     /// <summary>True if some offsets were never trimmed, but are neither in the catalog nor in the log.</summary>
     private bool HasGap =>
-        leader.State.LogStartOffset < leader.LogStart
+        leader.Source.State.LogStartOffset < leader.LogStart
         || Offset.Max(catalog.End.Offset, leader.LogStart) < leader.Log.FirstOffset;
 
     /// <summary>Returns the last earlier term that may have such an object; null if there is none.</summary>

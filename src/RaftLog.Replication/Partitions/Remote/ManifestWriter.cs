@@ -60,7 +60,7 @@ internal sealed class ManifestWriter(LeaderTerm leader)
     {
         if (
             _last is { Content.Catalog.Rows: var rows }
-            && rows != leader.State.Remote.Catalog.Rows
+            && rows != leader.Source.Remote.Catalog.Rows
             && (await inventory.FindLostAsync(rows, static _ => false)).Except(known).Any()
         )
             Invalidate();
@@ -74,7 +74,7 @@ internal sealed class ManifestWriter(LeaderTerm leader)
     /// <summary>A leader that a majority confirms after the listing has no successor in its own history.</summary>
     private async Task<UploadBlockedException> DescribeLaterManifestAsync(string name)
     {
-        if (await leader.Partition.ConfirmReadAsync() is null || !leader.IsCurrent)
+        if (await leader.Source.ConfirmReadAsync() is null || !leader.IsCurrent)
             return new UploadBlockedException("The leader has changed.");
         await leader.Storage.Folder.ReportConflictAsync(leader.BackupId);
         return new UploadBlockedException(

@@ -31,7 +31,7 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
 
     internal bool IsDue =>
         _sweptAt is not { } sweptAt
-        || leader.Services.Time.GetElapsedTime(sweptAt)
+        || leader.Storage.Time.GetElapsedTime(sweptAt)
             >= (_mayHaveGarbage ? leader.Options.DeleteDelay : leader.Options.LongDelay);
 
     /// <summary>Reports that objects were written or replaced.</summary>
@@ -51,7 +51,7 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
     internal void ManifestIsCurrent()
     {
         if (_awaitsManifest)
-            (_awaitsManifest, _sweptAt) = (false, leader.Services.Time.GetTimestamp());
+            (_awaitsManifest, _sweptAt) = (false, leader.Storage.Time.GetTimestamp());
     }
 
     /// <summary>Finds the objects to delete.</summary>
@@ -95,7 +95,7 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
 
         // The first sweep is always repeated, because a request of the previous leader may still arrive.
         _mayHaveGarbage = _sweptAt is null || unlisted.Count > 0 || lacksObjects;
-        (_unlisted, _awaitsManifest, _sweptAt) = ([.. unlisted], true, leader.Services.Time.GetTimestamp());
+        (_unlisted, _awaitsManifest, _sweptAt) = ([.. unlisted], true, leader.Storage.Time.GetTimestamp());
     }
 
     /// <summary>Deletes some of the due objects. After a failure, a later sweep finds the object again.</summary>

@@ -55,7 +55,7 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
             next with
             {
                 Epochs = next.EpochsWith(copy.Epochs),
-                UploadedAtMs = leader.Partition.Replica.NowMs,
+                UploadedAtMs = leader.Source.NowMs,
             }
         );
         return true;
@@ -161,10 +161,7 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
         var spanMs = settings is { DeletesOldSegments: true, RetentionMs: >= 0 }
             ? settings.RetentionMs / RetentionParts
             : long.MaxValue;
-        var (localStart, nowMs) = (
-            Offset.Max(catalog.LocalStart, leader.Log.FirstOffset),
-            leader.Partition.Replica.NowMs
-        );
+        var (localStart, nowMs) = (Offset.Max(catalog.LocalStart, leader.Log.FirstOffset), leader.Source.NowMs);
         var small = catalog
             .Rows.TakeLast(MergedObjects)
             .Count(row =>
@@ -213,12 +210,12 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
     ) =>
         leader.Storage.WithWriterAsync(async writer =>
         {
-            var copier = new EntryCopier(leader.Partition, writer, from, endOffset, endIndex);
+            var copier = new EntryCopier(leader.Partition, leader.Source, writer, from, endOffset, endIndex);
             while (!copier.IsDone)
             {
                 if (!leader.IsCurrent)
                     throw new UploadBlockedException("The leader has changed.");
-                await leader.Services.Io.RunAsync(leader.Log.Directory, copier.Step);
+                await leader.Io.RunAsync(leader.Log.Directory, copier.Step);
             }
 
             if (writer.IsEmpty)

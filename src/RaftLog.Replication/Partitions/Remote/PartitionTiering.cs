@@ -1,8 +1,11 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
+using RaftLog.Raft;
 using RaftLog.Records;
-using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Partitions.Remote;
@@ -16,25 +19,29 @@ public sealed class PartitionTiering
     private const string NoStore =
         "This broker has no tiering.url, but the partition has evicted records to an object store.";
 
-    private readonly Partition _partition;
-    private readonly PartitionState _state;
-    private readonly ReplicationServices _services;
+    private readonly PartitionView _partition;
+    private readonly TieredLog _source;
+    private readonly ILogTrimmer _trims;
     private readonly RemoteStorage? _storage;
+    private readonly IIoScheduler _io;
+    private readonly IRandom _random;
+    private readonly ILogger _logger;
     private readonly EvictionCheck? _eviction;
     private volatile UploadScheduler? _uploads;
 
     internal PartitionTiering(
-        Partition partition,
-        PartitionState state,
-        ReplicationServices services,
-        RemoteStorage? storage
+        PartitionView partition,
+        TieredLog source,
+        ILogTrimmer trims,
+        RemoteStorage? storage,
+        IIoScheduler io,
+        IRandom random,
+        ILogger logger
     )
     {
-        (_partition, _state, _services, _storage) = (partition, state, services, storage);
-        if (storage is null)
-            return;
-        _eviction = new EvictionCheck(partition, state.Remote, storage, services.Time);
-        partition.Replica.Repair.ReadFromStore = ReadEntriesAsync;
+        (_partition, _source, _trims, _storage) = (partition, source, trims, storage);
+        (_io, _random, _logger) = (io, random, storage?.Logger ?? logger);
+        _eviction = storage is null ? null : new EvictionCheck(partition, source.Store, source.Remote, trims, storage);
     }
 
     /// <summary>True if some readable records are not on this broker's disk.</summary>
@@ -70,12 +77,12 @@ public sealed class PartitionTiering
     public IEnumerable<(Offset Start, Offset End)> LostOffsets =>
         CurrentUploads()?.Audit.Lost.Select(static each => (each.Row.Start.Offset, each.Row.End.Offset)) ?? [];
 
-    internal RemoteCatalog Catalog => _state.Remote.Catalog;
+    internal RemoteCatalog Catalog => _source.Remote.Catalog;
 
-    /// <summary>The offset below which this replica deletes its segments.</summary>
-    internal Offset VerifiedEnd => _eviction?.VerifiedEnd ?? Offset.Zero;
+    /// <summary>The terms of all readable offsets, including evicted offsets.</summary>
+    internal EpochTable Epochs => HasEvictedRecords ? Catalog.EpochsWith(Store.Epochs) : Store.Epochs;
 
-    private PartitionLog Store => _partition.Replica.Store;
+    private PartitionLog Store => _source.Store;
 
     private RemoteReader Reader => new(_storage ?? throw new ObjectStoreException(NoStore), _partition.Id, Catalog);
 
@@ -84,7 +91,7 @@ public sealed class PartitionTiering
     /// synchronously if the batches are cached. A failure of the store gives <see cref="ReadStatus.StorageError"/>,
     /// or <see cref="ReadStatus.NotLeader"/> on a follower.
     /// </summary>
-    /// <inheritdoc cref="Partition.Read" path="/param"/>
+    /// <inheritdoc cref="PartitionReader.Read" path="/param"/>
     public async Task<PartitionRead> ReadAsync(Offset from, int bytesMax, bool atLeastOne, bool onlyStable)
     {
         var status = _partition.Status;
@@ -102,7 +109,7 @@ public sealed class PartitionTiering
 
             // The store's client has already logged an outage.
             if (status.IsLeader && _storage?.Client.Failure is null && from >= _partition.Status.LogStartOffset)
-                TieringLog.ReadFailed(_storage?.Logger ?? _services.Logger, _partition.Name, from, e.Message);
+                TieringLog.ReadFailed(_logger, _partition.Name, from, e.Message);
 
             // A follower may lack the newest catalog, or a route to the store. Its consumer returns to the leader.
             outcome = status.IsLeader ? ReadStatus.StorageError : ReadStatus.NotLeader;
@@ -147,8 +154,8 @@ public sealed class PartitionTiering
     /// <summary>Starts due work. Called by maintenance.</summary>
     internal void Tick(bool isDiskLow)
     {
-        if (_state.Remote.HasPendingEviction)
-            _partition.DropSegments();
+        if (_source.Remote.HasPendingEviction)
+            _trims.PostDropSegments();
         _eviction?.Tick();
         CurrentUploads()?.Tick(isDiskLow);
     }
@@ -163,23 +170,22 @@ public sealed class PartitionTiering
             return null;
         if (known?.Term == status.LeaderEpoch)
             return known;
-        if (!_partition.Settings.Tiering.Uploads && !_state.Remote.IsUsed)
+        if (!_partition.Settings.Tiering.Uploads && !_source.Remote.IsUsed)
             return null;
 
         // A term must have only one scheduler. The commands of an earlier term's scheduler fail.
         var created = new UploadScheduler(
-            new LeaderTerm(_partition, _state, _services, _storage, backupId, status.LeaderEpoch)
+            new LeaderTerm(_partition, _source, _trims, _storage, _io, _random, backupId, status.LeaderEpoch)
         );
         return Interlocked.CompareExchange(ref _uploads, created, known) == known ? created : _uploads;
     }
 
     private TimestampLookup? Describe(FoundRecord? found) =>
-        found is { } record
-            ? new TimestampLookup(record.Offset, record.TimestampMs, _partition.EpochAt(record.Offset))
-            : null;
+        found is { } record ? new TimestampLookup(record.Offset, record.TimestampMs, Epochs.At(record.Offset)) : null;
 
-    private Task<EntryBlock?>? ReadEntriesAsync(LogCorruption range, Offset cleanedEnd) =>
-        range.Index < Catalog.End.Index && Catalog.CleanedEnd >= cleanedEnd
+    /// <inheritdoc cref="EntryFetcher.ReadFromStore"/>
+    internal Task<EntryBlock?>? ReadEntriesAsync(LogCorruption range, Offset cleanedEnd) =>
+        _storage is not null && range.Index < Catalog.End.Index && Catalog.CleanedEnd >= cleanedEnd
             ? Reader.ReadEntriesAsync(range.Index, range.NextIndex)
             : null;
 }

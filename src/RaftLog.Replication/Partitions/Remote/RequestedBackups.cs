@@ -61,7 +61,7 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
             // Uploads continue meanwhile. The audit ignores a fault in an object that has left the catalog since.
             using var slot = await leader.Storage.ChecksumScans.TakeAsync();
             var objects = new RemoteObjects(leader.Storage, leader.Partition.Id, usesCache: false);
-            var remaining = new Stack<RemoteObject>(leader.State.Remote.Catalog.Rows.Reverse());
+            var remaining = new Stack<RemoteObject>(leader.Source.Remote.Catalog.Rows.Reverse());
             while (remaining.TryPop(out var row))
             {
                 if (!leader.IsCurrent)

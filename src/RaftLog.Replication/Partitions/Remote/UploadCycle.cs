@@ -4,7 +4,7 @@ using RaftLog.Replication.Tiering;
 namespace RaftLog.Replication.Partitions.Remote;
 
 /// <summary>
-/// One bounded round of a leader's work on the object store: expire, audit, sweep, upload, evict, follow compaction,
+/// One bounded pass of a leader's work on the object store: expire, audit, sweep, upload, evict, follow compaction,
 /// detach, write the manifest. A cycle may fail at any step; the next cycle starts from the committed catalog.
 /// </summary>
 internal sealed class UploadCycle
@@ -112,26 +112,12 @@ internal sealed class UploadCycle
     /// <summary>Reads the state on the pump, and waits until that state is committed.</summary>
     private async Task<PartitionManifest> CaptureAsync(bool withSections)
     {
-        var replica = _leader.Partition.Replica;
         PartitionManifest? state = null;
         await _leader.RunAsync(() =>
         {
-            // A replica that skipped corrupt entries may have an outdated catalog, or wrong transaction outcomes.
-            if (
-                replica.Replay.LacksEntries(_leader.Log.FirstIndex, _leader.Log.LastIndex + 1)
-                || replica.MissedCompaction.HasMissedCompaction
-                || _leader.State.Transactions.Undecided.Length > 0
-            )
-                return null;
-            _uploader.Cleaned = (replica.CleanedEnd, _leader.Partition.CompactionProgress.Complete.Horizon);
-            state = new(
-                _leader.Term,
-                _leader.Log.LastIndex,
-                replica.NowMs,
-                _leader.LogStart,
-                replica.HighWatermark,
-                _leader.State.Remote.Catalog,
-                withSections ? _leader.State.ToBackup() : []
+            (state, _uploader.Cleaned) = (
+                _leader.Source.Capture(_leader.LogStart, withSections),
+                _leader.Source.Cleaned
             );
             return null;
         });
@@ -146,7 +132,7 @@ internal sealed class UploadCycle
         if (catalog.Rows.IsEmpty)
             return;
         var isLocal = catalog.LocalStart <= _leader.LogStart;
-        if (isDeleted && !isLocal && (await _leader.Partition.TrimAsync(catalog.LocalStart)).Status != ReadStatus.Ok)
+        if (isDeleted && !isLocal && (await _leader.Trims.TrimAsync(catalog.LocalStart)).Status != ReadStatus.Ok)
             throw new UploadBlockedException("The log start offset could not be advanced past the evicted records.");
 
         // If an earlier leader had lost its oldest segments, the objects start too late. Upload everything again.

@@ -1,5 +1,7 @@
 using RaftLog.Primitives;
+using RaftLog.Raft;
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Objects;
@@ -23,9 +25,9 @@ internal sealed class UploadScheduler(LeaderTerm leader)
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
-    private readonly TimeProvider _time = leader.Services.Time;
+    private readonly TimeProvider _time = leader.Storage.Time;
     private readonly Queue<Request> _requests = new();
-    private readonly BackupCompletion _completion = new(leader.Services.Time, leader.Options.UploadInterval);
+    private readonly BackupCompletion _completion = new(leader.Storage.Time, leader.Options.UploadInterval);
     private volatile UploadCycle _cycle = new(leader);
     private Changes? _backedUp;
     private long? _changedAt;
@@ -45,16 +47,14 @@ internal sealed class UploadScheduler(LeaderTerm leader)
             lock (_lock)
             {
                 // A new leader does not know when the pending records arrived, only that it was after the last upload.
-                var catalog = leader.State.Remote.Catalog;
+                var catalog = leader.Source.Remote.Catalog;
                 if (
                     _backedUp is null
                     && Problem is not null
                     && !catalog.Rows.IsEmpty
                     && catalog.End.Offset < leader.Partition.Status.HighWatermark
                 )
-                    return TimeSpan.FromMilliseconds(
-                        Math.Max(0, leader.Partition.Replica.NowMs - catalog.UploadedAtMs)
-                    );
+                    return TimeSpan.FromMilliseconds(Math.Max(0, leader.Source.NowMs - catalog.UploadedAtMs));
                 return (_unstableSince ?? _changedAt) is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
             }
         }
@@ -158,7 +158,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
             isBackup = IsBackupDue;
         }
 
-        var before = leader.State.Remote.Catalog;
+        var before = leader.Source.Remote.Catalog;
         var failure = await (request is null ? TryCycleAsync(isBackup, deletes: true) : TryServeAsync(request));
         request?.Result.SetResult(
             failure
@@ -178,7 +178,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
             if (
                 _requests.Count > 0
                 || _cycle.Sweeper.HasDeletes
-                || !ReferenceEquals(before, leader.State.Remote.Catalog)
+                || !ReferenceEquals(before, leader.Source.Remote.Catalog)
             )
                 StartIfDue();
         }
@@ -249,7 +249,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
     private void Report(Exception failure)
     {
         if (failure is LogCorruptException corrupt)
-            leader.Partition.Replica.ReportCorruption(corrupt.Corruption);
+            leader.Source.ReportCorruption(corrupt.Corruption);
 
         // The store's client logs an outage once for all partitions.
         if (!leader.IsCurrent || failure is ObjectStoreException { IsBadObject: false })
@@ -272,8 +272,8 @@ internal sealed class UploadScheduler(LeaderTerm leader)
                 status.LogStartOffset,
                 status.HighWatermark,
                 status.LastStableOffset,
-                leader.State.Remote.OtherCommands,
-                leader.Partition.CompactionProgress
+                leader.Source.Remote.OtherCommands,
+                leader.Source.CompactionProgress
             )
             : new Changes(settings, status.LogStartOffset);
     }

@@ -12,7 +12,15 @@ namespace RaftLog.Replication.Replicas.Repair;
 /// Entries of equal index and term are equal (log matching, Raft §5.3), so any replica may supply them, committed or
 /// not.
 /// </remarks>
-internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices services)
+internal sealed class EntryFetcher(
+    RaftNode node,
+    PartitionLog log,
+    ClosedLog closed,
+    ReplicaCompactionTracker compaction,
+    RepairScheduler scheduler,
+    MessageSender sender,
+    Func<NodeId, bool> isAlive
+)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
@@ -24,6 +32,12 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     private NodeId _lastSource = NodeId.None;
     private long _sequence;
     private Fetch? _fetch;
+
+    /// <summary>
+    /// Reads the start of a corrupt range from the object store. Returns null if the store lacks the range, or is not
+    /// compacted up to the given offset.
+    /// </summary>
+    internal Func<LogCorruption, Offset, Task<EntryBlock?>?>? ReadFromStore { get; set; }
 
     /// <summary>Adds a replica to ask; false if it was added before.</summary>
     internal bool AddSource(Member source)
@@ -40,8 +54,6 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <param name="done">Receives the result.</param>
     internal void Start(LogCorruption range, LogIndex nextIntact, Action<FetchResult> done)
     {
-        var log = replica.Store;
-
         // The log knows the terms of its readable entries and of its last entry. The terms of corrupt entries may be
         // too low, and are certain only if no term begins between the known entries.
         var anchor = LogIndex.Min(nextIntact, log.LastIndex);
@@ -53,11 +65,11 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
             isCertain ? null : (anchor, log.TermAt(anchor)),
             cleanedEnd
         );
-        var sources = replica
-            .Node.Configuration.AllMembers()
-            .Concat(replica.Corruption.KnownMembers?.Configuration.AllMembers() ?? [])
+        var sources = node
+            .Configuration.AllMembers()
+            .Concat(closed.KnownMembers?.Configuration.AllMembers() ?? [])
             .Concat(_discoveredSources)
-            .Where(member => !member.IsWitness && member.Node != replica.Node.SelfId)
+            .Where(member => !member.IsWitness && member.Node != node.SelfId)
             .Distinct()
             .OrderBy(member => member.Node != _lastSource);
         _fetch = new Fetch(range, request, new Queue<Member>(sources), done);
@@ -91,7 +103,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     {
         if (
             _fetch is not { HasAskedStore: false } fetch
-            || services.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout
+            || scheduler.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout
         )
             return;
         fetch.Awaited.Add(fetch.Source);
@@ -104,9 +116,9 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// </summary>
     private Offset CleanedEnd()
     {
-        if (!replica.Corruption.IsClosed || !replica.Store.Options.IsCompacted)
-            return replica.CleanedEnd;
-        var segments = replica.Store.SegmentBoundaries;
+        if (!closed.IsClosed || !log.Options.IsCompacted)
+            return compaction.CleanedEnd;
+        var segments = log.SegmentBoundaries;
         return segments[
             Math.Min(Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1, segments.Length - 1)
         ].BaseOffset;
@@ -156,7 +168,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
 
     private bool HasTermOfLog(in LogEntry entry, LogCorruption range)
     {
-        var epochs = replica.Store.Epochs;
+        var epochs = log.Epochs;
         return epochs.TermAt(LogIndex.Max(entry.Index, range.Index)) == entry.Term
             && epochs.TermAt(LogIndex.Min(entry.LastIndex, range.NextIndex - 1)) == entry.Term;
     }
@@ -165,21 +177,18 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     {
         while (fetch.Sources.TryDequeue(out var source))
         {
-            if (!services.Liveness.IsAlive(source.Node))
+            if (!isAlive(source.Node))
             {
                 fetch.Awaited.Add(source.Node);
                 continue;
             }
 
-            (fetch.Source, fetch.RequestedAt) = (source.Node, services.Time.GetTimestamp());
-            replica.Send(fetch.Request.ToMessage(replica.Node, source, ++_sequence));
+            (fetch.Source, fetch.RequestedAt) = (source.Node, scheduler.Time.GetTimestamp());
+            sender.Send(fetch.Request.ToMessage(node, source, ++_sequence));
             return;
         }
 
-        if (
-            !fetch.HasAskedStore
-            && replica.Repair.ReadFromStore?.Invoke(fetch.Range, fetch.Request.CleanedEnd) is { } read
-        )
+        if (!fetch.HasAskedStore && ReadFromStore?.Invoke(fetch.Range, fetch.Request.CleanedEnd) is { } read)
         {
             fetch.HasAskedStore = true;
             _ = AwaitStoreAsync(fetch, read);
@@ -188,7 +197,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
 
         Finish(
             fetch,
-            new FetchResult(null, [.. fetch.Awaited.Distinct().OrderBy(static node => node.Value)])
+            new FetchResult(null, [.. fetch.Awaited.Distinct().OrderBy(static broker => broker.Value)])
             {
                 FirstAvailable = fetch.FirstAvailable,
                 IsTrimmedElsewhere = fetch.IsTrimmedElsewhere,
@@ -209,16 +218,14 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
             isUnavailable = !e.IsBadObject;
         }
 
-        replica.Post(
-            new RepairOperation(() =>
-            {
-                // During an outage of the store, the range is not lost: it waits for this broker to read it.
-                if (isUnavailable)
-                    fetch.Awaited.Add(replica.Node.SelfId);
-                if (block is null || !TryAccept(fetch, block, hasAnchor: false))
-                    RequestFromNext(fetch);
-            })
-        );
+        scheduler.Post(() =>
+        {
+            // During an outage of the store, the range is not lost: it waits for this broker to read it.
+            if (isUnavailable)
+                fetch.Awaited.Add(node.SelfId);
+            if (block is null || !TryAccept(fetch, block, hasAnchor: false))
+                RequestFromNext(fetch);
+        });
     }
 
     private void Finish(Fetch fetch, FetchResult result)

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
@@ -13,14 +15,21 @@ namespace RaftLog.Replication.Replicas.Repair;
 /// A follower queries only its leader, because a refill would come from the leader. A leader queries all replicas, and
 /// transfers leadership if another replica has older entries.
 /// </remarks>
-internal sealed class MissingSegments(RaftReplica replica, ReplicationServices services)
+internal sealed class MissingSegments(
+    RaftNode node,
+    ReplicatedLog log,
+    CorruptionRepair corruption,
+    RepairScheduler scheduler,
+    MessageSender sender,
+    ILogger logger
+)
 {
     /// <summary>The sequence number of this class's requests. <see cref="EntryFetcher"/> starts at 1.</summary>
     internal const long Sequence = 0;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
-    private readonly PartitionLog _log = replica.Store;
+    private readonly PartitionLog _log = log.Store;
     private Offset _logStartOffset;
     private ITimer? _retry;
     private bool _isReported;
@@ -36,9 +45,9 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     /// </summary>
     private bool AreMissing =>
         StartsLate
-        && replica.Health < ReplicaHealth.Failed
-        && replica.CommitIndex >= _log.FirstIndex - 1
-        && _log.TermAt(replica.CommitIndex) == replica.Node.Term;
+        && !log.IsStopped
+        && log.CommitIndex >= _log.FirstIndex - 1
+        && _log.TermAt(log.CommitIndex) == node.Term;
 
     /// <summary>
     /// Called after each commit. Retries while segments are missing, because a replica that has them may return or
@@ -51,13 +60,13 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     internal void Check(Offset logStartOffset)
     {
         _logStartOffset = logStartOffset;
-        if (_retry is not null || replica.Corruption.Detected?.Kind == CorruptionKind.MissingStart || !AreMissing)
+        if (_retry is not null || corruption.Detected?.Kind == CorruptionKind.MissingStart || !AreMissing)
             return;
-        var node = replica.Node;
+
         if (node.IsLeader && !_isReported)
         {
             _isReported = true;
-            Log.OldestSegmentsMissing(services.Logger, replica.Name, _log.FirstOffset, logStartOffset);
+            Log.OldestSegmentsMissing(logger, log.Name, _log.FirstOffset, logStartOffset);
         }
 
         var request = new RepairRequest(
@@ -71,15 +80,10 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
             if (member.IsWitness || member.Node == node.SelfId)
                 continue;
             if (node.IsLeader || member.Node == node.LeaderId)
-                replica.Send(request.ToMessage(node, member, Sequence));
+                sender.Send(request.ToMessage(node, member, Sequence));
         }
 
-        _retry = services.Time.CreateTimer(
-            _ => replica.Post(new RepairOperation(Retry)),
-            null,
-            RetryInterval,
-            Timeout.InfiniteTimeSpan
-        );
+        _retry = scheduler.PostAfter(RetryInterval, Retry);
     }
 
     /// <summary>Handles a repair response. Its chunk is borrowed for the call.</summary>
@@ -91,7 +95,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
             return;
         if (EntryBlock.TryDecode(chunk.Span) is not { } block || block.Entries[0].Entry.Index >= _log.FirstIndex)
             return;
-        replica.Corruption.Found(
+        corruption.Found(
             new LogCorruption(
                 CorruptionKind.MissingStart,
                 _log.Directory,

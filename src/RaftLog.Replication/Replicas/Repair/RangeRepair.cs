@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
@@ -8,7 +10,15 @@ namespace RaftLog.Replication.Replicas.Repair;
 /// Tracks a replica's corrupt segments and repairs them one at a time (ADR 0029). Repair needs no leader and no ticks,
 /// so the group may quiesce. Used only on the pump unless noted.
 /// </summary>
-internal sealed class RangeRepair(RaftReplica replica, ReplicationServices services)
+internal sealed class RangeRepair(
+    RaftNode node,
+    ReplicatedLog log,
+    ClosedLog closed,
+    RepairScheduler scheduler,
+    EntryFetcher fetcher,
+    IRepairActions actions,
+    ILogger logger
+)
 {
     /// <summary>The backoff after a failed attempt starts at one second, and doubles up to this limit.</summary>
     private const int BackoffSecondsMax = 32;
@@ -28,16 +38,6 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     /// False if there is nothing to repair, or if an attempt has failed since a new source replica was last added.
     /// </summary>
     internal bool MaySucceed => _segments.Count > 0 && _segments.TrueForAll(static segment => segment.Failures == 0);
-
-    internal MissingSegments MissingSegments { get; } = new(replica, services);
-
-    /// <summary>
-    /// Reads the start of a corrupt range from the object store. Returns null if the store lacks the range, or is not
-    /// compacted up to the given offset.
-    /// </summary>
-    internal Func<LogCorruption, Offset, Task<EntryBlock?>?>? ReadFromStore { get; set; }
-
-    private EntryFetcher Fetcher => field ??= new EntryFetcher(replica, services);
 
     /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>
     internal static bool Handles(LogCorruption corruption) =>
@@ -63,22 +63,8 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     /// </summary>
     internal void AddSource(Member source)
     {
-        if (_segments.Count > 0 && Fetcher.AddSource(source))
+        if (_segments.Count > 0 && fetcher.AddSource(source))
             RetryNow();
-    }
-
-    /// <summary>Handles a repair request or response. Returns false for any other message.</summary>
-    internal bool TryHandle(in RaftMessage message)
-    {
-        if (message.Kind is not (RaftMessageKind.RepairRequest or RaftMessageKind.RepairResponse))
-            return false;
-        if (message.Kind == RaftMessageKind.RepairRequest)
-            RepairSource.Serve(replica, services, message);
-        else if (message.Sequence == MissingSegments.Sequence)
-            MissingSegments.OnResponse(message);
-        else
-            Fetcher.OnResponse(message);
-        return true;
     }
 
     internal void RoundEnded()
@@ -116,12 +102,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private Task<T> RunOnPumpAsync<T>(T whenStopped, Action<Action<T>> action)
     {
         var response = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Post(
-            new RepairOperation(
-                () => action(result => response.TrySetResult(result)),
-                () => response.TrySetResult(whenStopped)
-            )
-        );
+        scheduler.Post(() => action(result => response.TrySetResult(result)), () => response.TrySetResult(whenStopped));
         return response.Task;
     }
 
@@ -152,7 +133,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         foreach (var (_, range) in matches)
         {
             range.IsDiscarded = true;
-            Log.DiscardingCorruptRange(services.Logger, replica.Name, range.Corruption.ToString());
+            Log.DiscardingCorruptRange(logger, log.Name, range.Corruption.ToString());
         }
 
         foreach (var segment in segments)
@@ -174,11 +155,11 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
 
     /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
     private bool MayDiscard(LogCorruption range) =>
-        !replica.Corruption.IsClosed
+        !closed.IsClosed
         && (
-            replica.Node.ConfigurationIndex < range.Index
-            || replica.Node.ConfigurationIndex >= range.NextIndex
-            || replica.Node.Configuration.AllMembers().Count == 1
+            node.ConfigurationIndex < range.Index
+            || node.ConfigurationIndex >= range.NextIndex
+            || node.Configuration.AllMembers().Count == 1
         );
 
     private void RetryNow()
@@ -202,7 +183,9 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
                 .ThenBy(static segment => segment.Cause.Index);
             if (due.FirstOrDefault() is { } next)
             {
-                _attempt = new RepairAttempt(replica, services, Fetcher, next, reason => Ended(next, reason));
+                _attempt = new RepairAttempt(log, closed.IsClosed, scheduler, fetcher, actions, logger, next, reason =>
+                    Ended(next, reason)
+                );
                 _attempt.Start();
             }
         }
@@ -221,12 +204,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
                 .Select(static range => range.Corruption),
         ];
         if (_corruption is not null)
-            _poll ??= services.Time.CreateTimer(
-                _ => replica.Post(new RepairOperation(Poll)),
-                null,
-                PollInterval,
-                Timeout.InfiniteTimeSpan
-            );
+            _poll ??= scheduler.PostAfter(PollInterval, Poll);
     }
 
     /// <summary>
@@ -249,10 +227,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         var count = _segments.Count;
         for (var i = count - 1; i >= 0; i--)
         {
-            if (
-                _segments[i].Cause.Index < replica.Store.FirstIndex
-                || _segments[i].Cause.Index > replica.Store.LastIndex + 1
-            )
+            if (_segments[i].Cause.Index < log.Store.FirstIndex || _segments[i].Cause.Index > log.Store.LastIndex + 1)
                 Remove(_segments[i]);
         }
 
@@ -261,7 +236,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
 
     private bool IsDue(CorruptSegment segment) =>
         segment.Failures == 0
-        || services.Time.GetElapsedTime(segment.FailedAt)
+        || scheduler.Time.GetElapsedTime(segment.FailedAt)
             >= ExponentialBackoff.Delay(
                 TimeSpan.FromSeconds(1),
                 TimeSpan.FromSeconds(BackoffSecondsMax),
@@ -284,10 +259,10 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         else
         {
             if (failure != segment.FailureReason || segment.Discarding is not null)
-                Log.RepairPostponed(services.Logger, replica.Name, segment.Cause.Path, failure);
+                Log.RepairPostponed(logger, log.Name, segment.Cause.Path, failure);
             (segment.Failures, segment.FailedAt, segment.FailureReason) = (
                 segment.Failures + 1,
-                services.Time.GetTimestamp(),
+                scheduler.Time.GetTimestamp(),
                 failure
             );
             segment.EndDiscarding(isDone: false);

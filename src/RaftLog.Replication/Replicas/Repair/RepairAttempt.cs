@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -9,17 +11,16 @@ namespace RaftLog.Replication.Replicas.Repair;
 /// range, close the segment, write a copy with the fetched entries, and swap in the copy. Decisions run on the pump,
 /// and disk work runs in short jobs on the I/O workers.
 /// </summary>
-/// <param name="replica">The replica.</param>
-/// <param name="services">Shared by the broker's replicas.</param>
-/// <param name="fetcher">Fetches entries from the other replicas.</param>
-/// <param name="segment">The segment.</param>
-/// <param name="ended">
-/// Called once, unless the replica stops first: with null after a success, otherwise with the reason.
-/// </param>
+/// <remarks>
+/// Calls <c>ended</c> once, unless the replica stops first: with null after a success, otherwise with the reason.
+/// </remarks>
 internal sealed class RepairAttempt(
-    RaftReplica replica,
-    ReplicationServices services,
+    ReplicatedLog log,
+    bool isClosed,
+    RepairScheduler scheduler,
     EntryFetcher fetcher,
+    IRepairActions actions,
+    ILogger logger,
     CorruptSegment segment,
     Action<string?> ended
 )
@@ -28,21 +29,19 @@ internal sealed class RepairAttempt(
 
     private static readonly TimeSpan RollTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly PartitionLog _log = replica.Store;
-    private readonly long _generation = replica.Store.Generation;
+    private readonly PartitionLog _log = log.Store;
+    private readonly long _generation = log.Store.Generation;
     private LogIndex _first;
     private LogIndex _end;
     private long? _awaitsRollSince;
     private SegmentRepair? _repair;
     private bool _correctsTerms;
 
-    private bool IsClosed => replica.Corruption.IsClosed;
-
     /// <summary>
     /// True if the replica must be reopened after the repair, because it is closed, assumed wrong terms for the
     /// repaired entries, or skipped them in its state machine.
     /// </summary>
-    private bool NeedsReopening => IsClosed || _correctsTerms || replica.Replay.LacksEntries(_first, _end);
+    private bool NeedsReopening => isClosed || _correctsTerms || log.Replayer.LacksEntries(_first, _end);
 
     internal void Start()
     {
@@ -58,7 +57,7 @@ internal sealed class RepairAttempt(
     {
         if (_awaitsRollSince is not { } since)
             fetcher.CheckTimeout();
-        else if (services.Time.GetElapsedTime(since) < RollTimeout)
+        else if (scheduler.Time.GetElapsedTime(since) < RollTimeout)
             CloseSegment();
         else
             Fail("the segment cannot be closed yet");
@@ -93,13 +92,13 @@ internal sealed class RepairAttempt(
                 }
 
                 segment.SetRanges(found);
-                replica.Replay.RecordUndecided(found);
+                log.Replayer.RecordUndecided(found);
                 if (found.Count > 0 || segment.MustRewrite)
                 {
                     segment.ScannedIn = _generation;
                     Probe(0);
                 }
-                else if (IsClosed)
+                else if (isClosed)
                 {
                     Fail("the segment has no corrupt range that another replica could supply");
                 }
@@ -146,18 +145,18 @@ internal sealed class RepairAttempt(
     {
         if (HasLogChanged())
             return;
-        if (!IsClosed && !IsRewritable())
+        if (!isClosed && !IsRewritable())
         {
-            if (replica.Health != ReplicaHealth.Healthy)
+            if (log.Health != ReplicaHealth.Healthy)
             {
                 Fail("the disk is full");
                 return;
             }
 
             // Swapping in the repaired copy needs a later segment with a snapshot, which recovery never removes.
-            _awaitsRollSince ??= services.Time.GetTimestamp();
+            _awaitsRollSince ??= scheduler.Time.GetTimestamp();
             if (!Array.Exists(_log.SegmentBoundaries, each => each.HasSnapshot && each.FirstIndex > _first))
-                replica.Roll();
+                actions.Roll();
             return;
         }
 
@@ -205,7 +204,7 @@ internal sealed class RepairAttempt(
         // Stop the replica before swapping in the repaired copy. With its incomplete state, the replica would serve a
         // repaired batch of an aborted transaction as committed. The record of skipped entries, which triggers the
         // state rebuild, must be durable first.
-        var skipped = replica.Replay.Skipped;
+        var skipped = log.Replayer.Skipped;
         if (NeedsReopening)
             Reopen(() => (skipped.Count == 0 || _log.Repairer.States.TrySaveSkipped(skipped)) && TryCommit(repair));
         else
@@ -226,8 +225,7 @@ internal sealed class RepairAttempt(
     {
         var discarding = segment.Discarding;
         segment.Discarding = null;
-        replica.Stop(ReplicaHealth.Failed);
-        replica.Defer(new Reopening(replica, services, commit, discarding));
+        actions.Reopen(commit, discarding);
     }
 
     private bool TryCommit(SegmentRepair repair)
@@ -236,12 +234,12 @@ internal sealed class RepairAttempt(
         {
             if (repair.Commit() != RewriteStatus.Done)
                 return false;
-            Log.SegmentRepaired(services.Logger, replica.Name, segment.Cause.Path);
+            Log.SegmentRepaired(logger, log.Name, segment.Cause.Path);
             return true;
         }
         catch (StorageFailedException e)
         {
-            Log.RepairPostponed(services.Logger, replica.Name, segment.Cause.Path, e.Message);
+            Log.RepairPostponed(logger, log.Name, segment.Cause.Path, e.Message);
             return false;
         }
     }
@@ -268,7 +266,7 @@ internal sealed class RepairAttempt(
                 return;
             }
 
-            replica.Corruption.RequireRefill(range);
+            actions.RequireRefill(range);
             Fail("the other replicas have deleted the corrupt entries, so the whole log has to be copied");
         }
     }
@@ -310,75 +308,33 @@ internal sealed class RepairAttempt(
     {
         // If the I/O queue is full, the temporary file is deleted by the next attempt or when the log closes.
         if (_repair is { } repair)
-            services.Io.TryRun(new DelegateIoJob(repair.End));
+            scheduler.TryRunOnIo(repair.End);
         ended(reason);
     }
 
     /// <summary>Runs blocking work on an I/O worker, and continues on the pump.</summary>
     private void RunOnIo<T>(Func<T> work, Action<T> then)
     {
-        var isQueued = services.Io.TryRun(
-            new DelegateIoJob(() =>
-            {
-                Action next;
-                try
-                {
-                    var result = work();
-                    next = () => then(result);
-                }
-#pragma warning disable CA1031 // An attempt that never ends would block every later repair of this replica.
-                catch (Exception e)
-#pragma warning restore CA1031
-                {
-                    if (e is not (StorageFailedException or LogCorruptException))
-                        Log.RepairFailedUnexpectedly(services.Logger, replica.Name, e);
-                    next = () => Fail(e.Message);
-                }
-
-                replica.Post(new RepairOperation(next));
-            })
-        );
-        if (!isQueued)
-            Fail("the I/O queue is full");
-    }
-
-    private sealed class Reopening(
-        RaftReplica replica,
-        ReplicationServices services,
-        Func<bool> commit,
-        Action<bool>? discarding
-    ) : IDeferred, IIoJob
-    {
-        public void Deliver()
+        var isQueued = scheduler.TryRunOnIo(() =>
         {
-            if (!services.Io.TryRun(this))
-                End(isCommitted: false);
-        }
-
-        public void Run()
-        {
-            var isCommitted = false;
+            Action next;
             try
             {
-                isCommitted = commit();
+                var result = work();
+                next = () => then(result);
             }
-            finally
+#pragma warning disable CA1031 // An attempt that never ends would block every later repair of this replica.
+            catch (Exception e)
+#pragma warning restore CA1031
             {
-                // Otherwise an unexpected exception would leave the replica stopped until the broker restarts.
-                End(isCommitted);
+                if (e is not (StorageFailedException or LogCorruptException))
+                    Log.RepairFailedUnexpectedly(logger, log.Name, e);
+                next = () => Fail(e.Message);
             }
-        }
 
-        /// <summary>
-        /// Reopens the replica. After a failure this is delayed, because the next attempt would stop the replica again.
-        /// </summary>
-        private void End(bool isCommitted)
-        {
-            if (isCommitted)
-                services.ReopenNow(replica);
-            else
-                services.ReopenLater(replica);
-            discarding?.Invoke(isCommitted);
-        }
+            scheduler.Post(next);
+        });
+        if (!isQueued)
+            Fail("the I/O queue is full");
     }
 }

@@ -7,94 +7,75 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
-/// Responds to one repair request with the first intact entries in the range. A replica serves these requests in any
-/// role, even while it is closed for corruption. Created on the pump, and run on an I/O worker.
+/// Responds to repair requests with the first intact entries in the range. A replica serves these requests in any role,
+/// even while it is closed for corruption. A request is checked on the pump, and read on an I/O worker.
 /// </summary>
-internal sealed class RepairSource : IIoJob
+internal sealed class RepairSource(
+    RaftNode node,
+    ReplicatedLog log,
+    ReplicaCompactionTracker compaction,
+    MessageSender sender,
+    DataDirectory directory,
+    PayloadPool payloads
+)
 {
     private const int ResponseBytes = 1 << 20;
 
-    private readonly RaftReplica _replica;
-    private readonly ReplicationServices _services;
-    private readonly RepairRequest _request;
-    private readonly RaftMessage _response;
-    private readonly bool _isOpen;
-    private readonly bool _mustWait;
-    private readonly bool _lacksAnchor;
-    private readonly long _generation;
+    private readonly PartitionLog _log = log.Store;
 
-    /// <summary>The last local index that is known to match the requester's log.</summary>
-    private readonly LogIndex _last;
-
-    private RepairSource(RaftReplica replica, ReplicationServices services, in RaftMessage message)
+    /// <summary>Checks a request on the pump. Returns the blocking work that responds; null to ignore it.</summary>
+    internal Action? Prepare(in RaftMessage message)
     {
-        var log = replica.Store;
-        (_replica, _services, _request, _isOpen) = (
-            replica,
-            services,
-            RepairRequest.Of(message),
-            log.Corruption is null
-        );
-        var isTrimmed = _isOpen && _request.From < log.FirstIndex;
-        var requester = new Member(message.From, message.FromReplica);
-        _response = RepairRequest.Envelope(
-            RaftMessageKind.RepairResponse,
-            replica.Node,
-            requester,
-            message.Sequence
-        ) with
-        {
-            SnapshotDone = isTrimmed,
-        };
-        (_last, _generation) = (_request.Last, log.Generation);
-        if (_request.CleanedEnd > replica.CleanedEnd)
+        var request = RepairRequest.Of(message);
+        if (log.IsWitness || !request.IsValid)
+            return null;
+        var isOpen = _log.Corruption is null;
+        var isTrimmed = isOpen && request.From < _log.FirstIndex;
+        var (last, mustWait, lacksAnchor) = (request.Last, false, false);
+        if (request.CleanedEnd > compaction.CleanedEnd)
         {
             // A replica that missed compaction can never be a valid source, so do not make the requester wait.
-            if (replica.MissedCompaction.HasMissedCompaction)
-                _last = LogIndex.Zero;
+            if (compaction.HasMissedCompaction)
+                last = LogIndex.Zero;
             else
-                _mustWait = true;
+                mustWait = true;
         }
 
-        if (!_isOpen || isTrimmed || _request.Anchor is not var (index, term))
-            return;
+        if (isOpen && !isTrimmed && request.Anchor is var (index, term))
+        {
+            // If the local log ends before the request's anchor entry, this replica may be unable to catch up until the
+            // requester is repaired, so serve the locally committed entries. If the anchor's term differs, one of the
+            // two logs is about to be truncated.
+            lacksAnchor = index > _log.LastIndex;
+            if (lacksAnchor)
+                last = LogIndex.Min(last, log.CommitIndex);
+            else
+                mustWait |= _log.TermAt(index) != term;
+        }
 
-        // If the local log ends before the request's anchor entry, this replica may be unable to catch up until the
-        // requester is repaired, so serve the locally committed entries. If the anchor's term differs, one of the two
-        // logs is about to be truncated.
-        _lacksAnchor = index > log.LastIndex;
-        if (_lacksAnchor)
-            _last = LogIndex.Min(_last, replica.CommitIndex);
-        else
-            _mustWait |= log.TermAt(index) != term;
+        var requester = new Member(message.From, message.FromReplica);
+        var envelope = RepairRequest.Envelope(RaftMessageKind.RepairResponse, node, requester, message.Sequence);
+        var plan = new Plan(request, last, isOpen, mustWait, lacksAnchor ? null : _log.Generation);
+        return () => Respond(plan, envelope with { SnapshotDone = isTrimmed });
     }
 
-    /// <summary>
-    /// Schedules the response to a repair request. Call only on the pump. If the I/O queue is full, the requester times
-    /// out and tries again.
-    /// </summary>
-    internal static void Serve(RaftReplica replica, ReplicationServices services, in RaftMessage message)
-    {
-        if (replica.IsWitness || !RepairRequest.Of(message).IsValid)
-            return;
-        services.Io.TryRun(new RepairSource(replica, services, message));
-    }
-
-    public void Run()
+    private void Respond(Plan plan, RaftMessage response)
     {
         using var own = new EntryLease();
         using var quarantined = new EntryLease();
+        var request = plan.Request;
         try
         {
-            ReadOwn(own);
-            if (_mustWait && own.Entries.Count > 0)
+            if (plan.IsOpen || HasAnchor(request, _log.Directory))
+                ReadFirstIntact(plan.IsOpen ? null : _log.Directory, request.From, plan.Last, own);
+            if (plan.MustWait && own.Entries.Count > 0)
             {
                 Reject(isTemporary: true);
                 return;
             }
 
-            if (StartOf(own) > _request.From)
-                ReadQuarantined(quarantined);
+            if (StartOf(own) > request.From)
+                ReadQuarantined(request, quarantined);
         }
         catch (Exception e) when (e is StorageFailedException or DiskException)
         {
@@ -110,43 +91,30 @@ internal sealed class RepairSource : IIoJob
         }
 
         // A truncation since the anchor was checked may have replaced the entries.
-        var hasAnchor = best == quarantined || (!_lacksAnchor && _replica.Store.Generation == _generation);
-        var block = EntryBlock.Encode(best, _services.Payloads);
-        _replica.Send(
-            _response with
-            {
-                Chunk = block,
-                HintIndex = hasAnchor && _request.Anchor is { } anchor ? anchor.Index : LogIndex.Zero,
-            }
-        );
+        var hasAnchor = best == quarantined || plan.AnchoredIn == _log.Generation;
+        var block = EntryBlock.Encode(best, payloads);
+        var anchorIndex = hasAnchor && request.Anchor is { } anchor ? anchor.Index : LogIndex.Zero;
+        sender.Send(response with { Chunk = block, HintIndex = anchorIndex });
         block.Release();
+
+        void Reject(bool isTemporary) => sender.Send(response with { Rejected = true, Urgent = isTemporary });
     }
 
     private static LogIndex StartOf(EntryLease lease) =>
         lease.Entries is [var first, ..] ? first.Index : new LogIndex(long.MaxValue);
-
-    private void Reject(bool isTemporary) => _replica.Send(_response with { Rejected = true, Urgent = isTemporary });
-
-    private void ReadOwn(EntryLease lease)
-    {
-        if (_isOpen)
-            ReadFirstIntact(folder: null, _request.From, _last, lease);
-        else if (HasAnchor(_replica.Store.Directory))
-            ReadFirstIntact(_replica.Store.Directory, _request.From, _last, lease);
-    }
 
     /// <summary>
     /// Reads the entries from a quarantined log, which may hold the last intact copy of an entry that the refilled log
     /// still lacks. The quarantined log's compaction progress is unknown, so it serves only ranges that the requester
     /// has not compacted, and never serves gap entries.
     /// </summary>
-    private void ReadQuarantined(EntryLease lease)
+    private void ReadQuarantined(RepairRequest request, EntryLease lease)
     {
-        if (_request.CleanedEnd > Offset.Zero)
+        if (request.CleanedEnd > Offset.Zero)
             return;
-        foreach (var folder in _services.Directory.ListQuarantined(_replica.Store.Directory).Where(HasAnchor))
+        foreach (var folder in directory.ListQuarantined(_log.Directory).Where(each => HasAnchor(request, each)))
         {
-            ReadFirstIntact(folder, _request.From, _request.Last, lease);
+            ReadFirstIntact(folder, request.From, request.Last, lease);
             if (
                 lease.Entries.Count > 0
                 && !lease.Entries.Any(static entry => entry is { Kind: EntryKind.Gap, RecordSpan: > 0 })
@@ -156,9 +124,9 @@ internal sealed class RepairSource : IIoJob
         }
     }
 
-    private bool HasAnchor(string folder)
+    private bool HasAnchor(RepairRequest request, string folder)
     {
-        if (_request.Anchor is not var (index, term))
+        if (request.Anchor is not var (index, term))
             return true;
         using var lease = new EntryLease();
         ReadFirstIntact(folder, index, index, lease);
@@ -176,12 +144,12 @@ internal sealed class RepairSource : IIoJob
             try
             {
                 _ = folder is null
-                    ? _replica.Store.ReadEntries(from, last, ResponseBytes, lease)
+                    ? _log.ReadEntries(from, last, ResponseBytes, lease)
                     : ReadOnlyLog.ReadEntries(
-                        _services.Directory.Disk,
+                        directory.Disk,
                         folder,
-                        _replica.Store.Group,
-                        _services.Payloads,
+                        _log.Group,
+                        payloads,
                         from,
                         last,
                         ResponseBytes,
@@ -192,11 +160,18 @@ internal sealed class RepairSource : IIoJob
             catch (LogCorruptException e)
             {
                 if (folder is null)
-                    _replica.ReportCorruption(e.Corruption);
+                    log.ReportCorruption(e.Corruption);
                 if (e.Corruption.NextIndex <= from)
                     return;
                 from = e.Corruption.NextIndex;
             }
         }
     }
+
+    /// <param name="Request">The request.</param>
+    /// <param name="Last">The last local index that is known to match the requester's log.</param>
+    /// <param name="IsOpen">False if the log is closed for corruption.</param>
+    /// <param name="MustWait">True if the local entries may be sent only later.</param>
+    /// <param name="AnchoredIn">The log generation in which the anchor was checked; null if the log lacks it.</param>
+    private sealed record Plan(RepairRequest Request, LogIndex Last, bool IsOpen, bool MustWait, long? AnchoredIn);
 }

@@ -61,7 +61,7 @@ internal static class Corruption
     {
         var replica = node.Partition().Replica;
         foreach (var corruption in Find(replica.Store))
-            replica.ReportCorruption(corruption);
+            replica.Log.ReportCorruption(corruption);
     }
 
     /// <summary>The corrupt ranges in a log's files, whatever its cache holds.</summary>

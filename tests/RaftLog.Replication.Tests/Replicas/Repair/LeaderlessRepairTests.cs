@@ -57,7 +57,7 @@ public sealed class LeaderlessRepairTests
     public void A_hole_before_a_corrupt_last_batch_is_repaired()
     {
         using var cluster = WithLeaderChanges();
-        cluster[1].Checkpoint!.Write(cluster[1].Host!.TakeCheckpoints(), clean: false);
+        cluster[1].Checkpoint!.Write(cluster[1].Host!.Checkpoints.Positions(), clean: false);
         KillAll(cluster);
         FlipBatch(cluster[1].Disk, FolderOf(cluster[1]), Batches - 1);
         Zero(cluster[1], 22, Batches - 1);
@@ -128,7 +128,7 @@ public sealed class LeaderlessRepairTests
     {
         using var cluster = WithLeaderChanges(segmentBytes: segmentBytes);
         if (hasCheckpoint)
-            cluster[1].Checkpoint!.Write(cluster[1].Host!.TakeCheckpoints(), clean: false);
+            cluster[1].Checkpoint!.Write(cluster[1].Host!.Checkpoints.Positions(), clean: false);
 
         WithEachHole(cluster, FolderOf(cluster[1]), hole =>
         {
@@ -152,7 +152,7 @@ public sealed class LeaderlessRepairTests
             for (var i = 0; i < BatchesPerTerm; i++)
                 leader.Submit(new Padding(cluster.Payloads));
             cluster.Run(100);
-            cluster[1].Checkpoint!.Write(cluster[1].Host!.TakeCheckpoints(), clean: false);
+            cluster[1].Checkpoint!.Write(cluster[1].Host!.Checkpoints.Positions(), clean: false);
             if (term == Terms - 1)
                 break;
             KillAll(cluster);
@@ -176,7 +176,7 @@ public sealed class LeaderlessRepairTests
         for (var i = 0; i < Batches; i++)
             leader.Submit(new Padding(cluster.Payloads));
         cluster.Run(100);
-        cluster[1].Checkpoint!.Write(cluster[1].Host!.TakeCheckpoints(), clean: false);
+        cluster[1].Checkpoint!.Write(cluster[1].Host!.Checkpoints.Positions(), clean: false);
         KillAll(cluster);
         using (var file = cluster[1].Disk.Open("counter/00000000000000000001.log", DiskOpenMode.ReadWrite))
             file.SetLength(2000);

@@ -179,11 +179,7 @@ public sealed class RangeRepairTests : IDisposable
         foreach (var id in (int[])[1, 2])
         {
             var replica = _cluster[id].Partition().Replica;
-            replica.Post(
-                new RaftLog.Replication.Replicas.Repair.RepairOperation(() =>
-                    replica.Store.TrimTo(replica.Store.SegmentBoundaries[1].FirstIndex)
-                )
-            );
+            replica.Pump.Post(() => replica.Store.TrimTo(replica.Store.SegmentBoundaries[1].FirstIndex));
         }
 
         Corrupt(3, 10);
@@ -352,8 +348,7 @@ public sealed class RangeRepairTests : IDisposable
         _cluster.CutBoth(3, 1);
         _cluster.CutBoth(3, 2);
         node.Start();
-        node.Partition()
-            .Replica.Post(new RaftLog.Replication.Replicas.Repair.RepairOperation(node.Partition().Replica.Roll));
+        node.Partition().Replica.Pump.Post(node.Partition().Replica.Roll);
         _cluster.Run(100);
         node.Kill();
         node.Start();

@@ -90,7 +90,7 @@ public sealed class ScrubberTests
         var found = replica.Store.BeginScrub(LogIndex.Zero).Step(long.MaxValue).Corruption;
         FlipBatch(cluster[1].Disk, FolderOf(cluster[1]), 3);
 
-        replica.ReportCorruption(found!);
+        replica.Log.ReportCorruption(found!);
         cluster.Run(100);
 
         Assert.True(replica.Store.SegmentBoundaries[0].IsRewritten);

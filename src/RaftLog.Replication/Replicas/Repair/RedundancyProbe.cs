@@ -1,12 +1,12 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
 
-namespace RaftLog.Replication.Replicas;
+namespace RaftLog.Replication.Replicas.Repair;
 
 /// <summary>
 /// Tests whether the other replicas have all committed entries, by briefly withholding this replica's acknowledgements.
-/// If an entry commits anyway, a majority without this replica has that entry and all earlier entries. Used only on the
-/// pump.
+/// If an entry commits anyway, a majority without this replica has that entry and all earlier entries. It only takes
+/// values and returns decisions. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// Two replicas can never both discard their logs, each relying on the other's copy. A replica may discard its log only
@@ -14,15 +14,14 @@ namespace RaftLog.Replication.Replicas;
 /// replicas. Writes stall if too few replicas acknowledge them. An attempt lasts at most one election timeout (two with
 /// a witness), and the backoff between attempts doubles.
 /// </remarks>
-internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
+internal sealed class RedundancyProbe(ReplicaSettings settings, IRandom random)
 {
     /// <summary>
     /// The longest pause between attempts, as a multiple of <see cref="ReplicaSettings.RebalanceTicks"/>: five minutes.
     /// </summary>
     private const int BackoffIntervalsMax = 60;
 
-    private readonly RaftNode _node = replica.Node;
-    private readonly int _electionTimeoutTicks = replica.Settings.Raft.ElectionTimeoutTicks;
+    private readonly int _electionTimeoutTicks = settings.Raft.ElectionTimeoutTicks;
     private (LogIndex Last, Term Term, long Generation)? _withheld;
     private bool _isInProgress;
     private long _ticks;
@@ -30,18 +29,9 @@ internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
     private int _pauseTicks;
 
     /// <summary>
-    /// True if a majority without this replica has every committed entry. Never true for a suspect, which may have
-    /// acknowledged entries beyond its current log end.
+    /// Called on each tick while the test is needed. Returns true when an attempt begins, which needs a new entry.
     /// </summary>
-    internal bool IsDispensable => !_node.IsSuspect && _node.CommitIndex > _node.AckableIndex;
-
-    private int TicksMax =>
-        _node.Configuration.AllMembers().Any(static member => member.IsWitness)
-            ? 2 * _electionTimeoutTicks // the leader uses a witness only after full replicas lag
-            : _electionTimeoutTicks;
-
-    /// <summary>Called on each tick while the test is needed.</summary>
-    internal void Ticked()
+    internal bool Tick(RaftConfiguration members)
     {
         _ticks++;
         if (_dueAt < 0)
@@ -52,11 +42,17 @@ internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
         }
 
         if (_ticks < _dueAt)
-            return;
+            return false;
         if (_isInProgress)
+        {
             End();
-        else
-            Begin();
+            return false;
+        }
+
+        // The leader uses a witness only after full replicas lag.
+        var timeouts = members.AllMembers().Any(static member => member.IsWitness) ? 2 : 1;
+        _dueAt = _ticks + (timeouts * _electionTimeoutTicks);
+        return _isInProgress = true;
     }
 
     /// <summary>
@@ -69,24 +65,22 @@ internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
         return _isInProgress;
     }
 
-    /// <summary>Ends the attempt and acknowledges the withheld entries.</summary>
+    /// <summary>Ends any attempt, and backs off.</summary>
     internal void End()
     {
         if (!_isInProgress)
             return;
         _isInProgress = false;
-        _pauseTicks = Math.Min(_pauseTicks * 2, replica.Settings.RebalanceTicks * BackoffIntervalsMax);
+        _pauseTicks = Math.Min(_pauseTicks * 2, settings.RebalanceTicks * BackoffIntervalsMax);
         _dueAt = _ticks + _pauseTicks + random.Next(_pauseTicks);
-        if (_withheld is not { } report)
-            return;
-        _withheld = null;
-        _node.EntriesAckable(report.Last, report.Term, report.Generation);
     }
 
-    private void Begin()
+    /// <summary>Returns the last flush completion that an ended attempt has withheld, once.</summary>
+    internal (LogIndex Last, Term Term, long Generation)? TakeReleased()
     {
-        _isInProgress = true;
-        _dueAt = _ticks + TicksMax;
-        _node.RequestEntry();
+        if (_isInProgress)
+            return null;
+        (var released, _withheld) = (_withheld, null);
+        return released;
     }
 }

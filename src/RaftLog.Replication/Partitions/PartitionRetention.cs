@@ -1,0 +1,126 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.State;
+using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>
+/// Applies size- and time-based retention to whole segments. Time-based retention includes the active segment once
+/// all its records have expired. A segment's age is the leader's clock minus its newest timestamp, so a future
+/// timestamp also retains all later segments. Time-based retention is skipped while the clock is untrusted
+/// (<see cref="ClockGuard"/>). Used only on the pump.
+/// </summary>
+internal sealed class PartitionRetention(
+    PartitionView partition,
+    ReplicatedLog log,
+    PartitionState state,
+    PartitionShares shares,
+    ClockGuard clock,
+    ILogger logger
+)
+{
+    private readonly PartitionLog _log = log.Store;
+    private LogIndex _warnedOfFuture;
+
+    /// <summary>Returns the trim command for the records that exceed the limits, or null.</summary>
+    internal byte[]? Decide(long nowMs)
+    {
+        var settings = partition.Settings;
+        if (!settings.DeletesOldSegments)
+            return null;
+        var newStart = state.FirstReadable(_log.FirstOffset);
+        if (newStart < _log.FirstOffset)
+        {
+            var evicted = new TieredRetention(
+                state.Remote.Catalog,
+                _log.SegmentBoundaries,
+                _log.EndOffset,
+                clock.IfTrusted(nowMs)
+            );
+            newStart = evicted.LogStart(
+                settings.RetentionMs,
+                settings.RetentionBytes,
+                newStart,
+                AcknowledgementBytesFrom
+            );
+        }
+
+        // Segments expire only after all evicted records.
+        if (newStart >= _log.FirstOffset)
+            newStart = Offset.Max(newStart, RetentionStart(settings, nowMs));
+        newStart = shares.LimitRetention(newStart, settings.ShareRetention);
+        return newStart > partition.Status.LogStartOffset ? TrimCommand.ToBytes(newStart) : null;
+    }
+
+    private Offset RetentionStart(PartitionSettings settings, long nowMs)
+    {
+        var highWatermark = log.HighWatermark;
+        var checksAge = settings.RetentionMs >= 0 && clock.IsTrusted;
+        var laterBytes = _log.Bytes;
+        var start = _log.FirstOffset;
+        var segments = _log.SegmentBoundaries;
+        for (var i = 0; i < segments.Length; i++)
+        {
+            var segment = segments[i];
+            var isActive = i + 1 == segments.Length;
+            var end = isActive ? _log.EndOffset : segments[i + 1].BaseOffset;
+
+            // On a full disk, the last records may be unable to commit until a trim is proposed. Trim up to the
+            // high watermark instead of waiting for those records.
+            if (log.Health == ReplicaHealth.DiskFull)
+                end = Offset.Min(end, highWatermark);
+            if (end > highWatermark)
+                break;
+            var isTooOld =
+                checksAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
+            laterBytes -= segment.Bytes;
+            var exceedsSize =
+                !isActive
+                && settings.RetentionBytes >= 0
+                && Math.Max(0, laterBytes - AcknowledgementBytesFrom(segments[i + 1].FirstIndex))
+                    >= settings.RetentionBytes;
+
+            // A segment without records was started by a trim and does not block retention.
+            if (!isTooOld && !exceedsSize && end > segment.BaseOffset)
+            {
+                if (checksAge && !isActive)
+                    WarnOfFutureTimestamp(segment, nowMs);
+                break;
+            }
+
+            start = end;
+        }
+
+        return start;
+    }
+
+    /// <summary>
+    /// Logs that a future timestamp keeps time-based retention from deleting a segment, so that an operator can find
+    /// the reason. Logs once per segment.
+    /// </summary>
+    private void WarnOfFutureTimestamp(in SegmentBoundary segment, long nowMs)
+    {
+        if (segment.NewestTimeMs - nowMs <= ClockGuard.SkewMsMax || segment.FirstIndex == _warnedOfFuture)
+            return;
+        _warnedOfFuture = segment.FirstIndex;
+        Log.RecordsOfTheFuture(logger, partition.Name, segment.BaseOffset, segment.NewestTimeMs);
+    }
+
+    /// <summary>Returns the size of the share commands at and after an index, unless compaction dropped them.</summary>
+    private long AcknowledgementBytesFrom(LogIndex index)
+    {
+        if (partition.Settings.Compaction is not null && state.Shares.IsUsed)
+        {
+            var segments = _log.SegmentBoundaries;
+            var firstDirty = Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1;
+            index = LogIndex.Max(index, segments[Math.Min(firstDirty, segments.Length - 1)].FirstIndex);
+        }
+
+        return state.Shares.Acknowledgements.BytesFrom(index);
+    }
+}
