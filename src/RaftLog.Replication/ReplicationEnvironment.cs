@@ -3,6 +3,8 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Disks;
+using RaftLog.Replication.Replicas.Recovery;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Log.Wal;

@@ -1,5 +1,5 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Hosting;
 
 namespace RaftLog.Replication;
 
@@ -41,14 +41,14 @@ public sealed record ReplicationOptions
     public TimeSpan PreferredLeaderDelay { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The maximum time that <see cref="Partitions.Partition.DeferPreferredLeader"/> delays a transfer. It covers a
+    /// The maximum time that <c>Partition.DeferPreferredLeader</c> delays a transfer. It covers a
     /// consumer group rebalance that waits for a dead member's session timeout (45 s by default).
     /// </summary>
     public TimeSpan PreferredLeaderDeferralMax { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// The total bytes per second that local leaders may send to lagging new replicas; see
-    /// <see cref="ReplicationHost.ThrottleCatchUp"/>.
+    /// <c>ReplicationHost.ThrottleCatchUp</c>.
     /// </summary>
     public long CatchUpBytesPerSecond { get; init; } = 100_000_000;
 
@@ -86,7 +86,7 @@ public sealed record ReplicationOptions
     /// <summary>The interval between retention checks.</summary>
     public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>The initial options of <see cref="ReplicationHost.Cleaner"/>.</summary>
+    /// <summary>The initial options of <c>ReplicationHost.Cleaner</c>.</summary>
     public CleanerOptions Cleaner { get; init; } = new();
 
     /// <summary>The interval between maintenance rounds (disk space, clock and checkpoints).</summary>

@@ -2,6 +2,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Server.Cluster;

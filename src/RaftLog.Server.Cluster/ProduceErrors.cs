@@ -1,6 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.Cluster;
 

@@ -7,6 +7,9 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Raft;
 using RaftLog.Replication;
+using RaftLog.Replication.Hosting;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Cluster;

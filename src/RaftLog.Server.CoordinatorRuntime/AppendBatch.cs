@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.CoordinatorRuntime;
 

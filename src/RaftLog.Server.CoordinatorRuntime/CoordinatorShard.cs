@@ -4,9 +4,12 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
+using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Time;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.CoordinatorRuntime;
 

@@ -1,5 +1,5 @@
 using RaftLog.Coordination;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.CoordinatorRuntime;
 

@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.CoordinatorRuntime;

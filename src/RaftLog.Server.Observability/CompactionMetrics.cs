@@ -1,6 +1,6 @@
 using Prometheus;
+using RaftLog.Replication;
 using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Observability;
 

@@ -1,5 +1,5 @@
 using Prometheus;
-using RaftLog.Replication;
+using RaftLog.Replication.Hosting;
 
 namespace RaftLog.Server.Observability;
 

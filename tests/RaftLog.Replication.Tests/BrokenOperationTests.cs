@@ -1,5 +1,5 @@
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests;

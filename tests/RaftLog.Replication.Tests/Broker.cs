@@ -4,7 +4,10 @@ using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tiering;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
@@ -184,7 +187,7 @@ internal sealed class Broker : IDisposable
         _directory.Dispose();
     }
 
-    private sealed class FixedRandom : IRandom
+    internal sealed class FixedRandom : IRandom
     {
         public int Next(int exclusiveMax) => 0;
     }

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Replication.Tests;
 

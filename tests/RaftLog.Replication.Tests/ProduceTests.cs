@@ -1,6 +1,9 @@
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 

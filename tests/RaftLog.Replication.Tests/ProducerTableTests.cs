@@ -1,6 +1,6 @@
 using System.Buffers;
 using CsCheck;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Producers;
 
 namespace RaftLog.Replication.Tests;
 

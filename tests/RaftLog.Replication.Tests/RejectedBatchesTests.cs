@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests;

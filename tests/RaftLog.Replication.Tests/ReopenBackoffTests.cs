@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.Replication.Hosting;
 
 namespace RaftLog.Replication.Tests;
 

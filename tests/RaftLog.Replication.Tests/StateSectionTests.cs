@@ -1,8 +1,8 @@
 using System.Buffers;
 using CsCheck;
 using RaftLog.Records;
-using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Producers;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Tests.Transactions;

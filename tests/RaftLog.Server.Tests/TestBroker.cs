@@ -15,6 +15,7 @@ using RaftLog.Records;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;

@@ -1,5 +1,6 @@
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Server.Configuration;
 
 namespace RaftLog.Simulator;

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulator.Tiering;
 
 namespace RaftLog.Simulator;

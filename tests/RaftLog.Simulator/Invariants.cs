@@ -1,4 +1,5 @@
 using RaftLog.Raft;
+using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using RaftLog.LoadGenerator.Measuring;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.LoadGenerator.RaftLayer;
 

@@ -12,6 +12,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;

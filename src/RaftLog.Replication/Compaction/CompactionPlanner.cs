@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Primitives;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.State;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Compaction;

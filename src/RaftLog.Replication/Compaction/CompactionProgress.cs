@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using RaftLog.Primitives;
+using RaftLog.Replication.State;
 
 namespace RaftLog.Replication.Compaction;
 

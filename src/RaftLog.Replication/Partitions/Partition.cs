@@ -3,11 +3,15 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Partitions.Delivery;
-using RaftLog.Replication.Partitions.Remote;
+using RaftLog.Replication.Producers;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Repair;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Shares.Delivery;
+using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 
@@ -45,7 +49,7 @@ public sealed class Partition : IReplicaListener
     private volatile int _producerCount;
 
     internal Partition(
-        PartitionView view,
+        PublishedPartition view,
         ReplicaSettings settings,
         PartitionServices services,
         RecoveredReplica recovered,
@@ -56,7 +60,7 @@ public sealed class Partition : IReplicaListener
         var shared = services.Replicas;
         var replica = new RaftReplica(view.Id, settings, shared, recovered, state, this);
         var (node, log, pump, commands) = (replica.Node, replica.Log, replica.Pump, replica.Commands);
-        (View, Replica, InitialVoters) = (view, replica, initialVoters);
+        (Published, Replica, InitialVoters) = (view, replica, initialVoters);
         (_services, _state, _log, _pump) = (services, state, log, pump);
 
         _reporter = new(view.Id, node, log, pump, replica.Members, services.Reports);
@@ -126,19 +130,19 @@ public sealed class Partition : IReplicaListener
     }
 
     /// <summary>The identity, status and settings.</summary>
-    public PartitionView View { get; }
+    public PublishedPartition Published { get; }
 
-    /// <inheritdoc cref="PartitionView.Id"/>
-    public RaftGroupId Id => View.Id;
+    /// <inheritdoc cref="PublishedPartition.Id"/>
+    public RaftGroupId Id => Published.Id;
 
-    /// <inheritdoc cref="PartitionView.Name"/>
-    public TopicPartition Name => View.Name;
+    /// <inheritdoc cref="PublishedPartition.Name"/>
+    public TopicPartition Name => Published.Name;
 
-    /// <inheritdoc cref="PartitionView.Status"/>
-    public PartitionStatus Status => View.Status;
+    /// <inheritdoc cref="PublishedPartition.Status"/>
+    public PartitionStatus Status => Published.Status;
 
-    /// <inheritdoc cref="PartitionView.Settings"/>
-    public PartitionSettings Settings => View.Settings;
+    /// <inheritdoc cref="PublishedPartition.Settings"/>
+    public PartitionSettings Settings => Published.Settings;
 
     /// <summary>
     /// Completes when this replica can serve as leader, learns of another leader, or becomes unusable.
@@ -197,8 +201,8 @@ public sealed class Partition : IReplicaListener
     /// <summary>This replica's compaction progress.</summary>
     public CompactionProgress CompactionProgress => Compaction.Compactor.Progress;
 
-    /// <inheritdoc cref="PartitionView.CompactionHorizon"/>
-    public Offset CompactionHorizon => View.CompactionHorizon;
+    /// <inheritdoc cref="PublishedPartition.CompactionHorizon"/>
+    public Offset CompactionHorizon => Published.CompactionHorizon;
 
     /// <summary>The delivery state of the share groups that read this partition.</summary>
     public PartitionShares Shares { get; }
@@ -398,7 +402,7 @@ public sealed class Partition : IReplicaListener
     {
         _reassignment.Inherit(earlier._reassignment);
         _newestLeader = earlier._newestLeader;
-        View.Publish(CurrentStatus());
+        Published.Publish(CurrentStatus());
         PreferLeader(earlier.Replica.Handover.Preferred);
         lock (earlier._settingsLock)
         {
@@ -413,7 +417,7 @@ public sealed class Partition : IReplicaListener
     {
         lock (_settingsLock)
         {
-            View.Settings = settings;
+            Published.Settings = settings;
             Replica.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
             Compaction.Check(mayOrder: true);
             _successor?.Configure(settings);
@@ -513,7 +517,15 @@ public sealed class Partition : IReplicaListener
             _log,
             _pump,
             Replica,
-            new(View, node, _log, () => InSyncCount, shared.Admission, _services.Uncommitted, raft.MaxUncommittedBytes),
+            new(
+                Published,
+                node,
+                _log,
+                () => InSyncCount,
+                shared.Admission,
+                _services.Uncommitted,
+                raft.MaxUncommittedBytes
+            ),
             idempotence,
             new(Name, _state.Producers),
             new(node, _log.Store, _state, _pump, Replica.Reads, idempotence),
@@ -549,7 +561,7 @@ public sealed class Partition : IReplicaListener
             );
         (_isRefilling, _producerCount) = (Replica.Node.IsSuspect && !_log.IsStopped, _state.Producers.Count);
         var current = CurrentStatus();
-        View.Publish(current);
+        Published.Publish(current);
         return current;
     }
 

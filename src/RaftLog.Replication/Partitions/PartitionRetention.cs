@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
@@ -16,7 +18,7 @@ namespace RaftLog.Replication.Partitions;
 /// (<see cref="ClockGuard"/>). Used only on the pump.
 /// </summary>
 internal sealed class PartitionRetention(
-    PartitionView partition,
+    PublishedPartition partition,
     ReplicatedLog log,
     PartitionState state,
     PartitionShares shares,

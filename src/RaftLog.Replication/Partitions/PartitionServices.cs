@@ -1,6 +1,10 @@
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Producers;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Disks;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Tiering;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Replication.Partitions;
 

@@ -1,9 +1,11 @@
 using System.Buffers;
 using RaftLog.Primitives;
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Producers;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
+using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Partitions;
 

@@ -1,7 +1,8 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Partitions.Remote;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.State;
+using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
@@ -11,7 +12,7 @@ namespace RaftLog.Replication.Partitions;
 /// 0007), and deletes the segments below it. Used only on the pump, except through <see cref="ILogTrimmer"/>.
 /// </summary>
 internal sealed class PartitionTrims(
-    PartitionView partition,
+    PublishedPartition partition,
     ReplicatedLog log,
     ReplicaPump pump,
     ReplicatedCommands commands,

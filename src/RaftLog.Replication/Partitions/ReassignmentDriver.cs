@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Leadership;
 
 namespace RaftLog.Replication.Partitions;
 

@@ -1,5 +1,6 @@
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
+using RaftLog.Replication.Tiering.Uploads;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;

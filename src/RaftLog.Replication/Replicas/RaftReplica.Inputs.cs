@@ -1,6 +1,7 @@
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Replicas.Leadership;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;

@@ -1,7 +1,11 @@
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Replicas.Disks;
+using RaftLog.Replication.Replicas.Leadership;
+using RaftLog.Replication.Replicas.Quiescence;
 using RaftLog.Replication.Replicas.Repair;
+using RaftLog.Replication.Replicas.Snapshots;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Replicas.Disks;
 
 namespace RaftLog.Replication.Replicas;
 

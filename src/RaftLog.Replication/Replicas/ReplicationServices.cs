@@ -3,6 +3,9 @@ using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Replicas.Disks;
+using RaftLog.Replication.Replicas.Leadership;
+using RaftLog.Replication.Replicas.Snapshots;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 

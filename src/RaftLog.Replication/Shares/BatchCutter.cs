@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Shares;
 

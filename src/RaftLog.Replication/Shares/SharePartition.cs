@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Shares;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tiering;
 

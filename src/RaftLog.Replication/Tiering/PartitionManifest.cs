@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Replication.State;
 
 namespace RaftLog.Replication.Tiering;
 

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;

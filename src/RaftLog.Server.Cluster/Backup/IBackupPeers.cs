@@ -67,5 +67,5 @@ internal sealed record BrokerProgress(
     IReadOnlyList<PartitionUpload> FailedRestores
 );
 
-/// <summary>See <see cref="Replication.Partitions.Remote.UploadProgress"/>.</summary>
+/// <summary>See <see cref="Replication.Tiering.UploadProgress"/>.</summary>
 internal sealed record LeaderProgress(PartitionId Partition, int Term, long? End, long? AgeMs, bool IsDetaching);

@@ -2,7 +2,6 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Partitions.Remote;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.Observability;
 

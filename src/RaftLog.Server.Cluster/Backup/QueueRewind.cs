@@ -1,5 +1,5 @@
 using RaftLog.Coordination.Metadata;
-using RaftLog.Replication.Partitions.Remote;
+using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;

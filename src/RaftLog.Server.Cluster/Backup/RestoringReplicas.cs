@@ -3,7 +3,8 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Replication;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Hosting;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 

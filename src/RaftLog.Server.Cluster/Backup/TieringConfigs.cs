@@ -1,7 +1,6 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Tiering;
+using RaftLog.Replication.Settings;
 
 namespace RaftLog.Server.Cluster.Backup;
 

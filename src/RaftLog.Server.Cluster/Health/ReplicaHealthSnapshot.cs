@@ -2,6 +2,7 @@ using System.Globalization;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Storage.Disks;

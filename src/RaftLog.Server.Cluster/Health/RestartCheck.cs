@@ -4,7 +4,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster.Node;
 

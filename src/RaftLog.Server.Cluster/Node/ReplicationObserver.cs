@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Replication;
-using RaftLog.Replication.Compaction;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Cluster.Node;

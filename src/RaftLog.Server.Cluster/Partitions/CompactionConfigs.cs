@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Replication.Compaction;
+using RaftLog.Replication;
+using RaftLog.Replication.Settings;
 
 namespace RaftLog.Server.Cluster.Partitions;
 

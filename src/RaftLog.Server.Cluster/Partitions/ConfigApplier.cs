@@ -1,8 +1,7 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Shares;
+using RaftLog.Replication.Settings;
 using RaftLog.Server.Cluster.Backup;
 
 namespace RaftLog.Server.Cluster.Partitions;

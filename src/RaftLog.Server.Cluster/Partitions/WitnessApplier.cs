@@ -3,6 +3,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
+using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Cluster.Partitions;
 

@@ -3,7 +3,7 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
-using RaftLog.Replication;
+using RaftLog.Replication.Hosting;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Inspection;

@@ -2,6 +2,7 @@ using RaftLog.Coordination;
 using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 

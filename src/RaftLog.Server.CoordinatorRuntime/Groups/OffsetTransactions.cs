@@ -1,5 +1,5 @@
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 

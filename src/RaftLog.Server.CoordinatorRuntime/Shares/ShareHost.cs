@@ -3,9 +3,9 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Transactions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
@@ -26,7 +26,7 @@ internal sealed class ShareHost(
 
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
 
-    public ShareSettings SettingsOf(PartitionView partition, string groupId)
+    public ShareSettings SettingsOf(PublishedPartition partition, string groupId)
     {
         var image = cluster.Image;
         var group = cluster.Configs.GroupSettings(image, groupId);
@@ -84,7 +84,7 @@ internal sealed class ShareHost(
     /// <summary>
     /// A letter that fails in its own dead-letter topic is not copied again, because that would never end.
     /// </summary>
-    private static bool HasDeadLetters(GroupSettings group, PartitionView source) =>
+    private static bool HasDeadLetters(GroupSettings group, PublishedPartition source) =>
         group.DeadLetterTopic.Length > 0 && group.DeadLetterTopic != source.Name.Topic;
 
     /// <summary>Returns the transaction outcomes that are known for some batches. May read the disk.</summary>

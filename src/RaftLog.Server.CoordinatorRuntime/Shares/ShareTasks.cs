@@ -10,7 +10,7 @@ namespace RaftLog.Server.CoordinatorRuntime.Shares;
 /// <summary>Turns the callbacks of partitions and coordinators into tasks.</summary>
 internal static class ShareTasks
 {
-    /// <summary>Runs an operation of <see cref="Replication.Partitions.Delivery.PartitionShares"/>.</summary>
+    /// <summary>Runs an operation of <see cref="Replication.Shares.Delivery.PartitionShares"/>.</summary>
     internal static Task<ShareResult> RunAsync(Action<Action<ShareResult>> start)
     {
         var completion = new TaskCompletionSource<ShareResult>(TaskCreationOptions.RunContinuationsAsynchronously);

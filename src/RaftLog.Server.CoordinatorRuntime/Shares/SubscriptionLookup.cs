@@ -34,7 +34,7 @@ internal sealed class SubscriptionLookup(
                 : throw new InvalidDataException("Malformed ListShareSubscriptions request.")
         );
 
-    /// <summary>See <see cref="Replication.Partitions.Delivery.IShareReaderLookup"/>.</summary>
+    /// <summary>See <see cref="Replication.Shares.Delivery.IShareReaderLookup"/>.</summary>
     internal async Task<ILookup<RaftGroupId, string>?> FindReadersAsync(IReadOnlyList<RaftGroupId> partitions)
     {
         var image = cluster.Image;

@@ -2,7 +2,7 @@ using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
@@ -22,7 +22,9 @@ internal interface ICallRow<TSelf>
 }
 
 /// <summary>A partition leader's request to the coordinator to verify or add a transaction's partitions.</summary>
-/// <remarks><code>transactional id : string | producer id : int64 | epoch : int16 | adds : bool | partitions</code></remarks>
+/// <remarks>
+/// <code>transactional id : string | producer id : int64 | epoch : int16 | adds : bool | partitions</code>
+/// </remarks>
 internal sealed record JoinRow(
     string TransactionalId,
     ProducerIdentity Producer,
@@ -51,7 +53,10 @@ internal sealed record JoinRow(
 }
 
 /// <summary>A coordinator's request to a leader to append a transaction marker to its partitions.</summary>
-/// <remarks><code>commits : bool | producer id : int64 | epoch : int16 | coordinator epoch : int32 | time : int64 | raises the epoch : bool | partitions</code></remarks>
+/// <remarks>
+/// <code>commits : bool | producer id : int64 | epoch : int16 | coordinator epoch : int32 | time : int64 | raises the
+/// epoch : bool | partitions</code>
+/// </remarks>
 internal sealed record MarkerRow(TransactionMarker Marker, MarkerKind Kind, IReadOnlyList<RaftGroupId> Partitions)
     : ICallRow<MarkerRow>
 {
@@ -89,7 +94,9 @@ internal sealed record MarkerRow(TransactionMarker Marker, MarkerKind Kind, IRea
 }
 
 /// <summary>The partition list encoding that both row types share.</summary>
-/// <remarks><code>partitions   count : int32, at least 1 | count x { topic id : uuid | partition : int32 }</code></remarks>
+/// <remarks>
+/// <code>partitions   count : int32, at least 1 | count x { topic id : uuid | partition : int32 }</code>
+/// </remarks>
 internal static class CallRows
 {
     private const int PartitionBytes = 20;

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 
@@ -55,7 +56,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
 
         if (target.IsStillAtEnd)
             return;
-        var version = partition.View.StatusVersion;
+        var version = partition.Published.StatusVersion;
         var status = partition.Status;
         var error = Check(status, target);
         target.Begin(error, status);

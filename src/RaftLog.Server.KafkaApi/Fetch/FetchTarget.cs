@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Server.KafkaApi.Fetch;
@@ -19,7 +20,7 @@ internal sealed class FetchTarget(FetchQuery query)
     private int? _versionAtEnd;
 
     // Kept beside the partition, so that checking the version of many partitions costs one cache miss each.
-    private PartitionView? _view;
+    private PublishedPartition? _published;
 
     /// <summary>The fetch parameters.</summary>
     internal FetchQuery Query { get; set; } = query;
@@ -77,7 +78,7 @@ internal sealed class FetchTarget(FetchQuery query)
     {
         KnownName = name;
         Group = group;
-        (Partition, _view) = (partition, partition?.View);
+        (Partition, _published) = (partition, partition?.Published);
         (PreferredReadReplica, AllowsFollower) = (null, false);
         Begin(error, default);
     }
@@ -101,14 +102,14 @@ internal sealed class FetchTarget(FetchQuery query)
     internal void SetAtEnd(int statusVersion) => _versionAtEnd = statusVersion;
 
     /// <summary>True if another read pass would again find nothing.</summary>
-    internal bool IsStillAtEnd => _versionAtEnd is { } version && version == _view?.StatusVersion;
+    internal bool IsStillAtEnd => _versionAtEnd is { } version && version == _published?.StatusVersion;
 
     /// <summary>Like <see cref="IsStillAtEnd"/>, but also true if an equal status has been published since.</summary>
     internal bool ConfirmStillAtEnd()
     {
         if (_versionAtEnd is null || Partition is not { } partition)
             return false;
-        var version = partition.View.StatusVersion;
+        var version = partition.Published.StatusVersion;
         if (version != _versionAtEnd && partition.Status != Status)
             return false;
         _versionAtEnd = version;

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 
 namespace RaftLog.Server.KafkaApi.Fetch;
 

@@ -5,6 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.KafkaApi.Handlers.Transactions;

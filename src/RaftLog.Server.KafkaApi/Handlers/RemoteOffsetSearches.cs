@@ -1,6 +1,7 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.KafkaApi.Handlers;

@@ -2,7 +2,7 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.KafkaApi.Produce;
 

@@ -1,6 +1,6 @@
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.KafkaApi.Produce;

@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.KafkaApi.Taps;

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Shares;
 
 namespace RaftLog.Server.KafkaApi.Shares;

@@ -1,5 +1,5 @@
 using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Time;
 using RaftLog.Server.KafkaApi.Requests;
 

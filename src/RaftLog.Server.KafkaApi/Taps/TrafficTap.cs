@@ -1,6 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.KafkaApi.Taps;

@@ -1,5 +1,6 @@
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Inspection;
 using RaftLog.Storage.Log;

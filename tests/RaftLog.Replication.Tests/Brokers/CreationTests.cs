@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Replication.Tests.Brokers;
 

@@ -1,4 +1,5 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Brokers;

@@ -1,5 +1,5 @@
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Replication.Tests.Brokers;
 

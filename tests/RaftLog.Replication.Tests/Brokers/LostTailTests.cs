@@ -1,6 +1,7 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Replicas.Repair;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;

@@ -1,4 +1,4 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;

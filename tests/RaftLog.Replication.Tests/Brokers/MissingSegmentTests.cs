@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Storage.Node;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;
 

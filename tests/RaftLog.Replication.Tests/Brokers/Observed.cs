@@ -1,5 +1,3 @@
-using RaftLog.Replication.Compaction;
-
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>Counts replication events, in place of the broker's metrics.</summary>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Replication.Tests.Brokers;
 

@@ -1,9 +1,11 @@
 using System.Buffers.Binary;
 using RaftLog.Raft;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Replicas.Repair;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;

@@ -1,4 +1,6 @@
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Replication.Tests.Brokers;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Replication.Tests.Brokers;
 

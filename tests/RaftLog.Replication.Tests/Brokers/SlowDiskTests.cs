@@ -1,5 +1,5 @@
 using RaftLog.PeerProtocol;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 

@@ -1,6 +1,9 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Transactions;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;

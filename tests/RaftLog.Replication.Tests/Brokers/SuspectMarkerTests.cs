@@ -1,5 +1,6 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Brokers;
@@ -274,6 +275,6 @@ public sealed class SuspectMarkerTests
             "a leader"
         );
         for (var i = 0; i < batches; i++)
-            Assert.Equal(Partitions.ProduceStatus.Ok, cluster.Produce().Status);
+            Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }
 }

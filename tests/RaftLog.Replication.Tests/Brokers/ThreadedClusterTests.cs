@@ -4,6 +4,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;

@@ -70,7 +70,7 @@ public sealed class TickTests
             cluster.Open(p);
         cluster.Run(300);
         var partitions = cluster[1].Host!.Partitions.ToList();
-        var versions = partitions.ConvertAll(static partition => partition.View.StatusVersion);
+        var versions = partitions.ConvertAll(static partition => partition.Published.StatusVersion);
         var awake = new AwakeReplicas(new ReplicationOptions { AwakeGroupsPerTick = 500, ReplicasPerTimeout = 500 });
         partitions.ForEach(partition => awake.Set(partition.Replica, true));
         var slow = new Microsoft.Extensions.Time.Testing.FakeTimeProvider
@@ -82,7 +82,7 @@ public sealed class TickTests
         foreach (var isBacklogged in (bool[])[false, false, true, false, false])
         {
             awake.Tick(slow, () => isBacklogged);
-            ticked.Add(partitions.Where((partition, p) => partition.View.StatusVersion != versions[p]).Count());
+            ticked.Add(partitions.Where((partition, p) => partition.Published.StatusVersion != versions[p]).Count());
         }
 
         partitions.ForEach(partition => awake.Set(partition.Replica, false));

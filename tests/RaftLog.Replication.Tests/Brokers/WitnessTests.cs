@@ -1,6 +1,8 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 

@@ -1,9 +1,10 @@
 using RaftLog.Records;
-using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas.Repair;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Brokers;
 using RaftLog.Replication.Tests.Replicas.Repair;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tests.Compaction;

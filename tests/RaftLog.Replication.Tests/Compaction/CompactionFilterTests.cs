@@ -1,6 +1,8 @@
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Producers;
+using RaftLog.Replication.State;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 

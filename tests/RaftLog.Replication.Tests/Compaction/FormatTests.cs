@@ -1,4 +1,5 @@
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.State;
 
 namespace RaftLog.Replication.Tests.Compaction;
 

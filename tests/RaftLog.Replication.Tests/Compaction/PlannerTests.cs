@@ -1,4 +1,6 @@
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.State;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tests.Compaction;

@@ -1,5 +1,5 @@
 using RaftLog.PeerProtocol;
-using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Disks;
 
 namespace RaftLog.Replication.Tests.Replicas;
 

@@ -1,5 +1,5 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Repair;
 
 namespace RaftLog.Replication.Tests.Replicas;
 

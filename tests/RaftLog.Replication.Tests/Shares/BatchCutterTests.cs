@@ -1,4 +1,5 @@
 using RaftLog.Records;
+using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Shares;
 
 namespace RaftLog.Replication.Tests.Shares;

@@ -1,7 +1,7 @@
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Tests.Tiering;
 
 namespace RaftLog.Replication.Tests.Shares;
@@ -45,7 +45,8 @@ public sealed class DeadLetterQueueTests : IShareHost, IShareWaiter
 
     void IShareWaiter.Wake() { }
 
-    ShareSettings IShareHost.SettingsOf(PartitionView partition, string groupId) => new() { HasDeadLetters = true };
+    ShareSettings IShareHost.SettingsOf(PublishedPartition partition, string groupId) =>
+        new() { HasDeadLetters = true };
 
     void IShareHost.WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed)
     {

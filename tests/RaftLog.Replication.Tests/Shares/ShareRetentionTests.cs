@@ -1,7 +1,8 @@
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Tests.Tiering;
 
 namespace RaftLog.Replication.Tests.Shares;
@@ -129,7 +130,7 @@ public sealed class ShareRetentionTests : IShareHost, IShareReaderLookup
         long? AgeMs() => broker.Partition.Shares.Progress[0].OldestAgeMsAt(new Offset(2), unixMs: 10_000);
     }
 
-    ShareSettings IShareHost.SettingsOf(PartitionView partition, string groupId) =>
+    ShareSettings IShareHost.SettingsOf(PublishedPartition partition, string groupId) =>
         new()
         {
             HasDeadLetters = _hasDeadLetters,

@@ -1,7 +1,8 @@
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Tests.Tiering;
 
 namespace RaftLog.Replication.Tests.Shares;
@@ -66,7 +67,7 @@ public sealed class TieredShareTests : IShareHost, IShareWaiter
 
     void IShareWaiter.Wake() => _wakeUps++;
 
-    ShareSettings IShareHost.SettingsOf(PartitionView partition, string groupId) =>
+    ShareSettings IShareHost.SettingsOf(PublishedPartition partition, string groupId) =>
         new()
         {
             HasDeadLetters = true,

@@ -1,4 +1,5 @@
-using RaftLog.Replication.Partitions.Remote;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
@@ -6,10 +7,7 @@ namespace RaftLog.Replication.Tests.Tiering;
 
 public class BackupCheckTests
 {
-    private static readonly Partitions.PartitionSettings Local = TieredBroker.Evicting with
-    {
-        Tiering = new() { Uploads = true },
-    };
+    private static readonly PartitionSettings Local = TieredBroker.Evicting with { Tiering = new() { Uploads = true } };
 
     [Theory]
     [InlineData("", false)]
@@ -95,7 +93,7 @@ public class BackupCheckTests
         var content = broker.Store.Objects[broker.DataKeys[0]];
         content[100] ^= 1;
 
-        Assert.Equal(Partitions.ReadStatus.StorageError, broker.Read(0).Status);
+        Assert.Equal(ReadStatus.StorageError, broker.Read(0).Status);
         broker.Pass(2);
         Assert.Contains("corrupt", broker.Partition.Tiering.Status.Problem, StringComparison.Ordinal);
 

@@ -1,4 +1,5 @@
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Transactions;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;

@@ -1,4 +1,5 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Replicas.Repair;
 using RaftLog.Replication.Tiering;
 using RaftLog.Simulation;

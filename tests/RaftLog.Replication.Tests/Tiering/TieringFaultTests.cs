@@ -1,4 +1,4 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tiering;
 using RaftLog.Simulation;
 using RaftLog.Storage.Objects;

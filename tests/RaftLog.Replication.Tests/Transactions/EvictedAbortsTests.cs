@@ -1,6 +1,9 @@
 using System.Buffers;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Producers;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Transactions;
 using RaftLog.Simulation;
 

@@ -1,4 +1,4 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Disks;
 

@@ -1,5 +1,7 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Brokers;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Transactions;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Producers;
 
 namespace RaftLog.Replication.Tests.Transactions;
 

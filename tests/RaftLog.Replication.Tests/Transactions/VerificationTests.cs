@@ -1,4 +1,4 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Tests.Transactions;

@@ -7,6 +7,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Partitions;
 using RaftLog.Server.CoordinatorRuntime;

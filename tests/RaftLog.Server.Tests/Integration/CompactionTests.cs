@@ -3,8 +3,9 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Replication.Compaction;
+using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 using RaftLog.TestKit.Brokers;
 

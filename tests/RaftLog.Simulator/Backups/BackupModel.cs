@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Simulation;

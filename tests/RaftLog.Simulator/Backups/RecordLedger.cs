@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Tiering;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Simulator.Compaction;
 

@@ -1,6 +1,6 @@
 using RaftLog.Records;
-using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.State;
 using RaftLog.Simulator.Compaction;
 using RaftLog.Storage.Log;
 

@@ -1,7 +1,6 @@
 using RaftLog.Records;
 using RaftLog.Replication;
-using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Simulation;
 
 namespace RaftLog.Simulator.Compaction;

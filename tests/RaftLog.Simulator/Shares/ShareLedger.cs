@@ -1,5 +1,6 @@
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Shares;
 
 namespace RaftLog.Simulator.Shares;

@@ -1,7 +1,8 @@
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Partitions.Delivery;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Simulator.Transactions;
 
 namespace RaftLog.Simulator.Shares;
@@ -87,7 +88,7 @@ internal sealed class ShareWorkload
     private static ShareProgress? ProgressOf(Node node, ShareLedger ledger) =>
         node.Partitions[ledger.Partition].Shares.Progress.FirstOrDefault(group => group.GroupId == ledger.GroupId);
 
-    private ShareLedger LedgerOf(PartitionView partition, string groupId) =>
+    private ShareLedger LedgerOf(PublishedPartition partition, string groupId) =>
         _ledgers.First(ledger => ledger.Partition == partition.Id.Partition && ledger.GroupId == groupId);
 
     private void Act()
@@ -172,7 +173,7 @@ internal sealed class ShareWorkload
 
     private sealed class Host(ShareWorkload workload, Node node) : IShareHost
     {
-        public ShareSettings SettingsOf(PartitionView partition, string groupId)
+        public ShareSettings SettingsOf(PublishedPartition partition, string groupId)
         {
             if (node.WallOffset > workload._clockAheadMax)
                 workload._clockAheadMax = node.WallOffset;

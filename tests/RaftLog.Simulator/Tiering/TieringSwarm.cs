@@ -1,3 +1,4 @@
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tiering;
 using RaftLog.Simulation;
 using RaftLog.Storage.Objects;

@@ -1,5 +1,5 @@
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Transactions;
 using RaftLog.Simulator.Claims;
 

@@ -1,6 +1,6 @@
 using RaftLog.Coordination;
 using RaftLog.Coordination.Transactions;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Simulator.Transactions;
 

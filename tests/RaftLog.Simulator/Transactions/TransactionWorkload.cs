@@ -1,3 +1,4 @@
+using RaftLog.Replication;
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;
 using RaftLog.Simulator.Tiering;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Simulator.Transactions;
 

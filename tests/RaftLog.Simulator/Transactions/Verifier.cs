@@ -1,6 +1,6 @@
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Simulator.Transactions;
 

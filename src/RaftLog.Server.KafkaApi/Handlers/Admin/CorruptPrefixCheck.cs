@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Transactions;
 using RaftLog.Server.Cluster;

@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security.Authorization;

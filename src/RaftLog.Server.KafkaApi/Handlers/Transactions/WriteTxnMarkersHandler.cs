@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.KafkaApi.Requests;

@@ -1,8 +1,9 @@
 using System.Buffers;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Brokers;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;

@@ -1,9 +1,11 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Repair;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Brokers;
 using RaftLog.Replication.Tests.Transactions;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;

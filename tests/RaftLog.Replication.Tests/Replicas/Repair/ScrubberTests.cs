@@ -1,5 +1,6 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Brokers;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;

@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;

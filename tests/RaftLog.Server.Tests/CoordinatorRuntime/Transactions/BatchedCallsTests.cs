@@ -4,7 +4,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Tests.Cluster;

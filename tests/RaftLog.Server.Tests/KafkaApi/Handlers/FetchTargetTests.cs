@@ -1,5 +1,5 @@
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Server.KafkaApi.Fetch;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;

@@ -1,6 +1,6 @@
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 

@@ -1,0 +1,87 @@
+using RaftLog.Primitives;
+using RaftLog.Replication.Replicas.Recovery;
+using RaftLog.Replication.Settings;
+using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Replication.Hosting;
+
+/// <summary>Creates replicas from a backup, before they are opened for the first time (ADR 0035).</summary>
+/// <remarks>The journal record is written last, so an interrupted restore starts again.</remarks>
+public sealed class ReplicaRestorer
+{
+    private readonly ReplicaStorage _storage;
+    private readonly RollbackState _rollback;
+    private readonly Deletions _deletions;
+    private readonly IIoScheduler _io;
+    private readonly TimeProvider _calendar;
+
+    internal ReplicaRestorer(
+        ReplicaStorage storage,
+        RollbackState rollback,
+        Deletions deletions,
+        IIoScheduler io,
+        TimeProvider calendar
+    ) => (_storage, _rollback, _deletions, _io, _calendar) = (storage, rollback, deletions, io, calendar);
+
+    /// <summary>True if this broker has restored or opened the replica before.</summary>
+    public bool Exists(RaftGroupId id) => _storage.Journal.TryGet(id, out _);
+
+    /// <summary>Removes what an interrupted restore has left of a replica that does not exist. Blocks.</summary>
+    public void DiscardPartial(RaftGroupId id, TopicPartition name) =>
+        _storage.Directory.MoveToTrash(ReplicaFolders.Of(name, id));
+
+    /// <summary>Writes the log and the journal record of a replica that does not exist.</summary>
+    /// <param name="backup">The partition's backup.</param>
+    /// <param name="name">The partition's name.</param>
+    /// <param name="settings">The topic's configuration.</param>
+    /// <param name="downloads">True to copy the records to disk; false to leave them in the object store.</param>
+    /// <param name="appended">Batches to add to a downloaded log. Every replica must pass the same.</param>
+    /// <exception cref="ObjectStoreException">An object cannot be read.</exception>
+    /// <exception cref="StorageFailedException">The log cannot be written.</exception>
+    public async Task RestoreAsync(
+        PartitionBackup backup,
+        TopicPartition name,
+        PartitionSettings settings,
+        bool downloads,
+        IEnumerable<byte[]> appended
+    )
+    {
+        var folder = ReplicaFolders.Of(name, backup.Group);
+        PartitionLog log = null!; // set by the first job
+        await _io.RunAsync(folder, () =>
+        {
+            DiscardPartial(backup.Group, name);
+            _deletions.ScheduleTrashPurge();
+            log = _storage.OpenLog(backup.Group, folder, settings.ToLogOptions()).Log;
+        });
+        try
+        {
+            var nowMs = _calendar.GetUtcNow().ToUnixTimeMilliseconds();
+            var writer = new RestoredLogWriter(log, backup.Manifest, downloads, _storage.Logs.Pool, nowMs);
+            if (downloads)
+                await backup.ReadAllAsync(
+                    (block, aborted) => _io.RunAsync(folder, () => writer.Append(block, aborted))
+                );
+            await _io.RunAsync(folder, () =>
+            {
+                writer.Finish(appended);
+                var flags =
+                    ReplicaFlags.HasLog
+                    | (settings.SyncsBeforeAck ? ReplicaFlags.None : ReplicaFlags.MemoryDurability)
+                    | (_rollback.MayHaveLostReplicas ? ReplicaFlags.Suspect : ReplicaFlags.None);
+                _storage.Journal.Save(
+                    backup.Group,
+                    new JournaledReplica(writer.Term, NodeId.None, _storage.Directory.NodeUuid, flags)
+                );
+                _storage.Journal.MakeDurable();
+            });
+        }
+        finally
+        {
+            log.Discard();
+        }
+    }
+}

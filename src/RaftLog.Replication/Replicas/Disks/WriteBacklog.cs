@@ -1,0 +1,87 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication.Replicas.Disks;
+
+/// <summary>
+/// Tracks a replica's entries that are waiting to be written to disk. Used only on the pump unless noted.
+/// </summary>
+internal sealed class WriteBacklog(ReplicatedLog log, DiskAdmission admission, DiskMonitor disk, ILogger logger)
+{
+    private volatile DiskException? _stallCause;
+    private long _countedBytes;
+
+    // The log end at an earlier tick of the disk monitor.
+    private (LogIndex End, long Generation, long Tick) _sample;
+
+    /// <summary>The error that stalls the log; null while it accepts writes. Thread-safe.</summary>
+    internal DiskException? StallCause => _stallCause;
+
+    /// <summary>
+    /// True if the log is not stalled, or if the disk reserve can cover a command and the entries before it.
+    /// </summary>
+    internal bool AcceptsCommands =>
+        _stallCause is not { } cause
+        || (cause.Failure == DiskFailure.Full && admission.ReserveCovers(log.Store.PendingBytes));
+
+    /// <summary>
+    /// Accounts for entries from the leader. Returns false if they exceed the memory limit; the message is then
+    /// dropped, like a network loss.
+    /// </summary>
+    internal bool TryAccept(ReadOnlySpan<LogEntry> entries)
+    {
+        var bytes = 0L;
+        foreach (ref readonly var entry in entries)
+            bytes += entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
+        if (bytes == 0)
+            return true;
+        if (!admission.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0))
+            return false;
+        admission.UseSpace(bytes);
+        return true;
+    }
+
+    /// <summary>Updates the broker's total of unwritten bytes.</summary>
+    internal void RoundEnded()
+    {
+        var bytes = log.IsStopped ? 0 : log.Store.PendingBytes;
+        if (bytes != _countedBytes)
+            admission.Unwritten.Add(bytes - _countedBytes);
+        _countedBytes = bytes;
+    }
+
+    /// <summary>
+    /// Reports how long appended entries have been waiting for the disk. Under steady load the disk never reaches the
+    /// current log end, so the wait is measured for a log end that was sampled earlier.
+    /// </summary>
+    internal void Ticked()
+    {
+        var store = log.Store;
+        if (_stallCause is null && store.AckableIndex < _sample.End && store.Generation == _sample.Generation)
+            disk.RecordWait(_sample.Tick, log.IsLeader);
+        else
+            _sample = (store.LastIndex, store.Generation, disk.Now);
+    }
+
+    /// <summary>Records and logs the start of a stall, or its end if the cause is null.</summary>
+    internal void SetStallCause(DiskException? cause)
+    {
+        _stallCause = cause;
+        if (cause is null)
+            Log.WritesResumed(logger, log.Name);
+        else if (cause.Failure == DiskFailure.Full)
+            Log.DiskFull(logger, log.Name);
+        else
+            Log.OutOfResources(logger, log.Name, cause.Message);
+    }
+
+    /// <summary>Retries any stalled writes. Thread-safe.</summary>
+    internal void Retry()
+    {
+        if (_stallCause is not null)
+            log.Store.RetryAfterDiskFull();
+    }
+}

@@ -1,0 +1,78 @@
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Settings;
+
+/// <summary>
+/// The part of a topic's configuration that its partitions act on. Replaced as a whole when the topic is altered.
+/// </summary>
+public sealed record PartitionSettings
+{
+    /// <summary>
+    /// The number of replicas that must acknowledge an acks=all produce. It matters only if it exceeds a majority, and
+    /// is capped at the replica count.
+    /// </summary>
+    public int MinInSyncReplicas { get; init; } = 1;
+
+    /// <summary>The age in ms after which whole segments are deleted; -1 for no limit.</summary>
+    public long RetentionMs { get; init; } = 7L * 24 * 3600 * 1000;
+
+    /// <summary>The log size in bytes above which the oldest segments are deleted; -1 for no limit.</summary>
+    public long RetentionBytes { get; init; } = -1;
+
+    /// <summary>The treatment of expired records that a share group has not finished.</summary>
+    public ShareRetention ShareRetention { get; init; }
+
+    /// <summary>False for compacted topics, whose old records stay.</summary>
+    public bool DeletesOldSegments { get; init; } = true;
+
+    /// <summary>
+    /// The compaction settings. Null if the topic is not compacted, or while some broker in the cluster cannot read
+    /// compacted logs.
+    /// </summary>
+    public CompactionSettings? Compaction { get; init; }
+
+    /// <summary>The tiered storage settings. They have no effect on a broker without an object store.</summary>
+    public TieringSettings Tiering { get; init; }
+
+    /// <summary>The size in bytes at which a segment is rolled.</summary>
+    public int SegmentBytes { get; init; } = 1 << 30;
+
+    /// <summary>
+    /// The span of record timestamps, in ms, at which a segment is rolled. Uses the wall clock if the records have no
+    /// timestamps.
+    /// </summary>
+    public long SegmentMs { get; init; } = 7L * 24 * 3600 * 1000;
+
+    /// <summary>The maximum jitter subtracted from <see cref="SegmentMs"/>, chosen per segment.</summary>
+    public long SegmentJitterMs { get; init; }
+
+    /// <summary>Bytes of log between two entries of the sparse index.</summary>
+    public int IndexIntervalBytes { get; init; } = 4096;
+
+    /// <summary>
+    /// True when acknowledgements wait for fsync (quorum-fsync), false for the page cache (quorum-memory).
+    /// </summary>
+    public bool SyncsBeforeAck { get; init; } = true;
+
+    /// <summary>
+    /// True for a coordinator's topic. Writes to such a topic do not cause logs with a write backlog to be throttled.
+    /// Otherwise a bulk load would be throttled by its own commits (ADR 0023).
+    /// </summary>
+    public bool IsInternal { get; init; }
+
+    /// <summary>Converts these settings to options for the partition's log.</summary>
+    internal LogOptions ToLogOptions() =>
+        new()
+        {
+            SegmentBytes = SegmentBytes,
+            SegmentAge = Duration(SegmentMs),
+            SegmentJitter = Duration(SegmentJitterMs),
+            IndexIntervalBytes = IndexIntervalBytes,
+            IsCompacted = Compaction is not null,
+            HasFsyncPriority = !IsInternal,
+            SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
+        };
+
+    private static TimeSpan Duration(long ms) =>
+        TimeSpan.FromMilliseconds(Math.Min(ms, (long)TimeSpan.MaxValue.TotalMilliseconds));
+}

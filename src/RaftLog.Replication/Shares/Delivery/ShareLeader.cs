@@ -1,0 +1,195 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Replicas;
+
+namespace RaftLog.Replication.Shares.Delivery;
+
+/// <summary>
+/// A partition's share groups during one leader term. One timer serves all locks and due times, so the Raft group needs
+/// no ticks and can quiesce. Pump only unless noted.
+/// </summary>
+internal sealed class ShareLeader : IDisposable
+{
+    private const int GroupsMax = 1000;
+    private const int ProposalRetryMs = 50;
+
+    /// <summary>Lets nearby deadlines share one wake-up.</summary>
+    private const int TimerMsMin = 5;
+
+    /// <summary>Bounds how late a record is after a step of the wall clock.</summary>
+    private const int TimerMsMax = 10_000;
+
+    private readonly ShareServices _services;
+    private readonly Dictionary<string, GroupDelivery> _groups = new(StringComparer.Ordinal);
+    private readonly ITimer _timer;
+    private volatile GroupDelivery[] _all = [];
+    private long _lastEpoch;
+    private long _timerDueMs;
+    private bool _isProposalPosted;
+
+    internal ShareLeader(
+        PartitionShares shares,
+        PublishedPartition partition,
+        ReplicatedLog log,
+        ShareCommits commits,
+        ConfirmedReads reads,
+        ShareTable table,
+        ShareLogReader reader,
+        IShareHost host,
+        ShareServices services
+    )
+    {
+        (Shares, Partition, Log, Commits, Reads, Reader) = (shares, partition, log, commits, reads, reader);
+        (Host, _services, _lastEpoch, Term) = (host, services, table.LastEpoch, log.Term);
+        foreach (var (groupId, stored) in table.Groups)
+            _groups.Add(
+                groupId,
+                new GroupDelivery(this, groupId, stored, services.Suspects) { StartIndex = LogIndex.Zero }
+            );
+        _all = [.. _groups.Values];
+        _timer = services.Calendar.CreateTimer(
+            static shares => ((PartitionShares)shares!).Post(null, static (leader, _) => leader.TimerFired()),
+            shares,
+            TimeSpan.Zero,
+            Timeout.InfiniteTimeSpan
+        );
+    }
+
+    internal PartitionShares Shares { get; }
+
+    internal PublishedPartition Partition { get; }
+
+    internal ReplicatedLog Log { get; }
+
+    internal ConfirmedReads Reads { get; }
+
+    internal IShareHost Host { get; }
+
+    internal Term Term { get; }
+
+    internal ShareCommits Commits { get; }
+
+    internal ShareLogReader Reader { get; }
+
+    /// <summary>Retention waits for the dead letters of the unfinished records below this offset.</summary>
+    internal Offset ExpiredEnd { get; set; }
+
+    internal ILogger Logger => _services.Logger;
+
+    internal long UptimeMs => (long)_services.Calendar.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>Ends the term's deliveries: drops the locks, and fails all waiting requests.</summary>
+    public void Dispose()
+    {
+        _timer.Dispose();
+        Commits.Fail(ShareResult.NotLeader);
+        Array.ForEach(_all, static group => group.Close());
+    }
+
+    /// <summary>Returns the progress of all groups. Thread-safe.</summary>
+    internal ShareProgress[] Describe() => Array.ConvertAll(_all, static group => group.Progress);
+
+    internal GroupDelivery? Find(string groupId) => _groups.GetValueOrDefault(groupId);
+
+    internal ShareContext ContextOf(string groupId) =>
+        new(Host.SettingsOf(Partition, groupId), Log.NowMs, UptimeMs, Partition.Status.LogStartOffset, _groups.Count)
+        {
+            ExpiredEnd = Offset.Min(ExpiredEnd, Partition.Status.LastStableOffset),
+        };
+
+    internal void AdvanceAll() => Array.ForEach(_all, static group => group.Advance());
+
+    /// <summary>See <see cref="PartitionShares.Reset"/>.</summary>
+    internal ShareResult Reset(string groupId, long expectedEpoch, Offset? start)
+    {
+        var before = Find(groupId);
+        if ((before?.State.Epoch ?? 0) != expectedEpoch)
+            return new(ErrorCode.FencedStateEpoch);
+        if (before is null && start is not null && _groups.Count >= GroupsMax)
+            return new(
+                ErrorCode.PolicyViolation,
+                $"{Partition.Name} has reached its limit of {GroupsMax} share groups. Delete unused groups."
+            );
+        if (Commits.IsStalled)
+            return ShareResult.NotLeader;
+
+        before?.Close();
+        if (start is { } offset)
+        {
+            var status = Partition.Status;
+            var state = new ShareState(
+                ++_lastEpoch,
+                Offset.Max(status.LogStartOffset, Offset.Min(offset, status.HighWatermark))
+            );
+            _groups[groupId] = new GroupDelivery(this, groupId, state, _services.Suspects);
+            Commits.Add(state.ToUpdate(groupId));
+        }
+        else if (_groups.Remove(groupId))
+        {
+            Commits.Add(new ShareUpdate(groupId, Epoch: 0, Offset.Zero, []));
+        }
+
+        _all = [.. _groups.Values];
+
+        // The waiting limit depends on the number of groups.
+        AdvanceAll();
+        return default;
+    }
+
+    internal void RoundEnded()
+    {
+        Commits.RoundEnded();
+        var logStart = Partition.Status.LogStartOffset;
+        var hasChanges = Commits.HasUnproposed;
+        var dueMs = Commits.IsStalled ? UptimeMs + ProposalRetryMs : long.MaxValue;
+        foreach (var group in _all)
+        {
+            group.RoundEnded();
+            hasChanges |= group.State.HasChanges;
+            dueMs = group.State.FirstUndelivered < logStart ? 0 : Math.Min(dueMs, group.NextDeadlineMs);
+        }
+
+        if (dueMs < _timerDueMs)
+        {
+            var nowMs = UptimeMs;
+            var delayMs = Math.Clamp(dueMs - nowMs, TimerMsMin, TimerMsMax);
+            _timerDueMs = Math.Min(dueMs, nowMs + delayMs);
+            _timer.Change(TimeSpan.FromMilliseconds(delayMs), Timeout.InfiniteTimeSpan);
+        }
+
+        // Propose in the next round, so that this round's acknowledgements share one command.
+        if (!hasChanges || _isProposalPosted || Commits.IsStalled)
+            return;
+        _isProposalPosted = true;
+        Shares.Post(null, static (leader, _) => leader.Propose());
+    }
+
+    private void TimerFired()
+    {
+        _timerDueMs = long.MaxValue;
+        AdvanceAll();
+        Array.ForEach(_all, static group => group.Oldest.ReadIfDue());
+        Propose();
+    }
+
+    private void Propose()
+    {
+        _isProposalPosted = false;
+        foreach (var group in _all)
+        {
+            group.DeadLetters.StartIfDue();
+            if (group.State.HasChanges)
+                Commits.Add(group.State.TakeUpdate());
+        }
+
+        Commits.Propose(_lastEpoch, Array.Exists(_all, static group => group.State.Settings.StoresFailures));
+        if (Commits.IsStalled)
+            return;
+        foreach (var group in _all)
+            group.StartIndex ??= Commits.LastIndex;
+    }
+}

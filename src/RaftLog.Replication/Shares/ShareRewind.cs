@@ -1,0 +1,48 @@
+using RaftLog.Replication.State;
+using RaftLog.Replication.Tiering;
+
+namespace RaftLog.Replication.Shares;
+
+/// <summary>Puts a share group's delivery state back to an earlier manifest, before a restore.</summary>
+public static class ShareRewind
+{
+    /// <summary>Returns the share groups that have a delivery state in a manifest.</summary>
+    public static IEnumerable<string> GroupsOf(PartitionBackup backup) =>
+        ReadShares(backup.Manifest.Sections)?.Updates.Select(static update => update.GroupId) ?? [];
+
+    /// <summary>
+    /// Gives a group the state of an earlier manifest. If that lacks the group, all records are delivered again.
+    /// </summary>
+    /// <returns>The changed manifest, and the group's start offset before and after; null if nothing changes.</returns>
+    public static (PartitionBackup Backup, long From, long To)? Apply(
+        PartitionBackup backup,
+        string groupId,
+        PartitionBackup? earlier
+    )
+    {
+        if (ReadShares(backup.Manifest.Sections) is not { } shares)
+            return null;
+        var state = shares.Updates.Single(update => update.GroupId == groupId);
+        var rewound = ReadShares(earlier?.Manifest.Sections)
+            ?.Updates.FirstOrDefault(update => update.GroupId == groupId && update.Epoch == state.Epoch)
+            ?? new ShareUpdate(groupId, state.Epoch, backup.StartOffset, []);
+        var checkpoint = shares with
+        {
+            Updates = [.. shares.Updates.Select(update => update.GroupId == groupId ? rewound : update)],
+        };
+        var sections = SnapshotParts.Replace(
+            backup.Manifest.Sections,
+            ShareSection.DeliveriesTag,
+            checkpoint.ToBytes()
+        );
+        if (sections.SequenceEqual(backup.Manifest.Sections))
+            return null;
+        var changed = backup with { Manifest = backup.Manifest with { Sections = sections } };
+        return (changed, state.StartOffset.Value, rewound.StartOffset.Value);
+    }
+
+    private static ShareCommand? ReadShares(ReadOnlySpan<byte> sections) =>
+        SnapshotParts.Find(sections, ShareSection.DeliveriesTag) is { IsEmpty: false } part
+            ? ShareCommand.Read(part)
+            : null;
+}

@@ -1,0 +1,92 @@
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Disks;
+
+namespace RaftLog.Replication.Writing;
+
+/// <summary>
+/// Decides whether a leader accepts a batch now, later or not at all, and when enough replicas have it. Used only on
+/// the pump.
+/// </summary>
+/// <param name="partition">Provides <c>min.insync.replicas</c>.</param>
+/// <param name="node">The Raft core.</param>
+/// <param name="log">The replica's log.</param>
+/// <param name="inSyncCount">Returns the ISR size.</param>
+/// <param name="disk">The broker's disk space.</param>
+/// <param name="uncommitted">The broker's bytes that are uncommitted or not yet written to disk.</param>
+/// <param name="uncommittedBytesMax">The partition's limit on such bytes.</param>
+internal sealed class ProduceAdmission(
+    PublishedPartition partition,
+    RaftNode node,
+    ReplicatedLog log,
+    Func<int> inSyncCount,
+    DiskAdmission disk,
+    SharedBacklog uncommitted,
+    long uncommittedBytesMax
+)
+{
+    private long _countedBytes;
+
+    /// <summary>
+    /// True if an acknowledgement that does not advance the commit index may still satisfy <c>min.insync.replicas</c>.
+    /// </summary>
+    internal bool MayNeedMoreThanMajority => partition.Settings.MinInSyncReplicas > 1;
+
+    /// <summary>The effective <c>min.insync.replicas</c> in the committed configuration.</summary>
+    private int RequiredReplicas =>
+        Math.Min(partition.Settings.MinInSyncReplicas, node.CommittedConfiguration.SmallestVoterSet);
+
+    /// <summary>Returns the reason to reject the batch, or Ok.</summary>
+    internal ProduceStatus Check(PendingProduce produce)
+    {
+        if (!node.IsLeader || (produce.Batch.OnlyInTerm is { } term && term != node.Term))
+            return ProduceStatus.NotLeader;
+        if (log.Health != ReplicaHealth.Healthy)
+            return ProduceStatus.StorageError;
+
+        // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep
+        // reading, and reads must keep working on a full disk.
+        if (disk.IsOutOfSpace && produce.Batch is { OnlyInTerm: null, Marker: null })
+            return ProduceStatus.StorageError;
+        return produce.Acks == AckLevel.Quorum && RequiredReplicas is > 1 and var required && inSyncCount() < required
+            ? ProduceStatus.NotEnoughReplicas
+            : ProduceStatus.Ok;
+    }
+
+    /// <summary>
+    /// True if the partition or the broker has too many uncommitted bytes. Coordinators are exempt, because they have
+    /// their own limit.
+    /// </summary>
+    internal bool HasToWait(PendingProduce produce)
+    {
+        if (produce.Batch.OnlyInTerm is not null)
+            return false;
+        var (inFlightBytes, length) = (node.UncommittedBytes, produce.Batch.Payload.Length);
+        var exceedsLimit =
+            (inFlightBytes > 0 && inFlightBytes + length > uncommittedBytesMax)
+            || !uncommitted.Admits(inFlightBytes - _countedBytes + length, isGroupIdle: inFlightBytes == 0);
+
+        // Do not delay a batch that will be rejected anyway.
+        return exceedsLimit && Check(produce) == ProduceStatus.Ok;
+    }
+
+    internal void Appended(int bytes) => disk.UseSpace(bytes);
+
+    /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
+    internal bool HasEnoughReplicas(LogIndex index)
+    {
+        var requiredCount = RequiredReplicas;
+        return requiredCount <= 1 || node.CountVotersHolding(index) >= requiredCount;
+    }
+
+    /// <summary>Updates the broker's total of uncommitted bytes.</summary>
+    internal void RoundEnded()
+    {
+        var bytes = log.IsLeader ? node.UncommittedBytes : 0;
+        if (bytes != _countedBytes)
+            uncommitted.Add(bytes - _countedBytes);
+        _countedBytes = bytes;
+    }
+}
