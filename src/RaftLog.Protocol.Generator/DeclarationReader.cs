@@ -68,7 +68,7 @@ internal sealed class DeclarationReader
             var attribute = property
                 .GetAttributes()
                 .FirstOrDefault(candidate => candidate.AttributeClass?.Name == "FieldAttribute");
-            if (attribute is null)
+            if (attribute is null && !property.IsPartialDefinition)
                 continue;
             if (ReadField(property, attribute) is { } field)
                 fields.Add(field);
@@ -80,9 +80,9 @@ internal sealed class DeclarationReader
         return new RowModel(symbol.Name, new EquatableArray<FieldModel>([.. fields]));
     }
 
-    private FieldModel? ReadField(IPropertySymbol property, AttributeData attribute)
+    private FieldModel? ReadField(IPropertySymbol property, AttributeData? attribute)
     {
-        var text = attribute.ConstructorArguments[0].Value as string;
+        var text = attribute is null ? FieldModel.AllVersions : attribute.ConstructorArguments[0].Value as string;
         if (!VersionSpan.TryParse(text, out var declared))
             return Error(property, $"'{text}' is not a range of versions.");
         var versions = declared.Intersect(_versions);
@@ -124,6 +124,7 @@ internal sealed class DeclarationReader
             QualifiedRow = shape.Row is null ? null : $"{_message.Name}.{shape.Row}",
             Enum = shape.Enum,
             IsNullable = isNullable,
+            HasAttribute = attribute is not null,
             Versions = versions,
             NullIn = nullIn,
             Default = null,
@@ -134,12 +135,12 @@ internal sealed class DeclarationReader
         return field with { Default = DefaultOf(property, field, attribute) };
     }
 
-    private string? DefaultOf(IPropertySymbol property, FieldModel field, AttributeData attribute)
+    private string? DefaultOf(IPropertySymbol property, FieldModel field, AttributeData? attribute)
     {
         if (field.IsLazy)
             return null;
         var stated = attribute
-            .NamedArguments.Where(argument => argument.Key == "Default")
+            ?.NamedArguments.Where(argument => argument.Key == "Default")
             .Select(argument => (TypedConstant?)argument.Value)
             .FirstOrDefault();
         if (stated is { } constant && !constant.IsNull)
@@ -253,8 +254,8 @@ internal sealed class DeclarationReader
     private static ITypeSymbol Unwrap(ITypeSymbol type) =>
         IsNullableValue(type) ? ((INamedTypeSymbol)type).TypeArguments[0] : type;
 
-    private static object? Named(AttributeData attribute, string name) =>
-        attribute.NamedArguments.FirstOrDefault(argument => argument.Key == name).Value.Value;
+    private static object? Named(AttributeData? attribute, string name) =>
+        attribute?.NamedArguments.FirstOrDefault(argument => argument.Key == name).Value.Value;
 
     private static string? EnumMember(TypedConstant constant) =>
         constant

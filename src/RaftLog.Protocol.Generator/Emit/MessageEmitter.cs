@@ -74,19 +74,15 @@ internal static class MessageEmitter
     {
         source.Line();
         var setter = field.HasInit ? "init" : "set";
-        if (field.IsLazy)
-        {
-            source.Line($"private {field.Type}? {field.Backing};");
-            source.Open($"{field.Accessibility} partial {field.Type} {field.Name}");
-            source.Line($"get => {field.Backing} ??= new();");
-        }
-        else
-        {
-            source.Line($"private {field.Type} {field.Backing} = {field.Default};");
-            source.Open($"{field.Accessibility} partial {field.Type} {field.Name}");
-            source.Line($"get => {field.Backing};");
-        }
-
+        source.Line(
+            field.IsLazy
+                ? $"private {field.Type}? {field.Backing};"
+                : $"private {field.Type} {field.Backing} = {field.Default};"
+        );
+        if (!field.HasAttribute)
+            source.Line($"[{Root}Field(\"{FieldModel.AllVersions}\")]");
+        source.Open($"{field.Accessibility} partial {field.Type} {field.Name}");
+        source.Line($"get => {field.Backing}{(field.IsLazy ? " ??= new()" : "")};");
         source.Line($"{setter} => {field.Backing} = value;");
         source.Close();
     }

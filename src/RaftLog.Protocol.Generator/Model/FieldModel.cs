@@ -8,6 +8,8 @@ internal sealed record FieldModel
     /// </summary>
     public const string NewList = "new()";
 
+    public const string AllVersions = "0+";
+
     private const int ListObjectSize = 32;
 
     public required string Name { get; init; }
@@ -41,6 +43,9 @@ internal sealed record FieldModel
 
     /// <summary>Whether the C# type admits null.</summary>
     public required bool IsNullable { get; init; }
+
+    /// <summary>False if the generator adds the attribute, so that reflection finds every field.</summary>
+    public required bool HasAttribute { get; init; }
 
     /// <summary>The message versions that have the field.</summary>
     public required VersionSpan Versions { get; init; }

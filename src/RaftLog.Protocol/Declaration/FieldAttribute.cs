@@ -1,7 +1,8 @@
 namespace RaftLog.Protocol;
 
 /// <summary>
-/// Declares a partial property as a field on the wire; the order of declaration is the order on the wire. The wire type
+/// Describes a field on the wire. Every partial property of a message is a field, and needs this attribute only if it
+/// is not a plain field of all versions. The order of declaration is the order on the wire. The wire type
 /// follows the property's type: <c>sbyte, short, ushort, int, uint, long, double, bool, string, Guid</c> (uuid),
 /// <c>ReadOnlyMemory&lt;byte&gt;</c> (bytes), <see cref="WireRecords"/> (records), a 16-bit enum, a partial class
 /// nested in the message (a row), or a <c>List&lt;T&gt;</c> of one of them.

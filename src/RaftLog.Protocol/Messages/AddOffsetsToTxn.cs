@@ -4,16 +4,12 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.AddOffsetsToTxn, MessageKind.Request, "0-4", Flexible = "3+")]
 public sealed partial class AddOffsetsToTxnRequest
 {
-    [Field("0+")]
     public partial string TransactionalId { get; set; }
 
-    [Field("0+")]
     public partial long ProducerId { get; set; }
 
-    [Field("0+")]
     public partial short ProducerEpoch { get; set; }
 
-    [Field("0+")]
     public partial string GroupId { get; set; }
 }
 
@@ -21,9 +17,7 @@ public sealed partial class AddOffsetsToTxnRequest
 [KafkaMessage(ApiKey.AddOffsetsToTxn, MessageKind.Response, "0-4", Flexible = "3+")]
 public sealed partial class AddOffsetsToTxnResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 }

@@ -40,10 +40,8 @@ public sealed partial class AddPartitionsToTxnRequest
 
     public sealed partial class AddPartitionsToTxnTopic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }
@@ -52,7 +50,6 @@ public sealed partial class AddPartitionsToTxnRequest
 [KafkaMessage(ApiKey.AddPartitionsToTxn, MessageKind.Response, "0-5", Flexible = "3+")]
 public sealed partial class AddPartitionsToTxnResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
     [Field("4+")]
@@ -75,19 +72,15 @@ public sealed partial class AddPartitionsToTxnResponse
 
     public sealed partial class AddPartitionsToTxnTopicResult
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<AddPartitionsToTxnPartitionResult> ResultsByPartition { get; set; }
     }
 
     public sealed partial class AddPartitionsToTxnPartitionResult
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode PartitionErrorCode { get; set; }
     }
 }

@@ -7,16 +7,12 @@ public sealed partial class AddRaftVoterRequest
     [Field("0+", Nullable = "0+")]
     public partial string? ClusterId { get; set; }
 
-    [Field("0+")]
     public partial int TimeoutMs { get; set; }
 
-    [Field("0+")]
     public partial int VoterId { get; set; }
 
-    [Field("0+")]
     public partial Guid VoterDirectoryId { get; set; }
 
-    [Field("0+")]
     public partial List<Listener> Listeners { get; set; }
 
     [Field("1+", Default = true)]
@@ -24,13 +20,10 @@ public sealed partial class AddRaftVoterRequest
 
     public sealed partial class Listener
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial ushort Port { get; set; }
     }
 }
@@ -39,10 +32,8 @@ public sealed partial class AddRaftVoterRequest
 [KafkaMessage(ApiKey.AddRaftVoter, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class AddRaftVoterResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]

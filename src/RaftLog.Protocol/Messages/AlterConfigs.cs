@@ -7,27 +7,21 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.AlterConfigs, MessageKind.Request, "0-2", Flexible = "2+")]
 public sealed partial class AlterConfigsRequest
 {
-    [Field("0+")]
     public partial List<AlterConfigsResource> Resources { get; set; }
 
-    [Field("0+")]
     public partial bool ValidateOnly { get; set; }
 
     public sealed partial class AlterConfigsResource
     {
-        [Field("0+")]
         public partial sbyte ResourceType { get; set; }
 
-        [Field("0+")]
         public partial string ResourceName { get; set; }
 
-        [Field("0+")]
         public partial List<AlterableConfig> Configs { get; set; }
     }
 
     public sealed partial class AlterableConfig
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -39,24 +33,19 @@ public sealed partial class AlterConfigsRequest
 [KafkaMessage(ApiKey.AlterConfigs, MessageKind.Response, "0-2", Flexible = "2+")]
 public sealed partial class AlterConfigsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<AlterConfigsResourceResponse> Responses { get; set; }
 
     public sealed partial class AlterConfigsResourceResponse
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial sbyte ResourceType { get; set; }
 
-        [Field("0+")]
         public partial string ResourceName { get; set; }
     }
 }

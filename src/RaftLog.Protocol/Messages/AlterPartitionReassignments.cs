@@ -12,21 +12,17 @@ public sealed partial class AlterPartitionReassignmentsRequest
     [Field("1+", Default = true)]
     public partial bool AllowReplicationFactorChange { get; set; }
 
-    [Field("0+")]
     public partial List<ReassignableTopic> Topics { get; set; }
 
     public sealed partial class ReassignableTopic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<ReassignablePartition> Partitions { get; set; }
     }
 
     public sealed partial class ReassignablePartition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
         /// <summary>Null cancels the reassignment in progress.</summary>
@@ -43,36 +39,29 @@ public sealed partial class AlterPartitionReassignmentsRequest
 [KafkaMessage(ApiKey.AlterPartitionReassignments, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class AlterPartitionReassignmentsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
     [Field("1+", Default = true)]
     public partial bool AllowReplicationFactorChange { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
     public partial string? ErrorMessage { get; set; }
 
-    [Field("0+")]
     public partial List<ReassignableTopicResponse> Responses { get; set; }
 
     public sealed partial class ReassignableTopicResponse
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<ReassignablePartitionResponse> Partitions { get; set; }
     }
 
     public sealed partial class ReassignablePartitionResponse
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]

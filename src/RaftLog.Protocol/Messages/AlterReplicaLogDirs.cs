@@ -6,24 +6,19 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.AlterReplicaLogDirs, MessageKind.Request, "1-2", Flexible = "2+")]
 public sealed partial class AlterReplicaLogDirsRequest
 {
-    [Field("0+")]
     public partial List<AlterReplicaLogDir> Dirs { get; set; }
 
     public sealed partial class AlterReplicaLogDir
     {
-        [Field("0+")]
         public partial string Path { get; set; }
 
-        [Field("0+")]
         public partial List<AlterReplicaLogDirTopic> Topics { get; set; }
     }
 
     public sealed partial class AlterReplicaLogDirTopic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }
@@ -32,27 +27,21 @@ public sealed partial class AlterReplicaLogDirsRequest
 [KafkaMessage(ApiKey.AlterReplicaLogDirs, MessageKind.Response, "1-2", Flexible = "2+")]
 public sealed partial class AlterReplicaLogDirsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<AlterReplicaLogDirTopicResult> Results { get; set; }
 
     public sealed partial class AlterReplicaLogDirTopicResult
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial List<AlterReplicaLogDirPartitionResult> Partitions { get; set; }
     }
 
     public sealed partial class AlterReplicaLogDirPartitionResult
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
     }
 }

@@ -6,36 +6,27 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.AlterUserScramCredentials, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class AlterUserScramCredentialsRequest
 {
-    [Field("0+")]
     public partial List<ScramCredentialDeletion> Deletions { get; set; }
 
-    [Field("0+")]
     public partial List<ScramCredentialUpsertion> Upsertions { get; set; }
 
     public sealed partial class ScramCredentialDeletion
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial sbyte Mechanism { get; set; }
     }
 
     public sealed partial class ScramCredentialUpsertion
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial sbyte Mechanism { get; set; }
 
-        [Field("0+")]
         public partial int Iterations { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> Salt { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> SaltedPassword { get; set; }
     }
 }
@@ -44,18 +35,14 @@ public sealed partial class AlterUserScramCredentialsRequest
 [KafkaMessage(ApiKey.AlterUserScramCredentials, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class AlterUserScramCredentialsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<AlterUserScramCredentialsResult> Results { get; set; }
 
     public sealed partial class AlterUserScramCredentialsResult
     {
-        [Field("0+")]
         public partial string User { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]

@@ -22,10 +22,8 @@ public sealed partial class ApiVersionsRequest
 [KafkaMessage(ApiKey.ApiVersions, MessageKind.Response, "0-4", Flexible = "3+")]
 public sealed partial class ApiVersionsResponse
 {
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
-    [Field("0+")]
     public partial List<ApiVersion> ApiKeys { get; set; }
 
     [Field("1+")]
@@ -46,13 +44,10 @@ public sealed partial class ApiVersionsResponse
 
     public sealed partial class ApiVersion
     {
-        [Field("0+")]
         public partial short ApiKey { get; set; }
 
-        [Field("0+")]
         public partial short MinVersion { get; set; }
 
-        [Field("0+")]
         public partial short MaxVersion { get; set; }
     }
 

@@ -6,10 +6,8 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.ConsumerGroupDescribe, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class ConsumerGroupDescribeRequest
 {
-    [Field("0+")]
     public partial List<string> GroupIds { get; set; }
 
-    [Field("0+")]
     public partial bool IncludeAuthorizedOperations { get; set; }
 }
 
@@ -19,36 +17,27 @@ public sealed partial class ConsumerGroupDescribeRequest
 [KafkaMessage(ApiKey.ConsumerGroupDescribe, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class ConsumerGroupDescribeResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<DescribedGroup> Groups { get; set; }
 
     public sealed partial class DescribedGroup
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial string GroupId { get; set; }
 
-        [Field("0+")]
         public partial string GroupState { get; set; }
 
-        [Field("0+")]
         public partial int GroupEpoch { get; set; }
 
-        [Field("0+")]
         public partial int AssignmentEpoch { get; set; }
 
-        [Field("0+")]
         public partial string AssignorName { get; set; }
 
-        [Field("0+")]
         public partial List<Member> Members { get; set; }
 
         [Field("0+", Default = int.MinValue)]
@@ -57,7 +46,6 @@ public sealed partial class ConsumerGroupDescribeResponse
 
     public sealed partial class Member
     {
-        [Field("0+")]
         public partial string MemberId { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -66,25 +54,19 @@ public sealed partial class ConsumerGroupDescribeResponse
         [Field("0+", Nullable = "0+")]
         public partial string? RackId { get; set; }
 
-        [Field("0+")]
         public partial int MemberEpoch { get; set; }
 
-        [Field("0+")]
         public partial string ClientId { get; set; }
 
-        [Field("0+")]
         public partial string ClientHost { get; set; }
 
-        [Field("0+")]
         public partial List<string> SubscribedTopicNames { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? SubscribedTopicRegex { get; set; }
 
-        [Field("0+")]
         public partial Assignment Assignment { get; set; }
 
-        [Field("0+")]
         public partial Assignment TargetAssignment { get; set; }
 
         [Field("1+", Default = -1)]
@@ -93,19 +75,15 @@ public sealed partial class ConsumerGroupDescribeResponse
 
     public sealed partial class Assignment
     {
-        [Field("0+")]
         public partial List<TopicPartitions> TopicPartitions { get; set; }
     }
 
     public sealed partial class TopicPartitions
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }

@@ -5,14 +5,11 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.ConsumerGroupHeartbeat, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class ConsumerGroupHeartbeatRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial string MemberId { get; set; }
 
     /// <summary>0 joins, -1 leaves, -2 leaves temporarily as a static member.</summary>
-    [Field("0+")]
     public partial int MemberEpoch { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -40,10 +37,8 @@ public sealed partial class ConsumerGroupHeartbeatRequest
 
     public sealed partial class TopicPartitionsRow
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }
@@ -53,10 +48,8 @@ public sealed partial class ConsumerGroupHeartbeatRequest
 [KafkaMessage(ApiKey.ConsumerGroupHeartbeat, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class ConsumerGroupHeartbeatResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -65,10 +58,8 @@ public sealed partial class ConsumerGroupHeartbeatResponse
     [Field("0+", Nullable = "0+")]
     public partial string? MemberId { get; set; }
 
-    [Field("0+")]
     public partial int MemberEpoch { get; set; }
 
-    [Field("0+")]
     public partial int HeartbeatIntervalMs { get; set; }
 
     /// <summary>Null: unchanged.</summary>
@@ -77,16 +68,13 @@ public sealed partial class ConsumerGroupHeartbeatResponse
 
     public sealed partial class AssignmentRow
     {
-        [Field("0+")]
         public partial List<TopicPartitions> TopicPartitions { get; set; }
     }
 
     public sealed partial class TopicPartitions
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }

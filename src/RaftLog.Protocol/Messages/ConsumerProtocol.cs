@@ -9,7 +9,6 @@ namespace RaftLog.Protocol.Messages;
 [WireRecord("0-3")]
 public sealed partial class ConsumerProtocolSubscription
 {
-    [Field("0+")]
     public partial List<string> Topics { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -40,7 +39,6 @@ public sealed partial class ConsumerProtocolSubscription
 [WireRecord("0-3")]
 public sealed partial class ConsumerProtocolAssignment
 {
-    [Field("0+")]
     public partial List<TopicPartition> AssignedPartitions { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -48,10 +46,8 @@ public sealed partial class ConsumerProtocolAssignment
 
     public sealed partial class TopicPartition
     {
-        [Field("0+")]
         public partial string Topic { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }

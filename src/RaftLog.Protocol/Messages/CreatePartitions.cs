@@ -4,21 +4,16 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.CreatePartitions, MessageKind.Request, "0-3", Flexible = "2+")]
 public sealed partial class CreatePartitionsRequest
 {
-    [Field("0+")]
     public partial List<CreatePartitionsTopic> Topics { get; set; }
 
-    [Field("0+")]
     public partial int TimeoutMs { get; set; }
 
-    [Field("0+")]
     public partial bool ValidateOnly { get; set; }
 
     public sealed partial class CreatePartitionsTopic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial int Count { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -27,7 +22,6 @@ public sealed partial class CreatePartitionsRequest
 
     public sealed partial class CreatePartitionsAssignment
     {
-        [Field("0+")]
         public partial List<int> BrokerIds { get; set; }
     }
 }
@@ -36,18 +30,14 @@ public sealed partial class CreatePartitionsRequest
 [KafkaMessage(ApiKey.CreatePartitions, MessageKind.Response, "0-3", Flexible = "2+")]
 public sealed partial class CreatePartitionsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<CreatePartitionsTopicResult> Results { get; set; }
 
     public sealed partial class CreatePartitionsTopicResult
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]

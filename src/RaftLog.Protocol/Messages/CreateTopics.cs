@@ -4,7 +4,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.CreateTopics, MessageKind.Request, "2-7", Flexible = "5+")]
 public sealed partial class CreateTopicsRequest
 {
-    [Field("0+")]
     public partial List<CreatableTopic> Topics { get; set; }
 
     [Field("0+", Default = 60000)]
@@ -15,36 +14,28 @@ public sealed partial class CreateTopicsRequest
 
     public sealed partial class CreatableTopic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         /// <summary>-1 with an explicit assignment or, in v4+, for the broker default.</summary>
-        [Field("0+")]
         public partial int NumPartitions { get; set; }
 
         /// <summary>-1 with an explicit assignment or, in v4+, for the broker default.</summary>
-        [Field("0+")]
         public partial short ReplicationFactor { get; set; }
 
-        [Field("0+")]
         public partial List<CreatableReplicaAssignment> Assignments { get; set; }
 
-        [Field("0+")]
         public partial List<CreatableTopicConfig> Configs { get; set; }
     }
 
     public sealed partial class CreatableReplicaAssignment
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial List<int> BrokerIds { get; set; }
     }
 
     public sealed partial class CreatableTopicConfig
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -61,18 +52,15 @@ public sealed partial class CreateTopicsResponse
     [Field("2+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<CreatableTopicResult> Topics { get; set; }
 
     public sealed partial class CreatableTopicResult
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         [Field("7+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("1+", Nullable = "1+")]

@@ -4,12 +4,10 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DeleteAcls, MessageKind.Request, "1-3", Flexible = "2+")]
 public sealed partial class DeleteAclsRequest
 {
-    [Field("0+")]
     public partial List<DeleteAclsFilter> Filters { get; set; }
 
     public sealed partial class DeleteAclsFilter
     {
-        [Field("0+")]
         public partial sbyte ResourceTypeFilter { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -24,10 +22,8 @@ public sealed partial class DeleteAclsRequest
         [Field("0+", Nullable = "0+")]
         public partial string? HostFilter { get; set; }
 
-        [Field("0+")]
         public partial sbyte Operation { get; set; }
 
-        [Field("0+")]
         public partial sbyte PermissionType { get; set; }
     }
 }
@@ -36,51 +32,40 @@ public sealed partial class DeleteAclsRequest
 [KafkaMessage(ApiKey.DeleteAcls, MessageKind.Response, "1-3", Flexible = "2+")]
 public sealed partial class DeleteAclsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<DeleteAclsFilterResult> FilterResults { get; set; }
 
     public sealed partial class DeleteAclsFilterResult
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial List<DeleteAclsMatchingAcl> MatchingAcls { get; set; }
     }
 
     public sealed partial class DeleteAclsMatchingAcl
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial sbyte ResourceType { get; set; }
 
-        [Field("0+")]
         public partial string ResourceName { get; set; }
 
         [Field("1+", Default = 3)]
         public partial sbyte PatternType { get; set; }
 
-        [Field("0+")]
         public partial string Principal { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial sbyte Operation { get; set; }
 
-        [Field("0+")]
         public partial sbyte PermissionType { get; set; }
     }
 }

@@ -4,7 +4,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DeleteGroups, MessageKind.Request, "0-2", Flexible = "2+")]
 public sealed partial class DeleteGroupsRequest
 {
-    [Field("0+")]
     public partial List<string> GroupsNames { get; set; }
 }
 
@@ -12,18 +11,14 @@ public sealed partial class DeleteGroupsRequest
 [KafkaMessage(ApiKey.DeleteGroups, MessageKind.Response, "0-2", Flexible = "2+")]
 public sealed partial class DeleteGroupsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<DeletableGroupResult> Results { get; set; }
 
     public sealed partial class DeletableGroupResult
     {
-        [Field("0+")]
         public partial string GroupId { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
     }
 }

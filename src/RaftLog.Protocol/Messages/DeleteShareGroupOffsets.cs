@@ -6,15 +6,12 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DeleteShareGroupOffsets, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class DeleteShareGroupOffsetsRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Topics { get; set; }
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
     }
 }
@@ -25,27 +22,21 @@ public sealed partial class DeleteShareGroupOffsetsRequest
 [KafkaMessage(ApiKey.DeleteShareGroupOffsets, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class DeleteShareGroupOffsetsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
     public partial string? ErrorMessage { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Responses { get; set; }
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]

@@ -10,7 +10,6 @@ public sealed partial class DeleteTopicsRequest
     [Field("0-5", Ignorable = true)]
     public partial List<string> TopicNames { get; set; }
 
-    [Field("0+")]
     public partial int TimeoutMs { get; set; }
 
     public sealed partial class DeleteTopicState
@@ -30,7 +29,6 @@ public sealed partial class DeleteTopicsResponse
     [Field("1+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<DeletableTopicResult> Responses { get; set; }
 
     public sealed partial class DeletableTopicResult
@@ -41,7 +39,6 @@ public sealed partial class DeleteTopicsResponse
         [Field("6+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("5+", Nullable = "5+")]

@@ -4,7 +4,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DescribeAcls, MessageKind.Request, "1-3", Flexible = "2+")]
 public sealed partial class DescribeAclsRequest
 {
-    [Field("0+")]
     public partial sbyte ResourceTypeFilter { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -19,10 +18,8 @@ public sealed partial class DescribeAclsRequest
     [Field("0+", Nullable = "0+")]
     public partial string? HostFilter { get; set; }
 
-    [Field("0+")]
     public partial sbyte Operation { get; set; }
 
-    [Field("0+")]
     public partial sbyte PermissionType { get; set; }
 }
 
@@ -30,45 +27,35 @@ public sealed partial class DescribeAclsRequest
 [KafkaMessage(ApiKey.DescribeAcls, MessageKind.Response, "1-3", Flexible = "2+")]
 public sealed partial class DescribeAclsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
     public partial string? ErrorMessage { get; set; }
 
-    [Field("0+")]
     public partial List<DescribeAclsResource> Resources { get; set; }
 
     public sealed partial class DescribeAclsResource
     {
-        [Field("0+")]
         public partial sbyte ResourceType { get; set; }
 
-        [Field("0+")]
         public partial string ResourceName { get; set; }
 
         [Field("1+", Default = 3)]
         public partial sbyte PatternType { get; set; }
 
-        [Field("0+")]
         public partial List<AclDescription> Acls { get; set; }
     }
 
     public sealed partial class AclDescription
     {
-        [Field("0+")]
         public partial string Principal { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial sbyte Operation { get; set; }
 
-        [Field("0+")]
         public partial sbyte PermissionType { get; set; }
     }
 }

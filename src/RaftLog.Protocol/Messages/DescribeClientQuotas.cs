@@ -4,18 +4,14 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DescribeClientQuotas, MessageKind.Request, "0-1", Flexible = "1+")]
 public sealed partial class DescribeClientQuotasRequest
 {
-    [Field("0+")]
     public partial List<ComponentData> Components { get; set; }
 
-    [Field("0+")]
     public partial bool Strict { get; set; }
 
     public sealed partial class ComponentData
     {
-        [Field("0+")]
         public partial string EntityType { get; set; }
 
-        [Field("0+")]
         public partial sbyte MatchType { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -27,10 +23,8 @@ public sealed partial class DescribeClientQuotasRequest
 [KafkaMessage(ApiKey.DescribeClientQuotas, MessageKind.Response, "0-1", Flexible = "1+")]
 public sealed partial class DescribeClientQuotasResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -41,16 +35,13 @@ public sealed partial class DescribeClientQuotasResponse
 
     public sealed partial class EntryData
     {
-        [Field("0+")]
         public partial List<EntityData> Entity { get; set; }
 
-        [Field("0+")]
         public partial List<ValueData> Values { get; set; }
     }
 
     public sealed partial class EntityData
     {
-        [Field("0+")]
         public partial string EntityType { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -59,10 +50,8 @@ public sealed partial class DescribeClientQuotasResponse
 
     public sealed partial class ValueData
     {
-        [Field("0+")]
         public partial string Key { get; set; }
 
-        [Field("0+")]
         public partial double Value { get; set; }
     }
 }

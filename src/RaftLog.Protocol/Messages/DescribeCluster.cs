@@ -6,7 +6,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DescribeCluster, MessageKind.Request, "0-2", Flexible = "0+")]
 public sealed partial class DescribeClusterRequest
 {
-    [Field("0+")]
     public partial bool IncludeClusterAuthorizedOperations { get; set; }
 
     [Field("1+", Default = 1)]
@@ -24,10 +23,8 @@ public sealed partial class DescribeClusterRequest
 [KafkaMessage(ApiKey.DescribeCluster, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class DescribeClusterResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -36,13 +33,11 @@ public sealed partial class DescribeClusterResponse
     [Field("1+", Default = 1)]
     public partial sbyte EndpointType { get; set; }
 
-    [Field("0+")]
     public partial string ClusterId { get; set; }
 
     [Field("0+", Default = -1)]
     public partial int ControllerId { get; set; }
 
-    [Field("0+")]
     public partial List<DescribeClusterBroker> Brokers { get; set; }
 
     [Field("0+", Default = int.MinValue)]
@@ -54,13 +49,10 @@ public sealed partial class DescribeClusterResponse
 
     public sealed partial class DescribeClusterBroker
     {
-        [Field("0+")]
         public partial int BrokerId { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial int Port { get; set; }
 
         [Field("0+", Nullable = "0+")]

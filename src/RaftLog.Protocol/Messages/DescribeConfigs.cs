@@ -6,7 +6,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Request, "1-4", Flexible = "4+")]
 public sealed partial class DescribeConfigsRequest
 {
-    [Field("0+")]
     public partial List<DescribeConfigsResource> Resources { get; set; }
 
     [Field("1+")]
@@ -17,10 +16,8 @@ public sealed partial class DescribeConfigsRequest
 
     public sealed partial class DescribeConfigsResource
     {
-        [Field("0+")]
         public partial sbyte ResourceType { get; set; }
 
-        [Field("0+")]
         public partial string ResourceName { get; set; }
 
         /// <summary>Null for all configs.</summary>
@@ -35,45 +32,36 @@ public sealed partial class DescribeConfigsRequest
 [KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Response, "1-4", Flexible = "4+")]
 public sealed partial class DescribeConfigsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<DescribeConfigsResult> Results { get; set; }
 
     public sealed partial class DescribeConfigsResult
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial sbyte ResourceType { get; set; }
 
-        [Field("0+")]
         public partial string ResourceName { get; set; }
 
-        [Field("0+")]
         public partial List<DescribeConfigsResourceResult> Configs { get; set; }
     }
 
     public sealed partial class DescribeConfigsResourceResult
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? Value { get; set; }
 
-        [Field("0+")]
         public partial bool ReadOnly { get; set; }
 
         [Field("1+", Default = -1)]
         public partial sbyte ConfigSource { get; set; }
 
-        [Field("0+")]
         public partial bool IsSensitive { get; set; }
 
         [Field("1+")]

@@ -10,10 +10,8 @@ public sealed partial class DescribeLogDirsRequest
 
     public sealed partial class DescribableLogDirTopic
     {
-        [Field("0+")]
         public partial string Topic { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }
@@ -22,24 +20,19 @@ public sealed partial class DescribeLogDirsRequest
 [KafkaMessage(ApiKey.DescribeLogDirs, MessageKind.Response, "1-4", Flexible = "2+")]
 public sealed partial class DescribeLogDirsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
     [Field("3+")]
     public partial ErrorCode ErrorCode { get; set; }
 
-    [Field("0+")]
     public partial List<DescribeLogDirsResult> Results { get; set; }
 
     public sealed partial class DescribeLogDirsResult
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
-        [Field("0+")]
         public partial string LogDir { get; set; }
 
-        [Field("0+")]
         public partial List<DescribeLogDirsTopic> Topics { get; set; }
 
         [Field("4+", Default = -1)]
@@ -51,25 +44,19 @@ public sealed partial class DescribeLogDirsResponse
 
     public sealed partial class DescribeLogDirsTopic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<DescribeLogDirsPartition> Partitions { get; set; }
     }
 
     public sealed partial class DescribeLogDirsPartition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial long PartitionSize { get; set; }
 
-        [Field("0+")]
         public partial long OffsetLag { get; set; }
 
-        [Field("0+")]
         public partial bool IsFutureKey { get; set; }
     }
 }

@@ -4,21 +4,17 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DescribeQuorum, MessageKind.Request, "0-2", Flexible = "0+")]
 public sealed partial class DescribeQuorumRequest
 {
-    [Field("0+")]
     public partial List<TopicData> Topics { get; set; }
 
     public sealed partial class TopicData
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionData> Partitions { get; set; }
     }
 
     public sealed partial class PartitionData
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
     }
 }
@@ -29,13 +25,11 @@ public sealed partial class DescribeQuorumRequest
 [KafkaMessage(ApiKey.DescribeQuorum, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class DescribeQuorumResponse
 {
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("2+", Nullable = "2+")]
     public partial string? ErrorMessage { get; set; }
 
-    [Field("0+")]
     public partial List<TopicData> Topics { get; set; }
 
     [Field("2+")]
@@ -43,10 +37,8 @@ public sealed partial class DescribeQuorumResponse
 
     public sealed partial class TopicData
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionData> Partitions { get; set; }
     }
 
@@ -61,28 +53,21 @@ public sealed partial class DescribeQuorumResponse
 
     public sealed partial class PartitionData
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("2+", Nullable = "2+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial int LeaderId { get; set; }
 
-        [Field("0+")]
         public partial int LeaderEpoch { get; set; }
 
-        [Field("0+")]
         public partial long HighWatermark { get; set; }
 
-        [Field("0+")]
         public partial List<ReplicaState> CurrentVoters { get; set; }
 
-        [Field("0+")]
         public partial List<ReplicaState> Observers { get; set; }
     }
 
@@ -100,13 +85,11 @@ public sealed partial class DescribeQuorumResponse
 
     public sealed partial class ReplicaState
     {
-        [Field("0+")]
         public partial int ReplicaId { get; set; }
 
         [Field("2+")]
         public partial Guid ReplicaDirectoryId { get; set; }
 
-        [Field("0+")]
         public partial long LogEndOffset { get; set; }
 
         [Field("1+", Default = -1)]

@@ -6,7 +6,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DescribeShareGroupOffsets, MessageKind.Request, "0-1", Flexible = "0+")]
 public sealed partial class DescribeShareGroupOffsetsRequest
 {
-    [Field("0+")]
     public partial List<Group> Groups { get; set; }
 
     /// <summary>RaftLog only: requests each partition's <c>Details</c>.</summary>
@@ -15,7 +14,6 @@ public sealed partial class DescribeShareGroupOffsetsRequest
 
     public sealed partial class Group
     {
-        [Field("0+")]
         public partial string GroupId { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -24,10 +22,8 @@ public sealed partial class DescribeShareGroupOffsetsRequest
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }
@@ -38,21 +34,16 @@ public sealed partial class DescribeShareGroupOffsetsRequest
 [KafkaMessage(ApiKey.DescribeShareGroupOffsets, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class DescribeShareGroupOffsetsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<Group> Groups { get; set; }
 
     public sealed partial class Group
     {
-        [Field("0+")]
         public partial string GroupId { get; set; }
 
-        [Field("0+")]
         public partial List<Topic> Topics { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -61,31 +52,24 @@ public sealed partial class DescribeShareGroupOffsetsResponse
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<Partition> Partitions { get; set; }
     }
 
     public sealed partial class Partition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial long StartOffset { get; set; }
 
-        [Field("0+")]
         public partial int LeaderEpoch { get; set; }
 
         [Field("1+", Default = -1)]
         public partial long Lag { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -99,42 +83,30 @@ public sealed partial class DescribeShareGroupOffsetsResponse
     public sealed partial class DeliveryDetails
     {
         /// <summary>0 if the group has no state in the partition, or if the broker sent no details.</summary>
-        [Field("0+")]
         public partial long StateEpoch { get; set; }
 
-        [Field("0+")]
         public partial long InFlight { get; set; }
 
-        [Field("0+")]
         public partial long Waiting { get; set; }
 
-        [Field("0+")]
         public partial long PendingDeadLetters { get; set; }
 
         /// <summary>This and the next four counts start at 0 with each new partition leader.</summary>
-        [Field("0+")]
         public partial long Accepted { get; set; }
 
-        [Field("0+")]
         public partial long Redelivered { get; set; }
 
-        [Field("0+")]
         public partial long ExpiredLocks { get; set; }
 
-        [Field("0+")]
         public partial long DeadLettered { get; set; }
 
-        [Field("0+")]
         public partial long Discarded { get; set; }
 
         /// <summary>The offsets that an open transaction hides from a read_committed group.</summary>
-        [Field("0+")]
         public partial long Unstable { get; set; }
 
-        [Field("0+")]
         public partial bool IsInFlightFull { get; set; }
 
-        [Field("0+")]
         public partial bool IsWaitingFull { get; set; }
 
         [Field("0+", Nullable = "0+")]

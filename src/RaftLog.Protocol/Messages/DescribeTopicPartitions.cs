@@ -6,7 +6,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.DescribeTopicPartitions, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class DescribeTopicPartitionsRequest
 {
-    [Field("0+")]
     public partial List<TopicRequest> Topics { get; set; }
 
     [Field("0+", Default = 2000)]
@@ -18,16 +17,13 @@ public sealed partial class DescribeTopicPartitionsRequest
 
     public sealed partial class TopicRequest
     {
-        [Field("0+")]
         public partial string Name { get; set; }
     }
 
     public sealed partial class CursorRow
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
     }
 }
@@ -38,10 +34,8 @@ public sealed partial class DescribeTopicPartitionsRequest
 [KafkaMessage(ApiKey.DescribeTopicPartitions, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class DescribeTopicPartitionsResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Topics { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -49,19 +43,15 @@ public sealed partial class DescribeTopicPartitionsResponse
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? Name { get; set; }
 
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial bool IsInternal { get; set; }
 
-        [Field("0+")]
         public partial List<Partition> Partitions { get; set; }
 
         [Field("0+", Default = int.MinValue)]
@@ -70,31 +60,24 @@ public sealed partial class DescribeTopicPartitionsResponse
 
     public sealed partial class Cursor
     {
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
     }
 
     public sealed partial class Partition
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial int LeaderId { get; set; }
 
         [Field("0+", Default = -1)]
         public partial int LeaderEpoch { get; set; }
 
-        [Field("0+")]
         public partial List<int> ReplicaNodes { get; set; }
 
-        [Field("0+")]
         public partial List<int> IsrNodes { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -103,7 +86,6 @@ public sealed partial class DescribeTopicPartitionsResponse
         [Field("0+", Nullable = "0+")]
         public partial List<int>? LastKnownElr { get; set; }
 
-        [Field("0+")]
         public partial List<int> OfflineReplicas { get; set; }
     }
 }

@@ -16,10 +16,8 @@ public sealed partial class ElectLeadersRequest
 
     public sealed partial class TopicPartitionsRow
     {
-        [Field("0+")]
         public partial string Topic { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }
@@ -28,30 +26,24 @@ public sealed partial class ElectLeadersRequest
 [KafkaMessage(ApiKey.ElectLeaders, MessageKind.Response, "0-2", Flexible = "2+")]
 public sealed partial class ElectLeadersResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
     [Field("1+")]
     public partial ErrorCode ErrorCode { get; set; }
 
-    [Field("0+")]
     public partial List<ReplicaElectionResult> ReplicaElectionResults { get; set; }
 
     public sealed partial class ReplicaElectionResult
     {
-        [Field("0+")]
         public partial string Topic { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionResult> PartitionResult { get; set; }
     }
 
     public sealed partial class PartitionResult
     {
-        [Field("0+")]
         public partial int PartitionId { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]

@@ -4,16 +4,12 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.EndTxn, MessageKind.Request, "0-5", Flexible = "3+")]
 public sealed partial class EndTxnRequest
 {
-    [Field("0+")]
     public partial string TransactionalId { get; set; }
 
-    [Field("0+")]
     public partial long ProducerId { get; set; }
 
-    [Field("0+")]
     public partial short ProducerEpoch { get; set; }
 
-    [Field("0+")]
     public partial bool Committed { get; set; }
 }
 
@@ -24,10 +20,8 @@ public sealed partial class EndTxnRequest
 [KafkaMessage(ApiKey.EndTxn, MessageKind.Response, "0-5", Flexible = "3+")]
 public sealed partial class EndTxnResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("5+", Default = -1)]

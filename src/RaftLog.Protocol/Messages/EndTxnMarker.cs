@@ -4,6 +4,5 @@ namespace RaftLog.Protocol.Messages;
 [WireRecord("0")]
 public sealed partial class EndTxnMarker
 {
-    [Field("0+")]
     public partial int CoordinatorEpoch { get; set; }
 }

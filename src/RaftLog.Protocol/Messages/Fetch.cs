@@ -21,10 +21,8 @@ public sealed partial class FetchRequest
     public partial ReplicaStateRow ReplicaState { get; set; }
 
     /// <summary>Milliseconds to wait for MinBytes.</summary>
-    [Field("0+")]
     public partial int MaxWaitMs { get; set; }
 
-    [Field("0+")]
     public partial int MinBytes { get; set; }
 
     [Field("3+", Default = int.MaxValue, Ignorable = true)]
@@ -43,7 +41,6 @@ public sealed partial class FetchRequest
     [Field("7+", Default = -1, Ignorable = true)]
     public partial int SessionEpoch { get; set; }
 
-    [Field("0+")]
     public partial List<FetchTopic> Topics { get; set; }
 
     [Field("7+")]
@@ -69,7 +66,6 @@ public sealed partial class FetchRequest
         [Field("13+", Ignorable = true)]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<FetchPartition> Partitions { get; set; }
     }
 
@@ -87,14 +83,12 @@ public sealed partial class FetchRequest
 
     public sealed partial class FetchPartition
     {
-        [Field("0+")]
         public partial int Partition { get; set; }
 
         /// <summary>-1 skips the fencing check (KIP-320).</summary>
         [Field("9+", Default = -1, Ignorable = true)]
         public partial int CurrentLeaderEpoch { get; set; }
 
-        [Field("0+")]
         public partial long FetchOffset { get; set; }
 
         [Field("12+", Default = -1)]
@@ -103,7 +97,6 @@ public sealed partial class FetchRequest
         [Field("5+", Default = -1, Ignorable = true)]
         public partial long LogStartOffset { get; set; }
 
-        [Field("0+")]
         public partial int PartitionMaxBytes { get; set; }
     }
 }
@@ -124,7 +117,6 @@ public sealed partial class FetchResponse
     [Field("7+")]
     public partial int SessionId { get; set; }
 
-    [Field("0+")]
     public partial List<FetchableTopicResponse> Responses { get; set; }
 
     [Field("16+", Tag = 0)]
@@ -138,7 +130,6 @@ public sealed partial class FetchResponse
         [Field("13+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionData> Partitions { get; set; }
     }
 
@@ -159,14 +150,11 @@ public sealed partial class FetchResponse
 
     public sealed partial class PartitionData
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         /// <summary>The exclusive end offset of committed records.</summary>
-        [Field("0+")]
         public partial long HighWatermark { get; set; }
 
         /// <summary>The exclusive end offset visible to <c>read_committed</c> consumers.</summary>

@@ -4,13 +4,10 @@ namespace RaftLog.Protocol.Messages;
 [WireRecord("1-2", Flexible = "2+")]
 public sealed partial class RequestHeader
 {
-    [Field("0+")]
     public partial ApiKey RequestApiKey { get; set; }
 
-    [Field("0+")]
     public partial short RequestApiVersion { get; set; }
 
-    [Field("0+")]
     public partial int CorrelationId { get; set; }
 
     /// <summary>Keeps its 16-bit length even in v2, so that any broker can read the header of any ApiVersions
@@ -23,6 +20,5 @@ public sealed partial class RequestHeader
 [WireRecord("0-1", Flexible = "1+")]
 public sealed partial class ResponseHeader
 {
-    [Field("0+")]
     public partial int CorrelationId { get; set; }
 }

@@ -4,13 +4,10 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.Heartbeat, MessageKind.Request, "0-4", Flexible = "4+")]
 public sealed partial class HeartbeatRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial int GenerationId { get; set; }
 
-    [Field("0+")]
     public partial string MemberId { get; set; }
 
     [Field("3+", Nullable = "3+")]
@@ -24,6 +21,5 @@ public sealed partial class HeartbeatResponse
     [Field("1+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 }

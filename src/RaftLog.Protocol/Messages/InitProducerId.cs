@@ -10,7 +10,6 @@ public sealed partial class InitProducerIdRequest
     [Field("0+", Nullable = "0+")]
     public partial string? TransactionalId { get; set; }
 
-    [Field("0+")]
     public partial int TransactionTimeoutMs { get; set; }
 
     [Field("3+", Default = -1)]
@@ -24,15 +23,12 @@ public sealed partial class InitProducerIdRequest
 [KafkaMessage(ApiKey.InitProducerId, MessageKind.Response, "0-5", Flexible = "2+")]
 public sealed partial class InitProducerIdResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Default = -1)]
     public partial long ProducerId { get; set; }
 
-    [Field("0+")]
     public partial short ProducerEpoch { get; set; }
 }

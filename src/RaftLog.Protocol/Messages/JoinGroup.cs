@@ -4,26 +4,21 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.JoinGroup, MessageKind.Request, "0-9", Flexible = "6+")]
 public sealed partial class JoinGroupRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial int SessionTimeoutMs { get; set; }
 
     [Field("1+", Default = -1, Ignorable = true)]
     public partial int RebalanceTimeoutMs { get; set; }
 
     /// <summary>Empty on the first join.</summary>
-    [Field("0+")]
     public partial string MemberId { get; set; }
 
     [Field("5+", Nullable = "5+")]
     public partial string? GroupInstanceId { get; set; }
 
-    [Field("0+")]
     public partial string ProtocolType { get; set; }
 
-    [Field("0+")]
     public partial List<Protocol> Protocols { get; set; }
 
     [Field("8+", Nullable = "8+", Ignorable = true)]
@@ -31,10 +26,8 @@ public sealed partial class JoinGroupRequest
 
     public sealed partial class Protocol
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> Metadata { get; set; }
     }
 }
@@ -48,7 +41,6 @@ public sealed partial class JoinGroupResponse
     [Field("2+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Default = -1)]
@@ -60,27 +52,22 @@ public sealed partial class JoinGroupResponse
     [Field("0+", Nullable = "7+")]
     public partial string? ProtocolName { get; set; }
 
-    [Field("0+")]
     public partial string Leader { get; set; }
 
     [Field("9+")]
     public partial bool SkipAssignment { get; set; }
 
-    [Field("0+")]
     public partial string MemberId { get; set; }
 
-    [Field("0+")]
     public partial List<Member> Members { get; set; }
 
     public sealed partial class Member
     {
-        [Field("0+")]
         public partial string MemberId { get; set; }
 
         [Field("5+", Nullable = "5+")]
         public partial string? GroupInstanceId { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> Metadata { get; set; }
     }
 }

@@ -6,7 +6,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.LeaveGroup, MessageKind.Request, "0-5", Flexible = "4+")]
 public sealed partial class LeaveGroupRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
     [Field("0-2")]
@@ -35,7 +34,6 @@ public sealed partial class LeaveGroupResponse
     [Field("1+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("3+")]

@@ -12,18 +12,14 @@ public sealed partial class ListConfigResourcesRequest
 [KafkaMessage(ApiKey.ListConfigResources, MessageKind.Response, "0-1", Flexible = "0+")]
 public sealed partial class ListConfigResourcesResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
-    [Field("0+")]
     public partial List<ConfigResource> ConfigResources { get; set; }
 
     public sealed partial class ConfigResource
     {
-        [Field("0+")]
         public partial string ResourceName { get; set; }
 
         [Field("1+", Default = 16)]

@@ -18,18 +18,14 @@ public sealed partial class ListGroupsResponse
     [Field("1+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
-    [Field("0+")]
     public partial List<ListedGroup> Groups { get; set; }
 
     public sealed partial class ListedGroup
     {
-        [Field("0+")]
         public partial string GroupId { get; set; }
 
-        [Field("0+")]
         public partial string ProtocolType { get; set; }
 
         [Field("4+")]

@@ -40,7 +40,6 @@ public sealed partial class MetadataResponse
     [Field("3+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<Broker> Brokers { get; set; }
 
     [Field("2+", Nullable = "2+")]
@@ -50,7 +49,6 @@ public sealed partial class MetadataResponse
     [Field("1+", Default = -1)]
     public partial int ControllerId { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Topics { get; set; }
 
     [Field("8-10", Default = int.MinValue)]
@@ -61,13 +59,10 @@ public sealed partial class MetadataResponse
 
     public sealed partial class Broker
     {
-        [Field("0+")]
         public partial int NodeId { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial int Port { get; set; }
 
         [Field("1+", Nullable = "1+")]
@@ -76,7 +71,6 @@ public sealed partial class MetadataResponse
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "12+")]
@@ -88,7 +82,6 @@ public sealed partial class MetadataResponse
         [Field("1+")]
         public partial bool IsInternal { get; set; }
 
-        [Field("0+")]
         public partial List<Partition> Partitions { get; set; }
 
         [Field("8+", Default = int.MinValue)]
@@ -97,22 +90,17 @@ public sealed partial class MetadataResponse
 
     public sealed partial class Partition
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial int LeaderId { get; set; }
 
         [Field("7+", Default = -1)]
         public partial int LeaderEpoch { get; set; }
 
-        [Field("0+")]
         public partial List<int> ReplicaNodes { get; set; }
 
-        [Field("0+")]
         public partial List<int> IsrNodes { get; set; }
 
         [Field("5+")]

@@ -4,7 +4,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.OffsetCommit, MessageKind.Request, "2-10", Flexible = "8+")]
 public sealed partial class OffsetCommitRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
     [Field("1+", Default = -1, Ignorable = true)]
@@ -19,7 +18,6 @@ public sealed partial class OffsetCommitRequest
     [Field("2-4", Default = -1, Ignorable = true)]
     public partial long RetentionTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Topics { get; set; }
 
     public sealed partial class Topic
@@ -30,16 +28,13 @@ public sealed partial class OffsetCommitRequest
         [Field("10+", Ignorable = true)]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<Partition> Partitions { get; set; }
     }
 
     public sealed partial class Partition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial long CommittedOffset { get; set; }
 
         [Field("6+", Default = -1, Ignorable = true)]
@@ -57,7 +52,6 @@ public sealed partial class OffsetCommitResponse
     [Field("3+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Topics { get; set; }
 
     public sealed partial class Topic
@@ -68,16 +62,13 @@ public sealed partial class OffsetCommitResponse
         [Field("10+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<Partition> Partitions { get; set; }
     }
 
     public sealed partial class Partition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
     }
 }

@@ -4,24 +4,19 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.OffsetDelete, MessageKind.Request, "0")]
 public sealed partial class OffsetDeleteRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Topics { get; set; }
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<Partition> Partitions { get; set; }
     }
 
     public sealed partial class Partition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
     }
 }
@@ -30,30 +25,23 @@ public sealed partial class OffsetDeleteRequest
 [KafkaMessage(ApiKey.OffsetDelete, MessageKind.Response, "0")]
 public sealed partial class OffsetDeleteResponse
 {
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<Topic> Topics { get; set; }
 
     public sealed partial class Topic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<Partition> Partitions { get; set; }
     }
 
     public sealed partial class Partition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
     }
 }

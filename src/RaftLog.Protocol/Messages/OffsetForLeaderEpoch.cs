@@ -10,27 +10,22 @@ public sealed partial class OffsetForLeaderEpochRequest
     [Field("3+", Default = -2, Ignorable = true)]
     public partial int ReplicaId { get; set; }
 
-    [Field("0+")]
     public partial List<OffsetForLeaderTopic> Topics { get; set; }
 
     public sealed partial class OffsetForLeaderTopic
     {
-        [Field("0+")]
         public partial string Topic { get; set; }
 
-        [Field("0+")]
         public partial List<OffsetForLeaderPartition> Partitions { get; set; }
     }
 
     public sealed partial class OffsetForLeaderPartition
     {
-        [Field("0+")]
         public partial int Partition { get; set; }
 
         [Field("2+", Default = -1, Ignorable = true)]
         public partial int CurrentLeaderEpoch { get; set; }
 
-        [Field("0+")]
         public partial int LeaderEpoch { get; set; }
     }
 }
@@ -45,24 +40,19 @@ public sealed partial class OffsetForLeaderEpochResponse
     [Field("2+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial List<OffsetForLeaderTopicResult> Topics { get; set; }
 
     public sealed partial class OffsetForLeaderTopicResult
     {
-        [Field("0+")]
         public partial string Topic { get; set; }
 
-        [Field("0+")]
         public partial List<EpochEndOffset> Partitions { get; set; }
     }
 
     public sealed partial class EpochEndOffset
     {
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
-        [Field("0+")]
         public partial int Partition { get; set; }
 
         [Field("1+", Default = -1)]

@@ -12,13 +12,10 @@ public sealed partial class ProduceRequest
     public partial string? TransactionalId { get; set; }
 
     /// <summary>0: no response; 1: after the leader's append; -1: after the in-sync replicas have it.</summary>
-    [Field("0+")]
     public partial short Acks { get; set; }
 
-    [Field("0+")]
     public partial int TimeoutMs { get; set; }
 
-    [Field("0+")]
     public partial List<TopicProduceData> TopicData { get; set; }
 
     public sealed partial class TopicProduceData
@@ -29,13 +26,11 @@ public sealed partial class ProduceRequest
         [Field("13+", Ignorable = true)]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionProduceData> PartitionData { get; set; }
     }
 
     public sealed partial class PartitionProduceData
     {
-        [Field("0+")]
         public partial int Index { get; set; }
 
         /// <summary>One record batch; a slice of the request frame, which must outlive it.</summary>
@@ -48,7 +43,6 @@ public sealed partial class ProduceRequest
 [KafkaMessage(ApiKey.Produce, MessageKind.Response, "3-13", Flexible = "9+")]
 public sealed partial class ProduceResponse
 {
-    [Field("0+")]
     public partial List<TopicProduceResponse> Responses { get; set; }
 
     [Field("1+")]
@@ -65,7 +59,6 @@ public sealed partial class ProduceResponse
         [Field("13+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionProduceResponse> PartitionResponses { get; set; }
     }
 
@@ -86,13 +79,10 @@ public sealed partial class ProduceResponse
 
     public sealed partial class PartitionProduceResponse
     {
-        [Field("0+")]
         public partial int Index { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
-        [Field("0+")]
         public partial long BaseOffset { get; set; }
 
         /// <summary>-1 unless the topic stamps records with the append time.</summary>

@@ -7,10 +7,8 @@ public sealed partial class RemoveRaftVoterRequest
     [Field("0+", Nullable = "0+")]
     public partial string? ClusterId { get; set; }
 
-    [Field("0+")]
     public partial int VoterId { get; set; }
 
-    [Field("0+")]
     public partial Guid VoterDirectoryId { get; set; }
 }
 
@@ -18,10 +16,8 @@ public sealed partial class RemoveRaftVoterRequest
 [KafkaMessage(ApiKey.RemoveRaftVoter, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class RemoveRaftVoterResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]

@@ -4,7 +4,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.SaslAuthenticate, MessageKind.Request, "0-2", Flexible = "2+")]
 public sealed partial class SaslAuthenticateRequest
 {
-    [Field("0+")]
     public partial ReadOnlyMemory<byte> AuthBytes { get; set; }
 }
 
@@ -12,13 +11,11 @@ public sealed partial class SaslAuthenticateRequest
 [KafkaMessage(ApiKey.SaslAuthenticate, MessageKind.Response, "0-2", Flexible = "2+")]
 public sealed partial class SaslAuthenticateResponse
 {
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
     public partial string? ErrorMessage { get; set; }
 
-    [Field("0+")]
     public partial ReadOnlyMemory<byte> AuthBytes { get; set; }
 
     [Field("1+")]

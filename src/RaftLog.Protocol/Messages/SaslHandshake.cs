@@ -7,7 +7,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.SaslHandshake, MessageKind.Request, "0-1")]
 public sealed partial class SaslHandshakeRequest
 {
-    [Field("0+")]
     public partial string Mechanism { get; set; }
 }
 
@@ -15,9 +14,7 @@ public sealed partial class SaslHandshakeRequest
 [KafkaMessage(ApiKey.SaslHandshake, MessageKind.Response, "0-1")]
 public sealed partial class SaslHandshakeResponse
 {
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
-    [Field("0+")]
     public partial List<string> Mechanisms { get; set; }
 }

@@ -15,45 +15,36 @@ public sealed partial class ShareAcknowledgeRequest
     /// <summary>
     /// 0 opens a share session and -1 closes it. Every other request increments the epoch.
     /// </summary>
-    [Field("0+")]
     public partial int ShareSessionEpoch { get; set; }
 
     [Field("2+")]
     public partial bool IsRenewAck { get; set; }
 
-    [Field("0+")]
     public partial List<AcknowledgeTopic> Topics { get; set; }
 
     public sealed partial class AcknowledgeTopic
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<AcknowledgePartition> Partitions { get; set; }
     }
 
     public sealed partial class AcknowledgePartition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial List<AcknowledgementBatch> AcknowledgementBatches { get; set; }
     }
 
     public sealed partial class AcknowledgementBatch
     {
-        [Field("0+")]
         public partial long FirstOffset { get; set; }
 
-        [Field("0+")]
         public partial long LastOffset { get; set; }
 
         /// <summary>
         /// One type for the whole range, or one per offset: 0 gap, 1 accept, 2 release, 3 reject, 4 renew.
         /// </summary>
-        [Field("0+")]
         public partial List<sbyte> AcknowledgeTypes { get; set; }
 
         /// <summary>RaftLog only: the delay of the released records; -1 uses the group's retry backoff.</summary>
@@ -76,10 +67,8 @@ public sealed partial class ShareAcknowledgeRequest
 [KafkaMessage(ApiKey.ShareAcknowledge, MessageKind.Response, "1-2", Flexible = "0+")]
 public sealed partial class ShareAcknowledgeResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -88,30 +77,23 @@ public sealed partial class ShareAcknowledgeResponse
     [Field("2+")]
     public partial int AcquisitionLockTimeoutMs { get; set; }
 
-    [Field("0+")]
     public partial List<ShareAcknowledgeTopicResponse> Responses { get; set; }
 
-    [Field("0+")]
     public partial List<NodeEndpoint> NodeEndpoints { get; set; }
 
     public sealed partial class ShareAcknowledgeTopicResponse
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionData> Partitions { get; set; }
     }
 
     public sealed partial class NodeEndpoint
     {
-        [Field("0+")]
         public partial int NodeId { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial int Port { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -120,25 +102,20 @@ public sealed partial class ShareAcknowledgeResponse
 
     public sealed partial class PartitionData
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial LeaderIdAndEpoch CurrentLeader { get; set; }
     }
 
     public sealed partial class LeaderIdAndEpoch
     {
-        [Field("0+")]
         public partial int LeaderId { get; set; }
 
-        [Field("0+")]
         public partial int LeaderEpoch { get; set; }
     }
 }

@@ -15,13 +15,10 @@ public sealed partial class ShareFetchRequest
     /// <summary>
     /// 0 opens a share session and -1 closes it. Every other request increments the epoch.
     /// </summary>
-    [Field("0+")]
     public partial int ShareSessionEpoch { get; set; }
 
-    [Field("0+")]
     public partial int MaxWaitMs { get; set; }
 
-    [Field("0+")]
     public partial int MinBytes { get; set; }
 
     [Field("0+", Default = int.MaxValue)]
@@ -42,51 +39,40 @@ public sealed partial class ShareFetchRequest
     [Field("2+")]
     public partial bool IsRenewAck { get; set; }
 
-    [Field("0+")]
     public partial List<FetchTopic> Topics { get; set; }
 
-    [Field("0+")]
     public partial List<ForgottenTopic> ForgottenTopicsData { get; set; }
 
     public sealed partial class FetchTopic
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<FetchPartition> Partitions { get; set; }
     }
 
     public sealed partial class ForgottenTopic
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 
     public sealed partial class FetchPartition
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial List<AcknowledgementBatch> AcknowledgementBatches { get; set; }
     }
 
     public sealed partial class AcknowledgementBatch
     {
-        [Field("0+")]
         public partial long FirstOffset { get; set; }
 
-        [Field("0+")]
         public partial long LastOffset { get; set; }
 
         /// <summary>
         /// One type for the whole range, or one per offset: 0 gap, 1 accept, 2 release, 3 reject, 4 renew.
         /// </summary>
-        [Field("0+")]
         public partial List<sbyte> AcknowledgeTypes { get; set; }
 
         /// <summary>RaftLog only: the delay of the released records; -1 uses the group's retry backoff.</summary>
@@ -109,10 +95,8 @@ public sealed partial class ShareFetchRequest
 [KafkaMessage(ApiKey.ShareFetch, MessageKind.Response, "1-2", Flexible = "0+")]
 public sealed partial class ShareFetchResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -121,30 +105,23 @@ public sealed partial class ShareFetchResponse
     [Field("1+")]
     public partial int AcquisitionLockTimeoutMs { get; set; }
 
-    [Field("0+")]
     public partial List<ShareFetchableTopicResponse> Responses { get; set; }
 
-    [Field("0+")]
     public partial List<NodeEndpoint> NodeEndpoints { get; set; }
 
     public sealed partial class ShareFetchableTopicResponse
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionData> Partitions { get; set; }
     }
 
     public sealed partial class NodeEndpoint
     {
-        [Field("0+")]
         public partial int NodeId { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial int Port { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -153,49 +130,38 @@ public sealed partial class ShareFetchResponse
 
     public sealed partial class PartitionData
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? ErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode AcknowledgeErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]
         public partial string? AcknowledgeErrorMessage { get; set; }
 
-        [Field("0+")]
         public partial LeaderIdAndEpoch CurrentLeader { get; set; }
 
-        [Field("0+")]
         public partial WireRecords Records { get; set; }
 
-        [Field("0+")]
         public partial List<AcquiredRecords> AcquiredRecords { get; set; }
     }
 
     public sealed partial class LeaderIdAndEpoch
     {
-        [Field("0+")]
         public partial int LeaderId { get; set; }
 
-        [Field("0+")]
         public partial int LeaderEpoch { get; set; }
     }
 
     public sealed partial class AcquiredRecords
     {
-        [Field("0+")]
         public partial long FirstOffset { get; set; }
 
-        [Field("0+")]
         public partial long LastOffset { get; set; }
 
-        [Field("0+")]
         public partial short DeliveryCount { get; set; }
     }
 }

@@ -6,13 +6,10 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.ShareGroupHeartbeat, MessageKind.Request, "1", Flexible = "0+")]
 public sealed partial class ShareGroupHeartbeatRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial string MemberId { get; set; }
 
-    [Field("0+")]
     public partial int MemberEpoch { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -28,10 +25,8 @@ public sealed partial class ShareGroupHeartbeatRequest
 [KafkaMessage(ApiKey.ShareGroupHeartbeat, MessageKind.Response, "1", Flexible = "0+")]
 public sealed partial class ShareGroupHeartbeatResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -40,10 +35,8 @@ public sealed partial class ShareGroupHeartbeatResponse
     [Field("0+", Nullable = "0+")]
     public partial string? MemberId { get; set; }
 
-    [Field("0+")]
     public partial int MemberEpoch { get; set; }
 
-    [Field("0+")]
     public partial int HeartbeatIntervalMs { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -51,16 +44,13 @@ public sealed partial class ShareGroupHeartbeatResponse
 
     public sealed partial class AssignmentRow
     {
-        [Field("0+")]
         public partial List<TopicPartitions> TopicPartitions { get; set; }
     }
 
     public sealed partial class TopicPartitions
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }

@@ -7,13 +7,10 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.SyncGroup, MessageKind.Request, "0-5", Flexible = "4+")]
 public sealed partial class SyncGroupRequest
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial int GenerationId { get; set; }
 
-    [Field("0+")]
     public partial string MemberId { get; set; }
 
     [Field("3+", Nullable = "3+")]
@@ -25,15 +22,12 @@ public sealed partial class SyncGroupRequest
     [Field("5+", Nullable = "5+", Ignorable = true)]
     public partial string? ProtocolName { get; set; }
 
-    [Field("0+")]
     public partial List<AssignmentRow> Assignments { get; set; }
 
     public sealed partial class AssignmentRow
     {
-        [Field("0+")]
         public partial string MemberId { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> Assignment { get; set; }
     }
 }
@@ -45,7 +39,6 @@ public sealed partial class SyncGroupResponse
     [Field("1+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("5+", Nullable = "5+")]
@@ -54,6 +47,5 @@ public sealed partial class SyncGroupResponse
     [Field("5+", Nullable = "5+")]
     public partial string? ProtocolName { get; set; }
 
-    [Field("0+")]
     public partial ReadOnlyMemory<byte> Assignment { get; set; }
 }

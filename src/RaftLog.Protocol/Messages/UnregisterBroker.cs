@@ -4,7 +4,6 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.UnregisterBroker, MessageKind.Request, "0", Flexible = "0+")]
 public sealed partial class UnregisterBrokerRequest
 {
-    [Field("0+")]
     public partial int BrokerId { get; set; }
 }
 
@@ -12,10 +11,8 @@ public sealed partial class UnregisterBrokerRequest
 [KafkaMessage(ApiKey.UnregisterBroker, MessageKind.Response, "0", Flexible = "0+")]
 public sealed partial class UnregisterBrokerResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]

@@ -7,7 +7,6 @@ public sealed partial class UpdateFeaturesRequest
     [Field("0+", Default = 60000)]
     public partial int TimeoutMs { get; set; }
 
-    [Field("0+")]
     public partial List<FeatureUpdateKey> FeatureUpdates { get; set; }
 
     [Field("1+")]
@@ -15,10 +14,8 @@ public sealed partial class UpdateFeaturesRequest
 
     public sealed partial class FeatureUpdateKey
     {
-        [Field("0+")]
         public partial string Feature { get; set; }
 
-        [Field("0+")]
         public partial short MaxVersionLevel { get; set; }
 
         [Field("0")]
@@ -33,10 +30,8 @@ public sealed partial class UpdateFeaturesRequest
 [KafkaMessage(ApiKey.UpdateFeatures, MessageKind.Response, "0-2", Flexible = "0+")]
 public sealed partial class UpdateFeaturesResponse
 {
-    [Field("0+")]
     public partial int ThrottleTimeMs { get; set; }
 
-    [Field("0+")]
     public partial ErrorCode ErrorCode { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -47,10 +42,8 @@ public sealed partial class UpdateFeaturesResponse
 
     public sealed partial class UpdatableFeatureResult
     {
-        [Field("0+")]
         public partial string Feature { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
 
         [Field("0+", Nullable = "0+")]

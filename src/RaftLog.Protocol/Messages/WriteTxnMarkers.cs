@@ -7,24 +7,18 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.WriteTxnMarkers, MessageKind.Request, "1-2", Flexible = "1+")]
 public sealed partial class WriteTxnMarkersRequest
 {
-    [Field("0+")]
     public partial List<WritableTxnMarker> Markers { get; set; }
 
     public sealed partial class WritableTxnMarker
     {
-        [Field("0+")]
         public partial long ProducerId { get; set; }
 
-        [Field("0+")]
         public partial short ProducerEpoch { get; set; }
 
-        [Field("0+")]
         public partial bool TransactionResult { get; set; }
 
-        [Field("0+")]
         public partial List<WritableTxnMarkerTopic> Topics { get; set; }
 
-        [Field("0+")]
         public partial int CoordinatorEpoch { get; set; }
 
         [Field("2+", Ignorable = true)]
@@ -33,10 +27,8 @@ public sealed partial class WriteTxnMarkersRequest
 
     public sealed partial class WritableTxnMarkerTopic
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<int> PartitionIndexes { get; set; }
     }
 }
@@ -45,33 +37,26 @@ public sealed partial class WriteTxnMarkersRequest
 [KafkaMessage(ApiKey.WriteTxnMarkers, MessageKind.Response, "1-2", Flexible = "1+")]
 public sealed partial class WriteTxnMarkersResponse
 {
-    [Field("0+")]
     public partial List<WritableTxnMarkerResult> Markers { get; set; }
 
     public sealed partial class WritableTxnMarkerResult
     {
-        [Field("0+")]
         public partial long ProducerId { get; set; }
 
-        [Field("0+")]
         public partial List<WritableTxnMarkerTopicResult> Topics { get; set; }
     }
 
     public sealed partial class WritableTxnMarkerTopicResult
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial List<WritableTxnMarkerPartitionResult> Partitions { get; set; }
     }
 
     public sealed partial class WritableTxnMarkerPartitionResult
     {
-        [Field("0+")]
         public partial int PartitionIndex { get; set; }
 
-        [Field("0+")]
         public partial ErrorCode ErrorCode { get; set; }
     }
 }

@@ -13,22 +13,18 @@ public sealed partial class ShareStateCall
     public const long DescribeFromStart = -2;
 
     /// <summary>The share group.</summary>
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
     /// <summary>The partitions. The response has one row for each, in the same order.</summary>
-    [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
     /// <summary>One partition.</summary>
     public sealed partial class Row
     {
         /// <summary>The topic.</summary>
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
         /// <summary>The partition's index.</summary>
-        [Field("0+")]
         public partial int Partition { get; set; }
 
         /// <summary>The state epoch that a change replaces; a negative value only describes the state.</summary>

@@ -7,26 +7,21 @@ namespace RaftLog.Coordination.ConsumerGroups.Share;
 public sealed partial class ShareSubscriptions
 {
     /// <summary>False if a coordinator was unavailable, so that groups may be missing.</summary>
-    [Field("0+")]
     public partial bool IsComplete { get; set; }
 
     /// <summary>One row per group and topic.</summary>
-    [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
     /// <summary>One topic of one group.</summary>
     public sealed partial class Row
     {
         /// <summary>The share group.</summary>
-        [Field("0+")]
         public partial string GroupId { get; set; }
 
         /// <summary>The topic.</summary>
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
         /// <summary>The topic's partition count when the group subscribed.</summary>
-        [Field("0+")]
         public partial int InitialCount { get; set; }
     }
 }

@@ -103,7 +103,6 @@ internal static class BackupMapping
 [WireRecord("0", Flexible = "0+", RecordType = 56)]
 internal sealed partial class BackupLayout
 {
-    [Field("0+")]
     public partial string Id { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -112,10 +111,8 @@ internal sealed partial class BackupLayout
     [Field("0+", Nullable = "0+")]
     public partial string? Plan { get; set; }
 
-    [Field("0+")]
     public partial List<Guid> RestoredTopics { get; set; }
 
-    [Field("0+")]
     public partial List<string> TakenOver { get; set; }
 
     [Field("0+", Tag = 0)]
@@ -144,22 +141,17 @@ internal sealed partial class BackupLayout
 
     internal sealed partial class RestoreRow
     {
-        [Field("0+")]
         public partial string Plan { get; set; }
 
-        [Field("0+")]
         public partial List<Guid> Topics { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 
     internal sealed partial class OriginRow
     {
-        [Field("0+")]
         public partial Guid Topic { get; set; }
 
-        [Field("0+")]
         public partial Guid Origin { get; set; }
     }
 }
@@ -167,9 +159,7 @@ internal sealed partial class BackupLayout
 [WireRecord("0", Flexible = "0+", RecordType = 57)]
 internal sealed partial class BackupRevisionLayout
 {
-    [Field("0+")]
     public partial long Revision { get; set; }
 
-    [Field("0+")]
     public partial Guid Token { get; set; }
 }

@@ -6,10 +6,8 @@ namespace RaftLog.Coordination.Metadata.Wire;
 [WireRecord("0", Flexible = "0+", RecordType = 40)]
 internal sealed partial class ExtendLineageLayout
 {
-    [Field("0+")]
     public partial long Length { get; set; }
 
-    [Field("0+")]
     public partial List<long> Ids { get; set; }
 
     public static ExtendLineageLayout Of(ExtendLineageRecord record) =>

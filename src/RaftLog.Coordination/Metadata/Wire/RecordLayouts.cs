@@ -8,42 +8,33 @@ namespace RaftLog.Coordination.Metadata.Wire;
 [WireRecord("0", Flexible = "0+", RecordType = 1)]
 internal sealed partial class FormatLevelLayout
 {
-    [Field("0+")]
     public partial int Level { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 2)]
 internal sealed partial class FeatureLevelLayout
 {
-    [Field("0+")]
     public partial string Name { get; set; }
 
-    [Field("0+")]
     public partial short Level { get; set; }
 
-    [Field("0+")]
     public partial long Epoch { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 3)]
 internal sealed partial class RegisterBrokerLayout
 {
-    [Field("0+")]
     public partial int NodeId { get; set; }
 
-    [Field("0+")]
     public partial Guid NodeUuid { get; set; }
 
     [Field("0+", Nullable = "0+")]
     public partial string? Rack { get; set; }
 
-    [Field("0+")]
     public partial bool IsFenced { get; set; }
 
-    [Field("0+")]
     public partial int FormatLevelMin { get; set; }
 
-    [Field("0+")]
     public partial int FormatLevelMax { get; set; }
 
     /// <summary>Null for a standalone broker.</summary>
@@ -51,24 +42,18 @@ internal sealed partial class RegisterBrokerLayout
     public partial string? PeerHost { get; set; }
 
     /// <summary>The inter-broker port; 0 if there is no inter-broker host.</summary>
-    [Field("0+")]
     public partial ushort PeerPort { get; set; }
 
-    [Field("0+")]
     public partial List<Endpoint> Endpoints { get; set; }
 
     internal sealed partial class Endpoint
     {
-        [Field("0+")]
         public partial string Listener { get; set; }
 
-        [Field("0+")]
         public partial string Host { get; set; }
 
-        [Field("0+")]
         public partial ushort Port { get; set; }
 
-        [Field("0+")]
         public partial string SecurityProtocol { get; set; }
     }
 }
@@ -76,17 +61,14 @@ internal sealed partial class RegisterBrokerLayout
 [WireRecord("0", Flexible = "0+", RecordType = 4)]
 internal sealed partial class FenceBrokerLayout
 {
-    [Field("0+")]
     public partial int NodeId { get; set; }
 
-    [Field("0+")]
     public partial bool IsFenced { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 5)]
 internal sealed partial class UnregisterBrokerLayout
 {
-    [Field("0+")]
     public partial int NodeId { get; set; }
 }
 
@@ -97,82 +79,62 @@ internal sealed partial class UnregisterBrokerLayout
 [WireRecord("0", Flexible = "0+", RecordType = 6)]
 internal sealed partial class CreateTopicLayout
 {
-    [Field("0+")]
     public partial string Name { get; set; }
 
-    [Field("0+")]
     public partial Guid TopicId { get; set; }
 
-    [Field("0+")]
     public partial bool IsInternal { get; set; }
 
-    [Field("0+")]
     public partial List<int> ReplicaNodes { get; set; }
 
-    [Field("0+")]
     public partial List<Guid> ReplicaUuids { get; set; }
 
-    [Field("0+")]
     public partial List<short> VoterCounts { get; set; }
 
-    [Field("0+")]
     public partial List<short> Voters { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 7)]
 internal sealed partial class AddPartitionsLayout
 {
-    [Field("0+")]
     public partial Guid TopicId { get; set; }
 
-    [Field("0+")]
     public partial int FirstPartition { get; set; }
 
-    [Field("0+")]
     public partial List<int> ReplicaNodes { get; set; }
 
-    [Field("0+")]
     public partial List<Guid> ReplicaUuids { get; set; }
 
-    [Field("0+")]
     public partial List<short> VoterCounts { get; set; }
 
-    [Field("0+")]
     public partial List<short> Voters { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 8)]
 internal sealed partial class DeleteTopicLayout
 {
-    [Field("0+")]
     public partial string Name { get; set; }
 
-    [Field("0+")]
     public partial Guid TopicId { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 9)]
 internal sealed partial class ConfirmTopicDeletionsLayout
 {
-    [Field("0+")]
     public partial int NodeId { get; set; }
 
-    [Field("0+")]
     public partial List<Guid> TopicIds { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 10)]
 internal sealed partial class SetTopicConfigsLayout
 {
-    [Field("0+")]
     public partial Guid TopicId { get; set; }
 
-    [Field("0+")]
     public partial List<ConfigRow> Changes { get; set; }
 
     internal sealed partial class ConfigRow
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -183,15 +145,12 @@ internal sealed partial class SetTopicConfigsLayout
 [WireRecord("0", Flexible = "0+", RecordType = 11)]
 internal sealed partial class SetBrokerConfigsLayout
 {
-    [Field("0+")]
     public partial int NodeId { get; set; }
 
-    [Field("0+")]
     public partial List<ConfigRow> Changes { get; set; }
 
     internal sealed partial class ConfigRow
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         [Field("0+", Nullable = "0+")]
@@ -202,69 +161,51 @@ internal sealed partial class SetBrokerConfigsLayout
 [WireRecord("0", Flexible = "0+", RecordType = 12)]
 internal sealed partial class AllocateProducerIdsLayout
 {
-    [Field("0+")]
     public partial int NodeId { get; set; }
 
-    [Field("0+")]
     public partial long NextProducerId { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 13)]
 internal sealed partial class RetainDeletedTopicLayout
 {
-    [Field("0+")]
     public partial Guid TopicId { get; set; }
 
-    [Field("0+")]
     public partial string Name { get; set; }
 
-    [Field("0+")]
     public partial List<int> AwaitedBrokers { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 14)]
 internal sealed partial class PartitionStatesLayout
 {
-    [Field("0+")]
     public partial List<Guid> TopicIds { get; set; }
 
-    [Field("0+")]
     public partial List<int> ReplicaNodes { get; set; }
 
-    [Field("0+")]
     public partial List<Guid> ReplicaUuids { get; set; }
 
-    [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
     /// <summary>References topics and replicas by index into the tables above.</summary>
     internal sealed partial class Row
     {
-        [Field("0+")]
         public partial int Topic { get; set; }
 
-        [Field("0+")]
         public partial int Partition { get; set; }
 
-        [Field("0+")]
         public partial int Leader { get; set; }
 
-        [Field("0+")]
         public partial int LeaderEpoch { get; set; }
 
-        [Field("0+")]
         public partial long ConfigurationIndex { get; set; }
 
-        [Field("0+")]
         public partial long ReportNumber { get; set; }
 
-        [Field("0+")]
         public partial List<short> Voters { get; set; }
 
-        [Field("0+")]
         public partial List<short> Learners { get; set; }
 
-        [Field("0+")]
         public partial List<int> InSync { get; set; }
     }
 }
@@ -272,28 +213,21 @@ internal sealed partial class PartitionStatesLayout
 [WireRecord("0", Flexible = "0+", RecordType = 15)]
 internal sealed partial class SetTargetsLayout
 {
-    [Field("0+")]
     public partial List<Guid> TopicIds { get; set; }
 
-    [Field("0+")]
     public partial List<int> ReplicaNodes { get; set; }
 
-    [Field("0+")]
     public partial List<Guid> ReplicaUuids { get; set; }
 
-    [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
     /// <summary>References topics and replicas by index into the tables above.</summary>
     internal sealed partial class Row
     {
-        [Field("0+")]
         public partial int Topic { get; set; }
 
-        [Field("0+")]
         public partial int Partition { get; set; }
 
-        [Field("0+")]
         public partial List<short> Target { get; set; }
     }
 }
@@ -301,18 +235,14 @@ internal sealed partial class SetTargetsLayout
 [WireRecord("0", Flexible = "0+", RecordType = 16)]
 internal sealed partial class ClearTargetsLayout
 {
-    [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
     internal sealed partial class Row
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial int Partition { get; set; }
 
-        [Field("0+")]
         public partial bool IsReached { get; set; }
     }
 }
@@ -320,37 +250,28 @@ internal sealed partial class ClearTargetsLayout
 [WireRecord("0", Flexible = "0+", RecordType = 17)]
 internal sealed partial class MetadataVotersLayout
 {
-    [Field("0+")]
     public partial List<int> NodeIds { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 18)]
 internal sealed partial class SurvivorsLayout
 {
-    [Field("0+")]
     public partial List<Row> Rows { get; set; }
 
     internal sealed partial class Row
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial int Partition { get; set; }
 
-        [Field("0+")]
         public partial int NodeId { get; set; }
 
-        [Field("0+")]
         public partial Guid NodeUuid { get; set; }
 
-        [Field("0+")]
         public partial int Epoch { get; set; }
 
-        [Field("0+")]
         public partial long End { get; set; }
 
-        [Field("0+")]
         public partial long KnownEnd { get; set; }
     }
 }
@@ -358,98 +279,73 @@ internal sealed partial class SurvivorsLayout
 [WireRecord("0", Flexible = "0+", RecordType = 19)]
 internal sealed partial class SetScramCredentialLayout
 {
-    [Field("0+")]
     public partial string User { get; set; }
 
-    [Field("0+")]
     public partial sbyte Mechanism { get; set; }
 
-    [Field("0+")]
     public partial int Iterations { get; set; }
 
-    [Field("0+")]
     public partial ReadOnlyMemory<byte> Salt { get; set; }
 
-    [Field("0+")]
     public partial ReadOnlyMemory<byte> StoredKey { get; set; }
 
-    [Field("0+")]
     public partial ReadOnlyMemory<byte> ServerKey { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 20)]
 internal sealed partial class DeleteScramCredentialLayout
 {
-    [Field("0+")]
     public partial string User { get; set; }
 
-    [Field("0+")]
     public partial sbyte Mechanism { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 21)]
 internal sealed partial class AddAclLayout
 {
-    [Field("0+")]
     public partial string Principal { get; set; }
 
-    [Field("0+")]
     public partial sbyte Resource { get; set; }
 
-    [Field("0+")]
     public partial sbyte Pattern { get; set; }
 
-    [Field("0+")]
     public partial string Name { get; set; }
 
-    [Field("0+")]
     public partial string Host { get; set; }
 
-    [Field("0+")]
     public partial sbyte Operation { get; set; }
 
-    [Field("0+")]
     public partial sbyte Permission { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 22)]
 internal sealed partial class DeleteAclLayout
 {
-    [Field("0+")]
     public partial string Principal { get; set; }
 
-    [Field("0+")]
     public partial sbyte Resource { get; set; }
 
-    [Field("0+")]
     public partial sbyte Pattern { get; set; }
 
-    [Field("0+")]
     public partial string Name { get; set; }
 
-    [Field("0+")]
     public partial string Host { get; set; }
 
-    [Field("0+")]
     public partial sbyte Operation { get; set; }
 
-    [Field("0+")]
     public partial sbyte Permission { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 23)]
 internal sealed partial class SetQuotasLayout
 {
-    [Field("0+")]
     public partial List<EntityPart> Entity { get; set; }
 
-    [Field("0+")]
     public partial List<QuotaRow> Changes { get; set; }
 
     internal sealed partial class EntityPart
     {
         /// <summary>The entity type: 1 for a user, 2 for a client id, 3 for an IP address.</summary>
-        [Field("0+")]
         public partial sbyte Kind { get; set; }
 
         /// <summary>The entity name; null for the default entity.</summary>
@@ -459,14 +355,11 @@ internal sealed partial class SetQuotasLayout
 
     internal sealed partial class QuotaRow
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         /// <summary>False removes the quota.</summary>
-        [Field("0+")]
         public partial bool IsSet { get; set; }
 
-        [Field("0+")]
         public partial double Value { get; set; }
     }
 }

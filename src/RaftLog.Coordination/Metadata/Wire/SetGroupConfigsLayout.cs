@@ -6,10 +6,8 @@ namespace RaftLog.Coordination.Metadata.Wire;
 [WireRecord("0", Flexible = "0+", RecordType = 48)]
 internal sealed partial class SetGroupConfigsLayout
 {
-    [Field("0+")]
     public partial string GroupId { get; set; }
 
-    [Field("0+")]
     public partial List<ConfigRow> Changes { get; set; }
 
     internal static SetGroupConfigsLayout Of(SetGroupConfigsRecord record) =>
@@ -24,7 +22,6 @@ internal sealed partial class SetGroupConfigsLayout
 
     internal sealed partial class ConfigRow
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
         [Field("0+", Nullable = "0+")]

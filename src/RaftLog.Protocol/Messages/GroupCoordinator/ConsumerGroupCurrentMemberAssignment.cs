@@ -17,27 +17,20 @@ public sealed partial class ConsumerGroupCurrentMemberAssignmentKey
 [WireRecord("0", Flexible = "0+", RecordType = 8)]
 public sealed partial class ConsumerGroupCurrentMemberAssignmentValue
 {
-    [Field("0+")]
     public partial int MemberEpoch { get; set; }
 
-    [Field("0+")]
     public partial int PreviousMemberEpoch { get; set; }
 
-    [Field("0+")]
     public partial sbyte State { get; set; }
 
-    [Field("0+")]
     public partial List<TopicPartitions> AssignedPartitions { get; set; }
 
-    [Field("0+")]
     public partial List<TopicPartitions> PartitionsPendingRevocation { get; set; }
 
     public sealed partial class TopicPartitions
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
 
         [Field("0+", Nullable = "0+", Tag = 0)]

@@ -23,13 +23,10 @@ public sealed partial class ConsumerGroupMemberMetadataValue
     [Field("0+", Nullable = "0+")]
     public partial string? RackId { get; set; }
 
-    [Field("0+")]
     public partial string ClientId { get; set; }
 
-    [Field("0+")]
     public partial string ClientHost { get; set; }
 
-    [Field("0+")]
     public partial List<string> SubscribedTopicNames { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -46,19 +43,15 @@ public sealed partial class ConsumerGroupMemberMetadataValue
 
     public sealed partial class ClassicMemberMetadataRow
     {
-        [Field("0+")]
         public partial int SessionTimeoutMs { get; set; }
 
-        [Field("0+")]
         public partial List<ClassicProtocol> SupportedProtocols { get; set; }
     }
 
     public sealed partial class ClassicProtocol
     {
-        [Field("0+")]
         public partial string Name { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> Metadata { get; set; }
     }
 }

@@ -12,7 +12,6 @@ public sealed partial class ConsumerGroupMetadataKey
 [WireRecord("0", Flexible = "0+", RecordType = 3)]
 public sealed partial class ConsumerGroupMetadataValue
 {
-    [Field("0+")]
     public partial int Epoch { get; set; }
 
     [Field("0+", Tag = 0)]

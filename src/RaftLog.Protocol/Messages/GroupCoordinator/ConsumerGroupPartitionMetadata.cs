@@ -15,30 +15,23 @@ public sealed partial class ConsumerGroupPartitionMetadataKey
 [WireRecord("0", Flexible = "0+", RecordType = 4)]
 public sealed partial class ConsumerGroupPartitionMetadataValue
 {
-    [Field("0+")]
     public partial List<TopicMetadata> Topics { get; set; }
 
     public sealed partial class TopicMetadata
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial int NumPartitions { get; set; }
 
-        [Field("0+")]
         public partial List<PartitionMetadata> PartitionMetadata { get; set; }
     }
 
     public sealed partial class PartitionMetadata
     {
-        [Field("0+")]
         public partial int Partition { get; set; }
 
-        [Field("0+")]
         public partial List<string> Racks { get; set; }
     }
 }

@@ -19,12 +19,9 @@ public sealed partial class ConsumerGroupRegularExpressionKey
 [WireRecord("0", Flexible = "0+", RecordType = 16)]
 public sealed partial class ConsumerGroupRegularExpressionValue
 {
-    [Field("0+")]
     public partial List<string> Topics { get; set; }
 
-    [Field("0+")]
     public partial long Version { get; set; }
 
-    [Field("0+")]
     public partial long Timestamp { get; set; }
 }

@@ -15,15 +15,12 @@ public sealed partial class ConsumerGroupTargetAssignmentMemberKey
 [WireRecord("0", Flexible = "0+", RecordType = 7)]
 public sealed partial class ConsumerGroupTargetAssignmentMemberValue
 {
-    [Field("0+")]
     public partial List<TopicPartition> TopicPartitions { get; set; }
 
     public sealed partial class TopicPartition
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }

@@ -14,7 +14,6 @@ public sealed partial class ConsumerGroupTargetAssignmentMetadataKey
 [WireRecord("0", Flexible = "0+", RecordType = 6)]
 public sealed partial class ConsumerGroupTargetAssignmentMetadataValue
 {
-    [Field("0+")]
     public partial int AssignmentEpoch { get; set; }
 
     [Field("0+", Tag = 0, Ignorable = true)]

@@ -15,10 +15,8 @@ public sealed partial class GroupMetadataKey
 [WireRecord("0-4", Flexible = "4+", RecordType = 2)]
 public sealed partial class GroupMetadataValue
 {
-    [Field("0+")]
     public partial string ProtocolType { get; set; }
 
-    [Field("0+")]
     public partial int Generation { get; set; }
 
     [Field("0+", Nullable = "0+")]
@@ -30,33 +28,26 @@ public sealed partial class GroupMetadataValue
     [Field("2+", Default = -1, Ignorable = true)]
     public partial long CurrentStateTimestamp { get; set; }
 
-    [Field("0+")]
     public partial List<MemberMetadata> Members { get; set; }
 
     public sealed partial class MemberMetadata
     {
-        [Field("0+")]
         public partial string MemberId { get; set; }
 
         [Field("3+", Nullable = "3+", Ignorable = true)]
         public partial string? GroupInstanceId { get; set; }
 
-        [Field("0+")]
         public partial string ClientId { get; set; }
 
-        [Field("0+")]
         public partial string ClientHost { get; set; }
 
         [Field("1+", Default = -1, Ignorable = true)]
         public partial int RebalanceTimeout { get; set; }
 
-        [Field("0+")]
         public partial int SessionTimeout { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> Subscription { get; set; }
 
-        [Field("0+")]
         public partial ReadOnlyMemory<byte> Assignment { get; set; }
     }
 }

@@ -23,17 +23,14 @@ public sealed partial class OffsetCommitKey
 [WireRecord("0-4", Flexible = "4+", RecordType = 1)]
 public sealed partial class OffsetCommitValue
 {
-    [Field("0+")]
     public partial long Offset { get; set; }
 
     /// <summary>-1 if the client did not provide it.</summary>
     [Field("3+", Default = -1, Ignorable = true)]
     public partial int LeaderEpoch { get; set; }
 
-    [Field("0+")]
     public partial string Metadata { get; set; }
 
-    [Field("0+")]
     public partial long CommitTimestamp { get; set; }
 
     [Field("1", Default = -1, Ignorable = true)]

@@ -19,24 +19,18 @@ public sealed partial class ShareGroupCurrentMemberAssignmentKey
 [WireRecord("0", Flexible = "0+", RecordType = 14)]
 public sealed partial class ShareGroupCurrentMemberAssignmentValue
 {
-    [Field("0+")]
     public partial int MemberEpoch { get; set; }
 
-    [Field("0+")]
     public partial int PreviousMemberEpoch { get; set; }
 
-    [Field("0+")]
     public partial sbyte State { get; set; }
 
-    [Field("0+")]
     public partial List<TopicPartitions> AssignedPartitions { get; set; }
 
     public sealed partial class TopicPartitions
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 }

@@ -22,12 +22,9 @@ public sealed partial class ShareGroupMemberMetadataValue
     [Field("0+", Nullable = "0+")]
     public partial string? RackId { get; set; }
 
-    [Field("0+")]
     public partial string ClientId { get; set; }
 
-    [Field("0+")]
     public partial string ClientHost { get; set; }
 
-    [Field("0+")]
     public partial List<string> SubscribedTopicNames { get; set; }
 }

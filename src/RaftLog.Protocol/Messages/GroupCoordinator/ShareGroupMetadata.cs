@@ -16,9 +16,7 @@ public sealed partial class ShareGroupMetadataKey
 [WireRecord("0", Flexible = "0+", RecordType = 11)]
 public sealed partial class ShareGroupMetadataValue
 {
-    [Field("0+")]
     public partial int Epoch { get; set; }
 
-    [Field("0+")]
     public partial long MetadataHash { get; set; }
 }

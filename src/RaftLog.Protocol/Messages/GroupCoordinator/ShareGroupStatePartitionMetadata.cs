@@ -16,33 +16,25 @@ public sealed partial class ShareGroupStatePartitionMetadataKey
 [WireRecord("0", Flexible = "0+", RecordType = 15)]
 public sealed partial class ShareGroupStatePartitionMetadataValue
 {
-    [Field("0+")]
     public partial List<TopicPartitionsInfo> InitializingTopics { get; set; }
 
-    [Field("0+")]
     public partial List<TopicPartitionsInfo> InitializedTopics { get; set; }
 
-    [Field("0+")]
     public partial List<TopicInfo> DeletingTopics { get; set; }
 
     public sealed partial class TopicPartitionsInfo
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial string TopicName { get; set; }
 
-        [Field("0+")]
         public partial List<int> Partitions { get; set; }
     }
 
     public sealed partial class TopicInfo
     {
-        [Field("0+")]
         public partial Guid TopicId { get; set; }
 
-        [Field("0+")]
         public partial string TopicName { get; set; }
     }
 }

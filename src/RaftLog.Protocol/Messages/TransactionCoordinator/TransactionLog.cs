@@ -15,7 +15,6 @@ public sealed partial class TransactionLogKey
 [WireRecord("0-1", Flexible = "1+", RecordType = 0)]
 public sealed partial class TransactionLogValue
 {
-    [Field("0+")]
     public partial long ProducerId { get; set; }
 
     [Field("1+", Default = -1, Tag = 0)]
@@ -24,25 +23,20 @@ public sealed partial class TransactionLogValue
     [Field("1+", Default = -1, Tag = 1)]
     public partial long NextProducerId { get; set; }
 
-    [Field("0+")]
     public partial short ProducerEpoch { get; set; }
 
     [Field("1+", Default = -1, Tag = 3)]
     public partial short NextProducerEpoch { get; set; }
 
-    [Field("0+")]
     public partial int TransactionTimeoutMs { get; set; }
 
-    [Field("0+")]
     public partial sbyte TransactionStatus { get; set; }
 
     [Field("0+", Nullable = "0+")]
     public partial List<PartitionsSchema>? TransactionPartitions { get; set; }
 
-    [Field("0+")]
     public partial long TransactionLastUpdateTimestampMs { get; set; }
 
-    [Field("0+")]
     public partial long TransactionStartTimestampMs { get; set; }
 
     [Field("1+", Tag = 2)]
@@ -50,10 +44,8 @@ public sealed partial class TransactionLogValue
 
     public sealed partial class PartitionsSchema
     {
-        [Field("0+")]
         public partial string Topic { get; set; }
 
-        [Field("0+")]
         public partial List<int> PartitionIds { get; set; }
     }
 }
