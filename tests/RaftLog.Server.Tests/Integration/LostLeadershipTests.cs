@@ -50,6 +50,8 @@ public sealed class LostLeadershipTests
                 await cluster.KillAsync(other);
         }
 
+        // The group may have quiesced before its followers died. Such a leader keeps its role until a request wakes it.
+        Assert.Null(await replica.ConfirmReadAsync());
         await TestCluster.EventuallyAsync(() => !replica.Status.IsLeader);
         using var client = await RawClient.ConnectAsync(cluster[leader].KafkaEndpoints[0]);
         var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
@@ -69,7 +71,7 @@ public sealed class LostLeadershipTests
     }
 
     [Fact]
-    public async Task A_sleeping_leader_without_followers_steps_down_when_a_consumer_keeps_fetching()
+    public async Task A_quiesced_leader_without_followers_steps_down_when_a_consumer_keeps_fetching()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.CreateAsync("t", 1, 2, 3);
