@@ -1,115 +1,104 @@
-using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RaftLog.Tidy.Tests;
 
 /// <summary>
-/// The types that a C# file declares and uses, found without a compiler. Using directives alone are not enough, because
-/// several folders and projects share a namespace. To avoid false alarms, a name counts only where it must be a type.
-/// Extension method calls, qualified names, casts and code inside interpolated strings are missed.
+/// A parsed C# file. Type references are resolved by name, because binding the whole product would take as long as
+/// compiling it. Extension method calls, inferred types, and names that are qualified or globally imported are missed.
 /// </summary>
-internal sealed partial class SourceFile
+/// <param name="path">Relative to the repository: <c>src/RaftLog.Project/Folder/File.cs</c>.</param>
+/// <param name="text">The file's content.</param>
+internal sealed class SourceFile(string path, string text)
 {
-    private readonly string _namespace;
-    private readonly string[] _imports;
-    private readonly string[] _declaredTypes;
-    private readonly string[] _usedTypes;
+    private static readonly CSharpParseOptions Options = new(documentationMode: DocumentationMode.None);
 
-    /// <param name="path">Relative to the repository: <c>src/RaftLog.Project/Folder/File.cs</c>.</param>
-    /// <param name="text">The file's content.</param>
-    internal SourceFile(string path, string text)
-    {
-        var parts = path.Split('/');
-        Path = path;
-        Project = parts[1]["RaftLog.".Length..];
-        Folder = parts.Length > 3 ? parts[2] : null;
+    internal static IReadOnlyList<SourceFile> Product { get; } =
+    [
+        .. Repository
+            .Files(".cs")
+            .Where(static path => path.Split('/')[0] is "src" or "broker" or "clients")
+            .Select(static path => new SourceFile(path, Repository.Read(path))),
+    ];
 
-        var code = CommentOrLiteral().Replace(text, "");
-        var staticReceivers = Names(Receiver(), code).Except(Names(Member(), code));
-        var declarations = TypeDeclaration().Matches(code);
-        _namespace = Names(Namespace(), code).FirstOrDefault("");
-        _imports = [.. Names(Import(), code)];
-        _declaredTypes = [.. declarations.Where(static match => !match.Value.StartsWith(' ')).Select(Name)];
-        _usedTypes = [.. Names(TypePosition(), code).Union(staticReceivers).Except(declarations.Select(Name))];
-    }
-
-    /// <summary>The type references between all files of the product.</summary>
+    /// <summary>The type references between the files of the product's libraries.</summary>
     internal static IReadOnlyList<TypeUse> ProductUses { get; } =
         Uses([
-            .. Repository
-                .Files(".cs")
-                .Where(static path => ProductPath().IsMatch(path))
-                .Select(static path => new SourceFile(path, Repository.Read(path))),
+            .. Product.Where(static file => file.Path.Split('/')[1].StartsWith("RaftLog.", StringComparison.Ordinal)),
         ]);
 
-    internal string Path { get; }
+    internal string Path => path;
 
-    internal string Project { get; }
+    internal string Project => path.Split('/')[1]["RaftLog.".Length..];
 
-    /// <summary>The top-level folder in the project, or null for a file in the project's root.</summary>
-    internal string? Folder { get; }
+    internal CompilationUnitSyntax Root { get; } = SyntaxFactory.ParseCompilationUnit(text, options: Options);
+
+    private BaseNamespaceDeclarationSyntax? Namespace =>
+        Root.Members.OfType<BaseNamespaceDeclarationSyntax>().FirstOrDefault();
 
     /// <summary>Resolves the type names in each file. Skips a name that could refer to several folders.</summary>
     internal static List<TypeUse> Uses(params SourceFile[] files)
     {
-        var declarations = files
-            .SelectMany(static file => file._declaredTypes, static (file, type) => (file, type))
-            .ToLookup(static pair => pair.type, static pair => pair.file);
-        var uses = new List<TypeUse>();
-        foreach (var file in files)
-        {
-            foreach (var type in file._usedTypes)
-            {
-                var candidates = declarations[type]
-                    .Where(file.HasInScope)
-                    .DistinctBy(static other => (other.Project, other.Folder))
-                    .ToList();
-                if (candidates is [var target])
-                    uses.Add(new TypeUse(file, target, type));
-            }
-        }
+        var declarations = (
+            from file in files
+            from member in file.Namespace?.Members ?? []
+            select (Type: DeclaredName(member), File: file, Namespace: file.Namespace!.Name.ToString())
+        ).ToLookup(static declaration => declaration.Type);
 
-        return uses;
+        return
+        [
+            .. from file in files
+            let scope = file.NamespacesInScope()
+            from type in file.UsedTypes()
+            let targets = declarations[type]
+                .Where(declaration => scope.Contains(declaration.Namespace))
+                .Select(static declaration => declaration.File)
+                .ToList()
+            where targets.DistinctBy(static target => System.IO.Path.GetDirectoryName(target.Path)).Count() == 1
+            from target in targets
+            select new TypeUse(file, target, type),
+        ];
     }
 
-    private bool HasInScope(SourceFile other) =>
-        _imports.Contains(other._namespace)
-        || $"{_namespace}.".StartsWith($"{other._namespace}.", StringComparison.Ordinal);
+    private static string? DeclaredName(SyntaxNode node) =>
+        node switch
+        {
+            BaseTypeDeclarationSyntax type => type.Identifier.Text,
+            DelegateDeclarationSyntax type => type.Identifier.Text,
+            PropertyDeclarationSyntax property => property.Identifier.Text,
+            VariableDeclaratorSyntax variable => variable.Identifier.Text,
+            ParameterSyntax parameter => parameter.Identifier.Text,
+            _ => null,
+        };
 
-    private static IEnumerable<string> Names(Regex pattern, string code) => pattern.Matches(code).Select(Name);
+    private HashSet<string> NamespacesInScope()
+    {
+        var parts = Namespace?.Name.ToString().Split('.') ?? [];
+        return
+        [
+            .. Root.Usings.Select(static directive => directive.NamespaceOrType.ToString()),
+            .. parts.Select((_, last) => string.Join('.', parts[..(last + 1)])),
+        ];
+    }
 
-    private static string Name(Match match) => match.Groups["name"].Value;
-
-    [GeneratedRegex(@"^(src|clients)/RaftLog\.")]
-    private static partial Regex ProductPath();
-
-    [GeneratedRegex(
-        """//.*|/\*(?s:.*?)\*/|"{3}(?s:.*?)"{3}|@\$?"(?:[^"]|"")*"|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'"""
-    )]
-    private static partial Regex CommentOrLiteral();
-
-    [GeneratedRegex(@"^namespace (?<name>[\w.]+);", RegexOptions.Multiline)]
-    private static partial Regex Namespace();
-
-    [GeneratedRegex(@"^using (?<name>[\w.]+);", RegexOptions.Multiline)]
-    private static partial Regex Import();
-
-    [GeneratedRegex(@"^ *(?:[a-z]+ )*(?:class|struct|interface|enum|record) (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
-    private static partial Regex TypeDeclaration();
-
-    /// <summary>
-    /// Matches a name after <c>new</c>, before an angle bracket, or before the identifier that it declares.
-    /// </summary>
-    [GeneratedRegex(
-        @"(?<![\w.])(?:new (?<name>[A-Z]\w*)|(?<name>[A-Z]\w*)(?=>|<\w|\?? (?!(?:is|as|or|and|with|switch|when|in)\b)\w))"
-    )]
-    private static partial Regex TypePosition();
-
-    /// <summary>
-    /// Matches a name before a dot, which is a type unless the file declares a <see cref="Member"/> with that name.
-    /// </summary>
-    [GeneratedRegex(@"(?<![\w.])(?<name>[A-Z]\w*)\.")]
-    private static partial Regex Receiver();
-
-    [GeneratedRegex(@"[\w>?\])] (?<name>[A-Z]\w*)(?= [{=]|[,;)]|\n *\{)")]
-    private static partial Regex Member();
+    /// <summary>A name before a dot is a type unless the file declares a member with that name.</summary>
+    private IEnumerable<string> UsedTypes()
+    {
+        var nodes = Namespace?.DescendantNodes().ToList() ?? [];
+        var declared = nodes.Select(DeclaredName).ToHashSet();
+        return nodes
+            .OfType<SimpleNameSyntax>()
+            .Where(name =>
+                name.Parent switch
+                {
+                    MemberAccessExpressionSyntax access => access.Expression == name
+                        && !declared.Contains(name.Identifier.Text),
+                    QualifiedNameSyntax qualified => qualified.Left == name,
+                    _ => SyntaxFacts.IsInTypeOnlyContext(name),
+                }
+            )
+            .Select(static name => name.Identifier.Text)
+            .Except(nodes.OfType<BaseTypeDeclarationSyntax>().Select(static type => type.Identifier.Text));
+    }
 }
