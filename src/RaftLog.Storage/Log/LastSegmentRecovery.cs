@@ -113,11 +113,7 @@ internal sealed class LastSegmentRecovery(
             FailedSync.Clear(Disk, path);
         segment.Index = Content.Index;
         segment.WrittenBytes = segment.LogicalBytes = segment.FileBytes = end;
-        (segment.MaxTimestampMs, segment.LastAppendTimeMs, segment.LastUntimedMs) = (
-            Content.MaxTimestampMs,
-            Content.LastAppendTimeMs,
-            Content.LastUntimedMs
-        );
+        segment.CopyTimestamps(Content);
         segment.FirstTimestampMs = SegmentScan.FirstTimestamp(file, segment, Content.Bytes);
         return true;
     }
@@ -301,8 +297,7 @@ internal sealed class LastSegmentRecovery(
     /// </summary>
     private void DeleteIndexFiles()
     {
-        Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix));
-        Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix));
+        files.DeleteIndexFiles(segment);
         Disk.SyncDirectory(files.Directory);
         segment.HasIndexFile = false;
     }

@@ -108,6 +108,47 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
         forgotten?.Dispose();
     }
 
+    public bool TryWriteIndex(Segment segment, EncodedIndex index, bool durably)
+    {
+        try
+        {
+            WriteIndex(segment, index, durably);
+            return true;
+        }
+        catch (DiskException exception) when (exception.Failure is DiskFailure.Full or DiskFailure.Resources)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Writes a segment's offset index and time index, which always change together.</summary>
+    public void WriteIndex(Segment segment, EncodedIndex index, bool durably)
+    {
+        segment.HasIndexFile = true;
+        WholeFile.Replace(disk, PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix), index.Time, durably);
+        WholeFile.Replace(disk, PathOf(segment.FirstIndex, SegmentNames.IndexSuffix), index.Offset, durably);
+        if (durably)
+            disk.SyncDirectory(directory);
+    }
+
+    /// <summary>
+    /// Durably deletes the index files before a truncation, because they claim that the covered bytes were synced.
+    /// </summary>
+    public void DeleteIndexDurably(Segment segment)
+    {
+        if (!segment.HasIndexFile)
+            return;
+        DeleteIndexFiles(segment);
+        disk.SyncDirectory(directory);
+        segment.HasIndexFile = false;
+    }
+
+    public void DeleteIndexFiles(Segment segment)
+    {
+        disk.DeleteFile(PathOf(segment.FirstIndex, SegmentNames.IndexSuffix));
+        disk.DeleteFile(PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix));
+    }
+
     public void Dispose()
     {
         SetActive(null);

@@ -160,7 +160,7 @@ internal sealed partial class SegmentStore
         if (File.File.Length < content.Bytes)
             File.File.SetLength(content.Bytes);
         SyncFile(File.File, files.LogPath(segment));
-        files.WriteIndex(segment, SegmentIndexFiles.Encode(segment, content), durably: true);
+        files.WriteIndex(segment, EncodedIndex.Of(segment, content), durably: true);
     }
 
     /// <summary>

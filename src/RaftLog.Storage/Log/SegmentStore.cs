@@ -188,13 +188,7 @@ internal sealed partial class SegmentStore(
 
     /// <summary>Captures the state that a background fsync starting now will cover.</summary>
     public SyncPoint TakeSyncPoint(long unsyncedBytes, bool writesIndex) =>
-        new(
-            File,
-            Active,
-            CurrentCheckpoint(),
-            unsyncedBytes,
-            writesIndex ? SegmentIndexFiles.Encode(Active, Content) : null
-        );
+        new(File, Active, CurrentCheckpoint(), unsyncedBytes, writesIndex ? EncodedIndex.Of(Active, Content) : null);
 
     /// <summary>Runs a background fsync. Only appends may change the files meanwhile.</summary>
     /// <exception cref="StorageFailedException">The fsync failed, which is always permanent.</exception>
@@ -225,7 +219,7 @@ internal sealed partial class SegmentStore(
     public void Roll(RollOperation roll)
     {
         var sealing = Active;
-        files.TryWriteIndex(sealing, SegmentIndexFiles.Encode(sealing, Content), durably: sealing.HasLostHeader);
+        files.TryWriteIndex(sealing, EncodedIndex.Of(sealing, Content), durably: sealing.HasLostHeader);
         _unfinished = roll.Next;
         if (roll.Snapshot is { } snapshot)
             WholeFile.Replace(
@@ -304,7 +298,7 @@ internal sealed partial class SegmentStore(
         SegmentSwap.Execute(files, segment.FirstIndex, content.LastIndex + 1);
         _swapped = null;
         files.SetSwapping(null);
-        if (!files.TryWriteIndex(segment, SegmentIndexFiles.Encode(segment, content), durably: false))
+        if (!files.TryWriteIndex(segment, EncodedIndex.Of(segment, content), durably: false))
             return;
         lock (state.Gate)
             segment.Index = null;
@@ -362,7 +356,7 @@ internal sealed partial class SegmentStore(
     public void WriteActiveIndex()
     {
         Invariant.Check(SyncedIndex == WrittenIndex);
-        files.TryWriteIndex(Active, SegmentIndexFiles.Encode(Active, Content), durably: true);
+        files.TryWriteIndex(Active, EncodedIndex.Of(Active, Content), durably: true);
     }
 
     /// <summary>Writes the indexes that readers have rebuilt.</summary>
@@ -382,7 +376,7 @@ internal sealed partial class SegmentStore(
             if (
                 !_created.Contains(segment)
                 || segment == Active
-                || !files.TryWriteIndex(segment, SegmentIndexFiles.Encode(segment, content), durably: true)
+                || !files.TryWriteIndex(segment, EncodedIndex.Of(segment, content), durably: true)
             )
                 continue;
             lock (state.Gate)

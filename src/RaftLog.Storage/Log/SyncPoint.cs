@@ -19,4 +19,11 @@ internal sealed record SyncPoint(
 /// <summary>The two index files of a segment.</summary>
 /// <param name="Time">The content of the <c>.timeindex</c> file.</param>
 /// <param name="Offset">The content of the <c>.index</c> file.</param>
-internal sealed record EncodedIndex(byte[] Time, byte[] Offset);
+internal sealed record EncodedIndex(byte[] Time, byte[] Offset)
+{
+    internal static EncodedIndex Of(Segment segment, SegmentContent content) =>
+        new(
+            TimeIndexFile.Encode(segment.FirstIndex, segment.ChainSeed, content.Index.TimeRows),
+            content.ToIndexFile(segment).Encode()
+        );
+}
