@@ -39,12 +39,14 @@ public sealed partial class PartitionLog : IFlushable
         LogOptions options,
         LogServices services,
         LogCheckpoint? checkpoint,
-        in LogRecovery.Result found
+        LogRecovery found
     )
     {
         (_files, _options, _services, Group) = (files, new LiveOptions(options), services, group);
         Segment[] segments =
-            found.Corruption is null && found.Segments.Count > 0 ? [.. found.Segments] : [FirstSegment()];
+            found.Corruption is null && found.Segments.Count > 0
+                ? [.. found.Segments]
+                : [Segment.StartingAt(new LogIndex(1))];
         _state = new LogState { Segments = segments, Corruption = found.Corruption };
         var store = new SegmentStore(_state, files, group, _options, services, segments[0]);
         _writer = new LogWriter(_state, files, store, _options, services.Reserve, services.Wal);
@@ -206,32 +208,9 @@ public sealed partial class PartitionLog : IFlushable
         if (!WriteAheadLog.Covers(group))
             services = services with { Wal = null };
         var files = new SegmentFiles(disk, directory, services.Folders) { Wal = services.Wal };
-        var found = new LogRecovery(files, group, options, checkpoint, services.Pool)
-        {
-            HasFailed = hasFailed,
-            Tolerance = tolerance,
-            BeforeTruncatingCorruptTail = services.BeforeTruncatingCorruptTail,
-        }.Run();
-        return new RecoveredLog
-        {
-            HasSegments = found.Segments.Count > 0,
-            Log = new PartitionLog(files, group, options, services, checkpoint, found),
-            Outcome =
-                found.Corruption is not null ? RecoveryOutcome.Corrupt
-                : found.BytesTruncated > 0 ? RecoveryOutcome.TornTail
-                : RecoveryOutcome.Clean,
-            BytesTruncated = found.BytesTruncated,
-            Corruption = found.Corruption,
-            SkippedRanges = found.SkippedRanges,
-            HasDiscardedTail = found.HasDiscardedTail,
-            MayLackConfiguration = found.MayLackConfiguration,
-            Configurations =
-                found.Corruption is null or { Kind: CorruptionKind.UnreadableEnd }
-                || tolerance != CorruptionTolerance.None
-                    ? found.Configurations
-                    : [],
-            LatestSnapshot = found.Corruption is null ? found.LatestSnapshot : null,
-        };
+        var recovery = new LogRecovery(files, group, options, checkpoint, services, hasFailed, tolerance);
+        recovery.Run();
+        return recovery.Report(new PartitionLog(files, group, options, services, checkpoint, recovery));
     }
 
     /// <summary>
@@ -613,15 +592,6 @@ public sealed partial class PartitionLog : IFlushable
         _tailOwner.Close();
         _files.Dispose();
     }
-
-    private static Segment FirstSegment() =>
-        new()
-        {
-            FirstIndex = new LogIndex(1),
-            BaseOffset = Offset.Zero,
-            PreviousTerm = Term.Zero,
-            CreatedTimeMs = 0,
-        };
 
     private static Segment SegmentAfter(LogSnapshot snapshot, long nowMs) =>
         new()

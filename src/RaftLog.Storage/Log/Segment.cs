@@ -85,6 +85,16 @@ internal sealed class Segment
     /// <summary>True if the segment has an index file, which a truncation must delete first (writer only).</summary>
     public bool HasIndexFile { get; set; }
 
+    /// <summary>A segment of which only the first index is known. With index 1, it is the start of a new log.</summary>
+    public static Segment StartingAt(LogIndex first) =>
+        new()
+        {
+            FirstIndex = first,
+            BaseOffset = Offset.Zero,
+            PreviousTerm = Term.Zero,
+            CreatedTimeMs = 0,
+        };
+
     /// <summary>Updates the size and the timestamps for an appended entry.</summary>
     public void TrackAppend(in LogEntry entry)
     {
