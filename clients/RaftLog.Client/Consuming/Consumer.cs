@@ -392,24 +392,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             var fetchState = batch.FetchState;
             await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var failure);
-            try
-            {
-                if (failure is not null)
-                    await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
-            }
-            catch (Exception e)
-            {
-                // The application may seek past this record, so finish the earlier records first. One of them may fail.
-                await _flow.WaitAsync(workers.DrainAsync(fetchState), ct).ConfigureAwait(false);
-                ct.ThrowIfCancellationRequested();
-
-                // Do not report the error after a revocation. The revocation dropped the queued records, so a seek past
-                // the malformed record would commit their offsets although they were not processed.
-                if (fetchState.IsEnded && e == failure)
-                    return;
-                throw;
-            }
-
+            if (failure is not null && !await TrySkipAsync(decoder, batch, failure, workers, ct).ConfigureAwait(false))
+                return;
             var decoded = decoder.Of(fetchState.Partition.Id.Topic);
             var keys = decoded.KeyHashes!; // KeyHashes is not null: the decoder was created with hashesKeys.
 
@@ -455,6 +439,34 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                 if (_flow.NeedsReconciliation)
                     await _flow.ReconcileAsync(ct).ConfigureAwait(false);
             }
+        }
+    }
+
+    /// <summary>Skips a malformed record, or throws. Returns false if its partition was revoked meanwhile.</summary>
+    private async Task<bool> TrySkipAsync(
+        ConsumerDecoder<TKey, TValue> decoder,
+        ReadyBatch batch,
+        RecordFormatException failure,
+        HandlerWorkers<TKey, TValue> workers,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception e)
+        {
+            // The application may seek past this record, so finish the earlier records first. One of them may fail.
+            await _flow.WaitAsync(workers.DrainAsync(batch.FetchState), ct).ConfigureAwait(false);
+            ct.ThrowIfCancellationRequested();
+
+            // Do not report the error after a revocation. The revocation dropped the queued records, so a seek past the
+            // malformed record would commit their offsets although they were not processed.
+            if (batch.FetchState.IsEnded && e == failure)
+                return false;
+            throw;
         }
     }
 

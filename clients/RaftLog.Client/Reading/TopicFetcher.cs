@@ -35,28 +35,7 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        var view = await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
-        List<int> partitions = [.. Enumerable.Range(0, view.Partitions.Length)];
-        _topicId = view.Id;
-        var ends = until is null
-            ? null
-            : await OffsetLookup
-                .FindAsync(client, topic, until, ct, partitions, limits.Isolation)
-                .ConfigureAwait(false);
-        var starts = await OffsetLookup
-            .FindAsync(client, topic, from, ct, partitions, limits.Isolation)
-            .ConfigureAwait(false);
-        _cursors =
-        [
-            .. starts.Select(s => new PartitionCursor(
-                s.Key,
-                s.Value,
-                ends is null ? long.MaxValue : ends.GetValueOrDefault(s.Key)
-            )),
-        ];
-        _from = from;
-        if (ends is not null)
-            await CheckStartsAsync(ends, ct).ConfigureAwait(false);
+        await CreateCursorsAsync(from, until, ct).ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
         RetryDeadline? retryDeadline = null;
         try
@@ -113,6 +92,32 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
             _fetches.Clear();
             await _sessions.CloseAsync().ConfigureAwait(false);
         }
+    }
+
+    private async Task CreateCursorsAsync(Position from, Position? until, CancellationToken ct)
+    {
+        var view = await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
+        List<int> partitions = [.. Enumerable.Range(0, view.Partitions.Length)];
+        _topicId = view.Id;
+        var ends = until is null
+            ? null
+            : await OffsetLookup
+                .FindAsync(client, topic, until, ct, partitions, limits.Isolation)
+                .ConfigureAwait(false);
+        var starts = await OffsetLookup
+            .FindAsync(client, topic, from, ct, partitions, limits.Isolation)
+            .ConfigureAwait(false);
+        _cursors =
+        [
+            .. starts.Select(s => new PartitionCursor(
+                s.Key,
+                s.Value,
+                ends is null ? long.MaxValue : ends.GetValueOrDefault(s.Key)
+            )),
+        ];
+        _from = from;
+        if (ends is not null)
+            await CheckStartsAsync(ends, ct).ConfigureAwait(false);
     }
 
     /// <summary>
