@@ -19,6 +19,7 @@ public sealed class LogRewriter
     private readonly SegmentFiles _files;
     private readonly LogReader _reader;
     private readonly LogWriter _writer;
+    private readonly TailCacheAccount _tail;
     private readonly IoLock _flushGate;
     private readonly LogServices _services;
     private LogRewrite? _pass;
@@ -31,15 +32,17 @@ public sealed class LogRewriter
         SegmentFiles files,
         LogReader reader,
         LogWriter writer,
+        TailCacheAccount tail,
         IoLock flushGate,
         LogServices services
     ) =>
-        (_log, _state, _files, _reader, _writer, _flushGate, _services) = (
+        (_log, _state, _files, _reader, _writer, _tail, _flushGate, _services) = (
             log,
             state,
             files,
             reader,
             writer,
+            tail,
             flushGate,
             services
         );
@@ -221,7 +224,7 @@ public sealed class LogRewriter
                 return RewriteStatus.LogChanged;
         }
 
-        _log.EvictTailBelow(merge.Next.FirstIndex);
+        _tail.EvictBelow(merge.Next.FirstIndex);
         if (_log.Failure is not null)
             return RewriteStatus.LogChanged;
         if (!HasPendingSwap)

@@ -6,7 +6,9 @@ namespace RaftLog.Storage.Log;
 /// <summary>
 /// The state shared by a log's pump and its flusher. The pump writes the logical part, which includes changes that are
 /// not on disk yet. The flusher writes the physical part, which describes the files. Readers read both parts. All
-/// access requires the log's lock, <see cref="Gate"/>, except that the pump may read the logical part without it.
+/// access requires the log's lock, <see cref="Gate"/>, except that the pump may read the logical part without it. The
+/// methods that change the logical part also queue the disk operations, and return the bytes that they add to or
+/// remove from the tail cache.
 /// </summary>
 /// <remarks>
 /// Invariants, with the lock held:
@@ -39,17 +41,17 @@ internal sealed class LogState
     /// </summary>
     public List<ConfigurationEntry> Configurations { get; } = [];
 
-    public LogIndex FirstIndex { get; set; } = new(1);
+    public LogIndex FirstIndex { get; private set; } = new(1);
 
-    public Term BoundaryTerm { get; set; }
+    public Term BoundaryTerm { get; private set; }
 
-    public Offset FirstOffset { get; set; }
+    public Offset FirstOffset { get; private set; }
 
-    public LogIndex LastIndex { get; set; }
+    public LogIndex LastIndex { get; private set; }
 
-    public Term LastTerm { get; set; }
+    public Term LastTerm { get; private set; }
 
-    public Offset EndOffset { get; set; }
+    public Offset EndOffset { get; private set; }
 
     /// <summary>Entries below this index may be read from disk.</summary>
     public LogIndex DiskEnd { get; set; } = new(1);
@@ -66,10 +68,10 @@ internal sealed class LogState
     public bool HoldsWrites { get; set; }
 
     /// <summary>Counts the truncations and resets that the pump has issued.</summary>
-    public long Generation { get; set; }
+    public long Generation { get; private set; }
 
     /// <summary>Counts only the resets.</summary>
-    public long Resets { get; set; }
+    public long Resets { get; private set; }
 
     /// <summary>The first segment to keep after a trim. Earlier segments await deletion.</summary>
     public Segment? TrimTarget { get; set; }
@@ -82,7 +84,7 @@ internal sealed class LogState
     /// </summary>
     public LogCheckpoint? Synced { get; set; }
 
-    public bool IsClosed { get; set; }
+    public bool IsClosed { get; private set; }
 
     public StorageFailedException? Failure { get; set; }
 
@@ -147,17 +149,150 @@ internal sealed class LogState
         return IsHealthy && at >= 0 && Array.IndexOf(Segments, merge.Next, at) == at + merge.Sources.Count ? at : -1;
     }
 
-    /// <summary>
-    /// Adds <paramref name="entry"/> at the logical end. Returns the bytes to charge to the tail cache. The caller must
-    /// hold the log's lock.
-    /// </summary>
-    public long Append(in LogEntry entry)
+    /// <summary>Continues a recovered log, whose last segment has this content.</summary>
+    public void Restore(SegmentContent content, EpochTable epochs, List<ConfigurationEntry> configurations)
     {
-        CheckContinues(entry);
-        TrackAppend(entry);
-        Tail.Add(entry);
-        return TailCache.ChargeOf(entry);
+        StartAt(Segments[0]);
+        (LastIndex, EndOffset) = (content.LastIndex, content.EndOffset);
+        LastTerm = LastIndex == FirstIndex - 1 ? BoundaryTerm : content.LastTerm;
+        Epochs = epochs;
+        Configurations.AddRange(configurations);
+        DiskEnd = LastIndex + 1;
+        AckableIndex = LastIndex;
     }
+
+    public void StartAt(Segment first) =>
+        (FirstIndex, FirstOffset, BoundaryTerm) = (first.FirstIndex, first.BaseOffset, first.PreviousTerm);
+
+    public Term TermAt(LogIndex index)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(index, FirstIndex - 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(index, LastIndex);
+        return index == FirstIndex - 1 ? BoundaryTerm : Epochs.TermAt(index);
+    }
+
+    /// <summary>Returns a snapshot at the last index, without configurations.</summary>
+    public LogSnapshot Describe(ReadOnlyMemory<byte> state) =>
+        new()
+        {
+            LastIndex = LastIndex,
+            LastTerm = LastTerm,
+            EndOffset = EndOffset,
+            Epochs = Epochs,
+            State = state,
+        };
+
+    /// <summary>Returns the last two configurations, because a truncation may revert to the earlier one.</summary>
+    public List<ConfigurationEntry> LastConfigurations(ConfigurationEntry? current)
+    {
+        if (current is null)
+            return Configurations[Math.Max(0, Configurations.Count - 2)..];
+        var before = Configurations.FindLast(configuration => configuration.Index < current.Index);
+        return before is null ? [current] : [before, current];
+    }
+
+    public long Append(ReadOnlySpan<LogEntry> entries)
+    {
+        CheckWritable();
+        var tailBytes = 0L;
+        foreach (ref readonly var entry in entries)
+        {
+            CheckContinues(entry);
+            TrackAppend(entry);
+            Tail.Add(entry);
+            tailBytes += TailCache.ChargeOf(entry);
+        }
+
+        Queue.Append(entries);
+        return tailBytes;
+    }
+
+    public void Roll(LogSnapshot? snapshot, long nowMs)
+    {
+        CheckWritable();
+        Invariant.Check(LastIndex >= ActiveSegment.FirstIndex);
+        var next = NextSegment(nowMs, hasSnapshot: snapshot is not null);
+        Segments = [.. Segments, next];
+        Queue.Add(new RollOperation(next, snapshot));
+    }
+
+    public long TruncateFrom(LogIndex index, Offset endOffset, LogIndex writtenIndex)
+    {
+        CheckWritable();
+        Invariant.Check(index >= FirstIndex);
+        var tailBytes = Tail.TruncateFrom(index);
+        Segments = Segments[..(FindSegment(Segments, index) + 1)];
+        Epochs = Epochs.TruncatedFrom(index);
+        Configurations.RemoveAll(configuration => configuration.Index >= index);
+        (LastIndex, EndOffset) = (index - 1, endOffset);
+        LastTerm = TermAt(index - 1);
+        Rewrites++;
+        Generation++;
+
+        // Queued writes are cancelled. Only entries that the flusher has already taken need a truncation on disk.
+        Queue.TruncateFrom(index);
+        if ((Queue.LastIndexAfter ?? writtenIndex) >= index)
+            Queue.Add(new TruncateOperation(index, endOffset, ActiveSegment));
+        DiskEnd = LogIndex.Min(DiskEnd, index);
+        AckableIndex = LogIndex.Min(AckableIndex, index - 1);
+        return tailBytes;
+    }
+
+    /// <summary>Returns null, and changes nothing, unless a later segment with a snapshot starts there.</summary>
+    public long? TrimTo(LogIndex firstIndex)
+    {
+        CheckWritable();
+        var at = Array.FindIndex(Segments, segment => segment.FirstIndex == firstIndex);
+        if (firstIndex <= FirstIndex || at <= 0 || !Segments[at].HasSnapshot)
+            return null;
+        Segments = Segments[at..];
+        StartAt(TrimTarget = Segments[0]);
+        Epochs = Epochs.TrimmedTo(firstIndex - 1);
+        return Tail.EvictBelow(LogIndex.Min(firstIndex, DiskEnd));
+    }
+
+    public long ResetTo(LogSnapshot snapshot, long nowMs)
+    {
+        Invariant.Check(!IsClosed && Failure is null && snapshot.Epochs.LastTerm == snapshot.LastTerm);
+        var tailBytes = Tail.TruncateFrom(LogIndex.Zero);
+        Queue.Clear();
+        (LastIndex, EndOffset, LastTerm) = (snapshot.LastIndex, snapshot.EndOffset, snapshot.LastTerm);
+        var next = NextSegment(nowMs, hasSnapshot: LastIndex > LogIndex.Zero);
+        Segments = [next];
+        StartAt(next);
+        Rebuilt.Clear();
+        Epochs = snapshot.Epochs.TrimmedTo(LastIndex);
+        Configurations.Clear();
+        Configurations.AddRange(snapshot.Configurations);
+        DiskEnd = FirstIndex;
+        AckableIndex = LogIndex.Zero;
+        TrimTarget = null;
+        Corruption = null;
+        Resets++;
+        Rewrites++;
+        Generation++;
+        Queue.Add(new ResetOperation(next, snapshot));
+        return tailBytes;
+    }
+
+    public long Close()
+    {
+        IsClosed = true;
+        Queue.Clear();
+        return Tail.TruncateFrom(LogIndex.Zero);
+    }
+
+    private Segment NextSegment(long nowMs, bool hasSnapshot) =>
+        new()
+        {
+            FirstIndex = LastIndex + 1,
+            BaseOffset = EndOffset,
+            PreviousTerm = LastTerm,
+            CreatedTimeMs = nowMs,
+            HasSnapshot = hasSnapshot,
+        };
+
+    private void CheckWritable() => Invariant.Check(!IsClosed && Corruption is null);
 
     private void CheckContinues(in LogEntry entry)
     {
@@ -174,9 +309,6 @@ internal sealed class LogState
             );
     }
 
-    /// <summary>
-    /// Moves the logical end of the log past <paramref name="entry"/>. The caller must hold the log's lock.
-    /// </summary>
     private void TrackAppend(in LogEntry entry)
     {
         if (entry.Term > LastTerm)

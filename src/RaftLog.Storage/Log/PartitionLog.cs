@@ -14,7 +14,7 @@ namespace RaftLog.Storage.Log;
 /// those changes on a flusher thread and reports to the <see cref="ILogObserver"/>. Reads are thread-safe: the
 /// <c>Try…</c> methods read only memory, and the others may block on the disk.
 /// </remarks>
-public sealed partial class PartitionLog : IFlushable
+public sealed class PartitionLog : IFlushable
 {
     /// <summary>The size of an entry header, in bytes.</summary>
     public const int EntryHeaderBytes = EntryHeader.Length;
@@ -25,11 +25,12 @@ public sealed partial class PartitionLog : IFlushable
     private readonly LogReader _reader;
     private readonly LiveOptions _options;
     private readonly LogServices _services;
+    private readonly StateFiles _stateFiles;
 
     // Held while a flush or a close modifies the files. Append, TrimTo and reads do not take it.
     private readonly IoLock _flushGate = new();
     private readonly LogWriteScheduler _writes;
-    private readonly TailCacheBudget.Owner _tailOwner;
+    private readonly TailCacheAccount _tail;
 
     private bool _hasAppended;
 
@@ -52,9 +53,9 @@ public sealed partial class PartitionLog : IFlushable
         _writer = new LogWriter(_state, files, store, _options, services.Reserve, services.Wal);
         _reader = new LogReader(_state, files, _options, services.Pool);
         _writes = new LogWriteScheduler(this, _writer, _flushGate, services);
-        _tailOwner = new TailCacheBudget.Owner(this);
+        _tail = new TailCacheAccount(_state, services.TailBudget);
         _stateFiles = new StateFiles(files, group);
-        Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
+        Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _tail, _flushGate, services);
         Repairer = new LogRepairer(this, _state, files, _options, services.Pool);
         // Keep the checkpoint of a corrupt log, because it may be the only evidence of a lost tail.
         if (found.Corruption is not null)
@@ -64,18 +65,7 @@ public sealed partial class PartitionLog : IFlushable
         // Active is not null: recovery returns the active file whenever it returns Content.
         store.Restore(found.Segments, content, found.Active!);
         files.SetActive(found.Active);
-        var first = segments[0];
-        (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (
-            first.FirstIndex,
-            first.BaseOffset,
-            first.PreviousTerm
-        );
-        (_state.LastIndex, _state.EndOffset) = (content.LastIndex, content.EndOffset);
-        _state.LastTerm = content.LastIndex == _state.FirstIndex - 1 ? _state.BoundaryTerm : content.LastTerm;
-        _state.Epochs = found.Epochs;
-        _state.Configurations.AddRange(found.Configurations);
-        _state.DiskEnd = content.LastIndex + 1;
-        _state.AckableIndex = content.LastIndex;
+        _state.Restore(content, found.Epochs, found.Configurations);
     }
 
     /// <summary>True if the log was closed with all written and pending data durable.</summary>
@@ -179,6 +169,60 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The largest record timestamp, in ms since the Unix epoch; -1 when there are no records.</summary>
     public long MaxTimestampMs => SegmentBoundaries.Max(static segment => segment.MaxTimestampMs);
 
+    /// <summary>The segments' metadata for retention, oldest first.</summary>
+    public SegmentBoundary[] SegmentBoundaries
+    {
+        get
+        {
+            lock (_state.Gate)
+                return SegmentBoundary.Of(_state.Segments);
+        }
+    }
+
+    /// <summary>The first index of the active segment (pump).</summary>
+    public LogIndex LastSegmentIndex => _state.ActiveSegment.FirstIndex;
+
+    /// <summary>
+    /// The size in bytes of the segments after the latest snapshot, or of all segments if there is no snapshot.
+    /// </summary>
+    public long BytesSinceSnapshot
+    {
+        get
+        {
+            lock (_state.Gate)
+            {
+                var bytes = 0L;
+                for (var i = _state.Segments.Length - 1; i >= 0; i--)
+                {
+                    bytes += _state.Segments[i].LogicalBytes;
+                    if (_state.Segments[i].HasSnapshot)
+                        break;
+                }
+
+                return bytes;
+            }
+        }
+    }
+
+    /// <summary>
+    /// True until the active segment has its first batch, whose timestamp determines the segment's age (pump).
+    /// </summary>
+    public bool AwaitsFirstBatch
+    {
+        get
+        {
+            lock (_state.Gate)
+                return _state.ActiveSegment.FirstTimestampMs is null;
+        }
+    }
+
+    /// <summary>The configurations the log knows, by ascending index; the last one is in force (pump).</summary>
+    public IReadOnlyList<ConfigurationEntry> Configurations => _state.Configurations;
+
+    long IFlushable.BacklogBytes => _writer.BacklogBytes;
+
+    FlushPriority IFlushable.Priority => FlushPriority.Ordinary;
+
     /// <summary>
     /// Opens the log in <paramref name="directory"/>, recovering it as needed. Blocks. The folder is made on the first
     /// append.
@@ -225,7 +269,7 @@ public sealed partial class PartitionLog : IFlushable
 
         // The writer will no longer evict the entries that are still unwritten.
         if (keeps)
-            _services.TailBudget.Charge(_tailOwner, LastIndex + 1, bytes: 0);
+            _services.TailBudget.Charge(_tail, LastIndex + 1, bytes: 0);
     }
 
     /// <summary>Sets the observer for write results. Call once, before the first append.</summary>
@@ -272,12 +316,7 @@ public sealed partial class PartitionLog : IFlushable
     /// The term at <paramref name="index"/>, from the boundary to the last index, both inclusive (pump).
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The index is outside that range.</exception>
-    public Term TermAt(LogIndex index)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(index, FirstIndex - 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(index, LastIndex);
-        return index == FirstIndex - 1 ? BoundaryTerm : _state.Epochs.TermAt(index);
-    }
+    public Term TermAt(LogIndex index) => _state.TermAt(index);
 
     /// <summary>
     /// The last index in [boundary, <paramref name="notAfter"/>] whose term is at most <paramref name="term"/>; the
@@ -311,19 +350,10 @@ public sealed partial class PartitionLog : IFlushable
     {
         if (entries.IsEmpty)
             return;
-        CheckWritable();
-        var tailBytes = 0L;
+        long tailBytes;
         lock (_state.Gate)
-        {
-            foreach (ref readonly var entry in entries)
-            {
-                tailBytes += _state.Append(entry);
-            }
-
-            _state.Queue.Append(entries);
-        }
-
-        _services.TailBudget.Charge(_state.KeepsWritesCached ? _tailOwner : null, entries[^1].LastIndex + 1, tailBytes);
+            tailBytes = _state.Append(entries);
+        _services.TailBudget.Charge(_state.KeepsWritesCached ? _tail : null, entries[^1].LastIndex + 1, tailBytes);
         _hasAppended = true;
     }
 
@@ -334,6 +364,63 @@ public sealed partial class PartitionLog : IFlushable
             return;
         _hasAppended = false;
         _writes.StartWrite();
+    }
+
+    /// <summary>
+    /// True if the segment's size, age or index size requires a <see cref="Roll"/> before the next append (pump).
+    /// </summary>
+    /// <param name="payloadBytes">
+    /// The entry's payload size, plus the full size of any entries that will be appended before it.
+    /// </param>
+    /// <param name="nowMs">The wall clock, for the segment's age.</param>
+    /// <param name="trimsWholeLog">
+    /// True if the entry makes all earlier entries obsolete. Rolling lets their segments be deleted.
+    /// </param>
+    /// <param name="timestampMs">
+    /// The batch's largest timestamp; -1 if its records have none; null if the entry is not a batch.
+    /// </param>
+    public bool ShouldRollBefore(long payloadBytes, long nowMs, bool trimsWholeLog = false, long? timestampMs = null)
+    {
+        lock (_state.Gate)
+            return LastIndex >= LastSegmentIndex
+                && (
+                    trimsWholeLog
+                    || RollLimits.AreReached(_state.ActiveSegment, Group, Options, payloadBytes, timestampMs, nowMs)
+                );
+    }
+
+    /// <summary>
+    /// Starts a new segment after <see cref="LastIndex"/>, with a snapshot of the state at that index (pump). The
+    /// snapshot is durable before the segment is used. <see cref="TrimTo"/> may then drop the earlier segments.
+    /// </summary>
+    /// <param name="snapshotState">The state machine's bytes; not copied, so they must not change.</param>
+    /// <param name="configuration">
+    /// The configuration in force at that index; null to take it from the log's entries.
+    /// </param>
+    /// <param name="nowMs">The wall clock, for the new segment's age.</param>
+    public void Roll(ReadOnlyMemory<byte> snapshotState, ConfigurationEntry? configuration, long nowMs)
+    {
+        lock (_state.Gate)
+            _state.Roll(
+                _state.Describe(snapshotState) with
+                {
+                    Configurations = _state.LastConfigurations(configuration),
+                },
+                nowMs
+            );
+        _services.Scheduler.Schedule(this);
+    }
+
+    /// <summary>
+    /// Starts a new segment after <see cref="LastIndex"/> without a snapshot (pump). Used when the snapshot would be
+    /// larger than <see cref="BytesSinceSnapshot"/>. The log cannot be trimmed to this segment, and recovery also
+    /// replays the previous segment.
+    /// </summary>
+    public void RollWithoutSnapshot(long nowMs)
+    {
+        lock (_state.Gate)
+            _state.Roll(snapshot: null, nowMs);
+        _services.Scheduler.Schedule(this);
     }
 
     /// <summary>
@@ -361,29 +448,10 @@ public sealed partial class PartitionLog : IFlushable
     {
         if (index > LastIndex)
             return;
-        CheckWritable();
-        Invariant.Check(index >= FirstIndex);
         long tailBytes;
         lock (_state.Gate)
-        {
-            tailBytes = _state.Tail.TruncateFrom(index);
-            var keep = _state.Segments.Length;
-            while (keep > 1 && _state.Segments[keep - 1].FirstIndex > index)
-                keep--;
-            _state.Segments = _state.Segments[..keep];
-            _state.Epochs = _state.Epochs.TruncatedFrom(index);
-            _state.Configurations.RemoveAll(configuration => configuration.Index >= index);
-            (_state.LastIndex, _state.EndOffset) = (index - 1, endOffset);
-            _state.LastTerm = TermAt(index - 1);
-            _state.Rewrites++;
-            _state.Generation++;
-            QueueTruncation(index, endOffset);
-            _state.DiskEnd = LogIndex.Min(_state.DiskEnd, index);
-            _state.AckableIndex = LogIndex.Min(_state.AckableIndex, index - 1);
-        }
-
-        _services.TailBudget.Release(tailBytes);
-        _services.Scheduler.Schedule(this);
+            tailBytes = _state.TruncateFrom(index, endOffset, _writer.WrittenIndex);
+        ReleaseAndFlush(tailBytes);
     }
 
     /// <summary>
@@ -393,29 +461,12 @@ public sealed partial class PartitionLog : IFlushable
     /// <returns>False when no such segment exists, or its snapshot file was lost: the log stays as it is.</returns>
     public bool TrimTo(LogIndex firstIndex)
     {
-        CheckWritable();
-        if (firstIndex <= FirstIndex)
-            return false;
-        long tailBytes;
+        long? tailBytes;
         lock (_state.Gate)
-        {
-            var at = Array.FindIndex(_state.Segments, segment => segment.FirstIndex == firstIndex);
-            if (at <= 0 || !_state.Segments[at].HasSnapshot)
-                return false;
-            var first = _state.Segments[at];
-            _state.Segments = _state.Segments[at..];
-            (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (
-                first.FirstIndex,
-                first.BaseOffset,
-                first.PreviousTerm
-            );
-            _state.Epochs = _state.Epochs.TrimmedTo(firstIndex - 1);
-            _state.TrimTarget = first;
-            tailBytes = _state.Tail.EvictBelow(LogIndex.Min(firstIndex, _state.DiskEnd));
-        }
-
-        _services.TailBudget.Release(tailBytes);
-        _services.Scheduler.Schedule(this);
+            tailBytes = _state.TrimTo(firstIndex);
+        if (tailBytes is null)
+            return false;
+        ReleaseAndFlush(tailBytes.Value);
         return true;
     }
 
@@ -426,40 +477,10 @@ public sealed partial class PartitionLog : IFlushable
     /// </summary>
     public void ResetTo(LogSnapshot snapshot, long nowMs)
     {
-        Invariant.Check(!_state.IsClosed && _state.Failure is null && snapshot.Epochs.LastTerm == snapshot.LastTerm);
         long tailBytes;
         lock (_state.Gate)
-        {
-            tailBytes = _state.Tail.TruncateFrom(LogIndex.Zero);
-            _state.Queue.Clear();
-            var next = SegmentAfter(snapshot, nowMs);
-            _state.Segments = [next];
-            _state.Rebuilt.Clear();
-            _state.Epochs = snapshot.Epochs.TrimmedTo(snapshot.LastIndex);
-            _state.Configurations.Clear();
-            _state.Configurations.AddRange(snapshot.Configurations);
-            (_state.FirstIndex, _state.FirstOffset, _state.BoundaryTerm) = (
-                next.FirstIndex,
-                next.BaseOffset,
-                next.PreviousTerm
-            );
-            (_state.LastIndex, _state.EndOffset, _state.LastTerm) = (
-                snapshot.LastIndex,
-                snapshot.EndOffset,
-                snapshot.LastTerm
-            );
-            _state.DiskEnd = next.FirstIndex;
-            _state.AckableIndex = LogIndex.Zero;
-            _state.TrimTarget = null;
-            _state.Corruption = null;
-            _state.Resets++;
-            _state.Rewrites++;
-            _state.Generation++;
-            _state.Queue.Add(new ResetOperation(next, snapshot));
-        }
-
-        _services.TailBudget.Release(tailBytes);
-        _services.Scheduler.Schedule(this);
+            tailBytes = _state.ResetTo(snapshot, nowMs);
+        ReleaseAndFlush(tailBytes);
     }
 
     /// <summary>
@@ -472,12 +493,127 @@ public sealed partial class PartitionLog : IFlushable
             _state.Corruption ??= corruption;
     }
 
-    /// <summary>The configurations the log knows, by ascending index; the last one is in force (pump).</summary>
-    public IReadOnlyList<ConfigurationEntry> Configurations => _state.Configurations;
+    /// <summary>
+    /// Leases whole batches from the tail cache, from the batch that holds <paramref name="from"/> up to
+    /// <paramref name="endExclusive"/>. If compaction left no records there, returns one empty batch. Thread-safe;
+    /// never blocks.
+    /// </summary>
+    /// <param name="from">The first offset wanted.</param>
+    /// <param name="endExclusive">The high watermark or last stable offset.</param>
+    /// <param name="bytesMax">The limit on the batches' total size.</param>
+    /// <param name="atLeastOne">Return the first batch even if it is larger (KIP-74).</param>
+    /// <param name="into">Empty; receives the batches.</param>
+    public LogReadStatus TryReadTail(Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into)
+    {
+        Invariant.Check(into.Batches.Count == 0);
+        lock (_state.Gate)
+            return TailReader.ReadBatches(_state, from, endExclusive, bytesMax, atLeastOne, into);
+    }
 
-    long IFlushable.BacklogBytes => _writer.BacklogBytes;
+    /// <summary>
+    /// Like <see cref="TryReadTail"/>, but reads the segment files. Blocks; must not run on the pump.
+    /// </summary>
+    /// <exception cref="LogCorruptException">The first requested batch is corrupt.</exception>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
+    public LogReadStatus Read(Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into) =>
+        _reader.ReadBatches(from, endExclusive, bytesMax, atLeastOne, into);
 
-    FlushPriority IFlushable.Priority => FlushPriority.Ordinary;
+    /// <summary>
+    /// Leases the entries from <paramref name="from"/> through <paramref name="last"/> from the tail cache: as many as
+    /// fit in <paramref name="bytesMax"/>, but at least one. Thread-safe; never blocks.
+    /// </summary>
+    public LogReadStatus TryReadTailEntries(LogIndex from, LogIndex last, long bytesMax, EntryLease into)
+    {
+        Invariant.Check(into.Entries.Count == 0);
+        lock (_state.Gate)
+            return TailReader.ReadEntries(_state, from, last, bytesMax, into);
+    }
+
+    /// <summary>Like <see cref="TryReadTailEntries"/>, but falls back to the disk. Thread-safe; may block.</summary>
+    /// <exception cref="LogCorruptException">The first requested entry is corrupt.</exception>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
+    public LogReadStatus ReadEntries(LogIndex from, LogIndex last, long bytesMax, EntryLease into)
+    {
+        var status = TryReadTailEntries(from, last, bytesMax, into);
+        return status == LogReadStatus.NotInMemory ? _reader.ReadEntries(from, last, bytesMax, into) : status;
+    }
+
+    /// <summary>
+    /// Visits every entry from <paramref name="from"/> to the end in order, to rebuild state from. Blocks.
+    /// </summary>
+    /// <param name="from">The first index.</param>
+    /// <param name="visitor">Called for each entry.</param>
+    /// <param name="onCorruption">Called for each skipped corrupt range. If null, corruption throws.</param>
+    /// <returns>The index after the last one visited.</returns>
+    /// <exception cref="LogCorruptException">An entry is corrupt and <c>onCorruption</c> is null.</exception>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
+    public LogIndex Replay(LogIndex from, EntryVisitor visitor, Action<LogCorruption>? onCorruption = null)
+    {
+        var last = LastIndex;
+        var next = _reader.Replay(LogIndex.Max(from, FirstIndex), last, visitor, onCorruption);
+        using var lease = new EntryLease();
+        while (next <= last && TryReadTailEntries(next, last, SegmentScan.ScanBytes, lease) == LogReadStatus.Hit)
+        {
+            foreach (var entry in lease.Entries)
+                visitor(entry, entry.PayloadSpan);
+            next = lease.Entries[^1].LastIndex + 1;
+            lease.Dispose();
+        }
+
+        return next;
+    }
+
+    /// <summary>
+    /// The first batch that ends at or before <paramref name="endExclusive"/> and may hold a record at or after
+    /// <paramref name="timestampMs"/>; null when there is none. Any thread but the pump; may block.
+    /// </summary>
+    /// <exception cref="LogCorruptException">
+    /// The whole log is marked corrupt. Otherwise corrupt ranges are skipped.
+    /// </exception>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
+    public TimestampCandidate? FindOffsetByTime(long timestampMs, Offset endExclusive)
+    {
+        if (_reader.FindTimestamp(timestampMs, endExclusive) is { } onDisk)
+            return onDisk;
+        lock (_state.Gate)
+            return TailReader.FindTimestamp(_state, timestampMs, endExclusive);
+    }
+
+    /// <summary>
+    /// Prepares a check of the segments that start at or after <paramref name="from"/>. Thread-safe; never blocks.
+    /// </summary>
+    public LogScrub BeginScrub(LogIndex from) => new(_state, _files, Group, _services.Pool, from);
+
+    /// <summary>
+    /// Reads the snapshot that a segment starts from, for InstallSnapshot; null if it is missing or corrupt. Blocks.
+    /// </summary>
+    /// <param name="firstIndex">The segment's first index, as in <see cref="SegmentBoundaries"/>.</param>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
+    public LogSnapshot? ReadSnapshot(LogIndex firstIndex) => _reader.ReadSnapshot(firstIndex, Group);
+
+    /// <summary>
+    /// The state machine's bytes as of <see cref="LastIndex"/>, ready for <see cref="SaveState"/> (pump).
+    /// </summary>
+    /// <param name="state">The serialised state. It is not copied, so it must not change.</param>
+    public LogSnapshot DescribeState(ReadOnlyMemory<byte> state)
+    {
+        lock (_state.Gate)
+            return _state.Describe(state);
+    }
+
+    /// <summary>Saves a state for <see cref="ReadSavedState"/>, best effort. Thread-safe; blocks.</summary>
+    public void SaveState(LogSnapshot snapshot) => _stateFiles.Write(snapshot);
+
+    /// <summary>
+    /// Reads the newest saved state that matches an entry in the log; null if none. Blocks; must not run during
+    /// appends.
+    /// </summary>
+    public LogSnapshot? ReadSavedState() =>
+        _stateFiles.ReadNewest(snapshot =>
+            snapshot.LastIndex >= FirstIndex
+            && snapshot.LastIndex <= LastIndex
+            && TermAt(snapshot.LastIndex) == snapshot.LastTerm
+        );
 
     /// <summary>Runs the pending disk operations on a flusher thread. Does nothing once the log is closed.</summary>
     public bool Flush() => _writes.Flush();
@@ -551,23 +687,6 @@ public sealed partial class PartitionLog : IFlushable
         }
     }
 
-    /// <summary>
-    /// Evicts entries below <paramref name="end"/> from the tail cache. Returns false if some are not written yet.
-    /// </summary>
-    internal bool EvictTailBelow(LogIndex end)
-    {
-        long bytes;
-        bool all;
-        lock (_state.Gate)
-        {
-            bytes = _state.Tail.EvictBelow(LogIndex.Min(end, _state.DiskEnd));
-            all = _state.Tail.Count == 0 || _state.Tail[0].Index >= end;
-        }
-
-        _services.TailBudget.Release(bytes);
-        return all;
-    }
-
     private bool FinishAndClose()
     {
         // Each call writes a bounded part of the pending data.
@@ -582,48 +701,15 @@ public sealed partial class PartitionLog : IFlushable
     {
         long tailBytes;
         lock (_state.Gate)
-        {
-            _state.IsClosed = true;
-            _state.Queue.Clear();
-            tailBytes = _state.Tail.TruncateFrom(LogIndex.Zero);
-        }
-
+            tailBytes = _state.Close();
         _services.TailBudget.Release(tailBytes);
-        _tailOwner.Close();
+        _tail.Close();
         _files.Dispose();
     }
 
-    private static Segment SegmentAfter(LogSnapshot snapshot, long nowMs) =>
-        new()
-        {
-            FirstIndex = snapshot.LastIndex + 1,
-            BaseOffset = snapshot.EndOffset,
-            PreviousTerm = snapshot.LastTerm,
-            CreatedTimeMs = nowMs,
-            HasSnapshot = snapshot.LastIndex > LogIndex.Zero,
-        };
-
-    private void CheckWritable() => Invariant.Check(!_state.IsClosed && _state.Corruption is null);
-
-    /// <summary>
-    /// Cancels queued writes, and queues a truncation for entries that the flusher has already taken. The caller must
-    /// hold the log's lock.
-    /// </summary>
-    private void QueueTruncation(LogIndex index, Offset endOffset)
+    private void ReleaseAndFlush(long tailBytes)
     {
-        _state.Queue.TruncateFrom(index);
-        var lastOnDisk = _state.Queue.LastIndexAfter ?? _writer.WrittenIndex;
-        if (lastOnDisk >= index)
-            _state.Queue.Add(new TruncateOperation(index, endOffset, _state.ActiveSegment));
-    }
-
-    /// <summary>Returns the last two configurations, because a truncation may revert to the earlier one.</summary>
-    private List<ConfigurationEntry> LastConfigurations(ConfigurationEntry? current)
-    {
-        var known = _state.Configurations;
-        if (current is null)
-            return known[Math.Max(0, known.Count - 2)..];
-        var before = known.FindLast(configuration => configuration.Index < current.Index);
-        return before is null ? [current] : [before, current];
+        _services.TailBudget.Release(tailBytes);
+        _services.Scheduler.Schedule(this);
     }
 }

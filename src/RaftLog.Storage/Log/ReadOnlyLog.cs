@@ -28,13 +28,8 @@ public static class ReadOnlyLog
         {
             if (ListSegments(files, group) is not [var first, ..] segments)
                 return LogReadStatus.Empty;
-            var state = new LogState
-            {
-                Segments = segments,
-                FirstIndex = first.FirstIndex,
-                FirstOffset = first.BaseOffset,
-                DiskEnd = new LogIndex(long.MaxValue),
-            };
+            var state = new LogState { Segments = segments, DiskEnd = new LogIndex(long.MaxValue) };
+            state.StartAt(first);
             return new LogReader(state, files, new LiveOptions(new LogOptions()), pool).ReadEntries(
                 from,
                 last,

@@ -32,4 +32,31 @@ public readonly record struct SegmentBoundary(
 
     /// <summary>True if compaction or a repair wrote this segment to replace others.</summary>
     public bool IsRewritten { get; init; }
+
+    internal static SegmentBoundary[] Of(Segment[] segments)
+    {
+        var boundaries = new SegmentBoundary[segments.Length];
+        var nextCreatedMs = long.MaxValue;
+        for (var i = boundaries.Length - 1; i >= 0; i--)
+        {
+            var segment = segments[i];
+            boundaries[i] = new SegmentBoundary(
+                segment.FirstIndex,
+                segment.BaseOffset,
+                segment.LogicalBytes,
+                segment.MaxTimestampMs,
+                segment.LastAppendTimeMs
+            )
+            {
+                NewestTimeMs = segment.NewestTimeMs(nextCreatedMs),
+                HasSnapshot = segment.HasSnapshot,
+                CreatedTimeMs = segment.CreatedTimeMs,
+                IsRewritten = segment.IsRewritten,
+            };
+            if (segment.CreatedTimeMs > 0)
+                nextCreatedMs = Math.Min(nextCreatedMs, segment.CreatedTimeMs);
+        }
+
+        return boundaries;
+    }
 }

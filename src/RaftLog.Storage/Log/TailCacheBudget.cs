@@ -16,7 +16,7 @@ public sealed class TailCacheBudget(long bytesMax)
     /// </summary>
     private const int TicketsMax = 1 << 18;
 
-    private readonly ConcurrentQueue<(Owner Owner, LogIndex End)> _byAge = new();
+    private readonly ConcurrentQueue<(TailCacheAccount Owner, LogIndex End)> _byAge = new();
     private long _bytes;
     private int _tickets;
 
@@ -30,7 +30,7 @@ public sealed class TailCacheBudget(long bytesMax)
     /// <param name="owner">The log; null if its writer evicts the entries.</param>
     /// <param name="end">The index after the entries.</param>
     /// <param name="bytes">The size of the entries.</param>
-    internal void Charge(Owner? owner, LogIndex end, long bytes)
+    internal void Charge(TailCacheAccount? owner, LogIndex end, long bytes)
     {
         Interlocked.Add(ref _bytes, bytes);
         if (owner is not null)
@@ -53,7 +53,7 @@ public sealed class TailCacheBudget(long bytesMax)
         while ((Bytes > bytes || Volatile.Read(ref _tickets) > TicketsMax) && _byAge.TryDequeue(out var oldest))
         {
             Interlocked.Decrement(ref _tickets);
-            if (oldest.Owner.Log?.EvictTailBelow(oldest.End) ?? true)
+            if (oldest.Owner.EvictBelow(oldest.End))
                 continue;
 
             // The oldest append is not written yet, so it cannot be evicted. Requeue it and stop. The Raft groups limit
@@ -65,22 +65,9 @@ public sealed class TailCacheBudget(long bytesMax)
 
     internal void Release(long bytes) => Interlocked.Add(ref _bytes, -bytes);
 
-    private void Enqueue(Owner owner, LogIndex end)
+    private void Enqueue(TailCacheAccount owner, LogIndex end)
     {
         _byAge.Enqueue((owner, end));
         Interlocked.Increment(ref _tickets);
-    }
-
-    /// <summary>
-    /// A reference to a log that is cleared on close, so that the eviction queue does not keep a closed log in memory.
-    /// </summary>
-    internal sealed class Owner(PartitionLog log)
-    {
-        private volatile PartitionLog? _log = log;
-
-        /// <summary>The log; null once it is closed.</summary>
-        internal PartitionLog? Log => _log;
-
-        internal void Close() => _log = null;
     }
 }

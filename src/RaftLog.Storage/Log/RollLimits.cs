@@ -3,14 +3,27 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>The age at which a segment is closed.</summary>
-internal static class RollAge
+/// <summary>The size, index size and age at which a segment is closed.</summary>
+internal static class RollLimits
 {
+    /// <summary>See <see cref="PartitionLog.ShouldRollBefore"/>.</summary>
+    public static bool AreReached(
+        Segment active,
+        RaftGroupId group,
+        LogOptions options,
+        long payloadBytes,
+        long? timestampMs,
+        long nowMs
+    ) =>
+        active.LogicalBytes + EntryHeader.Length + payloadBytes > options.SegmentBytes
+        || active.Index?.EncodedBytes >= options.SegmentIndexBytes
+        || IsOld(active, group, options, timestampMs, nowMs);
+
     /// <summary>
     /// True if the segment is old enough to roll. As in Kafka, age is measured in record timestamps, so imported data
     /// is split by its original time. Without timestamps the wall clock is used, and a backward jump also counts.
     /// </summary>
-    public static bool IsReached(Segment active, RaftGroupId group, LogOptions options, long? timestampMs, long nowMs)
+    private static bool IsOld(Segment active, RaftGroupId group, LogOptions options, long? timestampMs, long nowMs)
     {
         var ageMs = options.SegmentAge.TotalMilliseconds - JitterMs(active, group, options);
         if (active.FirstTimestampMs is not { } firstMs || firstMs < 0)
