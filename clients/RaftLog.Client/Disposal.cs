@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RaftLog.Client;
 
-/// <summary>Creates the exception for using a disposed producer or consumer.</summary>
+/// <summary>Creates the exception for using a disposed client, producer or consumer.</summary>
 internal static class Disposal
 {
     /// <exception cref="ObjectDisposedException">The object is disposed.</exception>
@@ -10,6 +10,15 @@ internal static class Disposal
     {
         if (isDisposed)
             throw Of(type);
+    }
+
+    /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
+    internal static void ThrowIfClient([DoesNotReturnIf(true)] bool isDisposed)
+    {
+        if (isDisposed)
+            throw OfClient();
+
+        static ObjectDisposedException OfClient() => new("RaftLog.Client.RaftLogClient");
     }
 
     /// <summary>

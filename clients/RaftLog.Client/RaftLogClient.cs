@@ -1,5 +1,3 @@
-using RaftLog.Client.Connections;
-using RaftLog.Client.Metadata;
 using RaftLog.Client.Producing;
 using RaftLog.Client.Producing.Transactions;
 using RaftLog.Client.Reading;
@@ -12,12 +10,6 @@ namespace RaftLog.Client;
 /// </summary>
 public sealed class RaftLogClient : IAsyncDisposable
 {
-    private readonly Lock _gate = new();
-    private readonly ConnectionSet _connections;
-    private readonly ConnectionSet _probeConnections;
-    private readonly HashSet<IAsyncDisposable> _children = [];
-    private bool _isDisposed;
-
     /// <summary>Creates a client from a list of bootstrap servers. Connects on first use.</summary>
     /// <param name="bootstrapServers">See <see cref="RaftLogClientOptions.BootstrapServers"/>.</param>
     /// <exception cref="ArgumentException">The list is empty or malformed.</exception>
@@ -29,45 +21,19 @@ public sealed class RaftLogClient : IAsyncDisposable
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public RaftLogClient(RaftLogClientOptions? options = null)
     {
-        Options = (options ?? new RaftLogClientOptions()).Copy();
-        Options.Check();
-        Services = new ConnectionServices(Options, new PayloadPool());
-        _connections = new ConnectionSet(Services);
-        ProduceConnections = new ConnectionSet(Services);
-        Memory = new MemoryBudget(Options.MemoryBytesMax);
-        Calls = new BrokerCalls(Options, _connections);
-        _probeConnections = new ConnectionSet(Services);
-        Probes = new BrokerProbes(Options, new BrokerCalls(Options, _probeConnections));
-        Metadata = new ClusterMetadata(Options, Probes);
-        Leaders = new LeaderCalls(Options, Metadata, _connections);
-        Admin = new AdminClient(this);
+        Core = new ClientCore((options ?? new RaftLogClientOptions()).Copy());
+        Admin = new AdminClient(Core);
     }
 
     /// <summary>The cluster id; null until a broker has responded.</summary>
-    public string? ClusterId => Metadata.View.ClusterId;
+    public string? ClusterId => Core.ClusterId;
 
     /// <summary>Manages topics, groups, transactions, brokers and ACLs.</summary>
     public AdminClient Admin { get; }
 
-    internal RaftLogClientOptions Options { get; }
+    internal ClientCore Core { get; }
 
-    internal ConnectionServices Services { get; }
-
-    internal BrokerCalls Calls { get; }
-
-    internal BrokerProbes Probes { get; }
-
-    internal LeaderCalls Leaders { get; }
-
-    internal ClusterMetadata Metadata { get; }
-
-    /// <summary>
-    /// Connections shared by all non-transactional producers. They carry no long-running requests, which would delay
-    /// the produce requests behind them.
-    /// </summary>
-    internal ConnectionSet ProduceConnections { get; }
-
-    internal MemoryBudget Memory { get; }
+    internal RaftLogClientOptions Options => Core.Options;
 
     /// <summary>Creates a producer. Create one per pair of key and value types, and reuse it.</summary>
     /// <param name="options">Null for the defaults, which are safe.</param>
@@ -80,13 +46,13 @@ public sealed class RaftLogClient : IAsyncDisposable
         var settings = options.Check();
         if (settings.Transactions is { } transactions)
         {
-            var session = new TransactionSession(this, settings, transactions);
-            Register(session);
+            var session = new TransactionSession(Core, settings, transactions);
+            Core.Register(session);
             return new Producer<TKey, TValue>(session, keys, values);
         }
 
-        var records = new RecordAccumulator(this, settings, ProduceConnections);
-        Register(records);
+        var records = new RecordAccumulator(Core, settings, Core.ProduceConnections);
+        Core.Register(records);
         return new Producer<TKey, TValue>(records, keys, values);
     }
 
@@ -107,8 +73,8 @@ public sealed class RaftLogClient : IAsyncDisposable
             options.PartitionBytesMax,
             options.Isolation
         );
-        var reader = new Reader<TKey, TValue>(this, topic, limits, keys, values);
-        Register(reader);
+        var reader = new Reader<TKey, TValue>(Core, topic, limits, keys, values);
+        Core.Register(reader);
         return reader;
     }
 
@@ -124,8 +90,8 @@ public sealed class RaftLogClient : IAsyncDisposable
         var settings = options.Check();
         var keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
-        var consumer = new Consumer<TKey, TValue>(this, settings, keys, values);
-        Register(consumer);
+        var consumer = new Consumer<TKey, TValue>(Core, settings, keys, values);
+        Core.Register(consumer);
         return consumer;
     }
 
@@ -134,8 +100,8 @@ public sealed class RaftLogClient : IAsyncDisposable
     public ShareConsumer<TKey, TValue> CreateShareConsumer<TKey, TValue>(ShareConsumerOptions<TKey, TValue> options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var consumer = new ShareConsumer<TKey, TValue>(this, options);
-        Register(consumer);
+        var consumer = new ShareConsumer<TKey, TValue>(Core, options);
+        Core.Register(consumer);
         return consumer;
     }
 
@@ -144,85 +110,11 @@ public sealed class RaftLogClient : IAsyncDisposable
     /// skipped after two seconds, except the last, which gets <see cref="RaftLogClientOptions.ConnectTimeout"/>.
     /// </summary>
     /// <exception cref="RaftLogException">No broker responds.</exception>
-    public async Task ConnectAsync(CancellationToken ct = default)
-    {
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
-        var retryDeadline = new RetryDeadline(
-            $"Connecting to {Options.BootstrapServers}",
-            Options.ConnectTimeout,
-            Options
-        );
-        try
-        {
-            await Metadata
-                .RequestAsync([], mayCreate: false, ct, lastTimeout: Options.ConnectTimeout)
-                .ConfigureAwait(false);
-        }
-        catch (CallFailedException e)
-        {
-            // Prefer to report an authentication failure over an unreachable broker, because all brokers have the same
-            // users.
-            throw retryDeadline.Failure(e.Problem.AuthenticationFailure ?? e.Problem);
-        }
-    }
+    public Task ConnectAsync(CancellationToken ct = default) => Core.ConnectAsync(ct);
 
     /// <summary>
     /// Disposes the producers, which flush, and the consumers, which leave their groups. Then closes all connections.
     /// Later calls do nothing.
     /// </summary>
-    public async ValueTask DisposeAsync()
-    {
-        IAsyncDisposable[] children;
-        lock (_gate)
-        {
-            if (_isDisposed)
-                return;
-            _isDisposed = true;
-            children = [.. _children];
-        }
-
-        try
-        {
-            await Task.WhenAll(children.Select(static child => child.DisposeAsync().AsTask())).ConfigureAwait(false);
-        }
-        finally
-        {
-            // The application's callbacks may throw.
-            CloseIfUnused();
-        }
-    }
-
-    /// <summary>Stops tracking a disposed producer, consumer or reader.</summary>
-    internal void Unregister(IAsyncDisposable child)
-    {
-        lock (_gate)
-            _children.Remove(child);
-        CloseIfUnused();
-    }
-
-    /// <summary>
-    /// Closes the connections after the last producer, consumer or reader has closed. A consumer disposed from its own
-    /// callback closes later and must still commit.
-    /// </summary>
-    private void CloseIfUnused()
-    {
-        lock (_gate)
-        {
-            if (!_isDisposed || _children.Count > 0)
-                return;
-        }
-
-        ProduceConnections.Dispose();
-        _probeConnections.Dispose();
-        _connections.Dispose();
-    }
-
-    private void Register(IAsyncDisposable child)
-    {
-        lock (_gate)
-        {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            _children.Add(child);
-        }
-    }
+    public ValueTask DisposeAsync() => Core.DisposeAsync();
 }

@@ -53,8 +53,8 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         var calls = Enumerable
             .Range(0, 3)
             .Select(_ =>
-                client.Calls.RequestAnyAsync<MetadataRequest, MetadataResponse>(
-                    client.Metadata.View,
+                client.Core.Calls.RequestAnyAsync<MetadataRequest, MetadataResponse>(
+                    client.Core.Metadata.View,
                     new MetadataRequest { Topics = [] },
                     TimeSpan.FromMinutes(1),
                     Ct

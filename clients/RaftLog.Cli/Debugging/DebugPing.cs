@@ -61,7 +61,7 @@ internal sealed class DebugPing : Verb
             for (var i = 0; i <= count; i++)
             {
                 var start = Stopwatch.GetTimestamp();
-                using var response = await client.Calls.RequestAsync<ApiVersionsRequest, ApiVersionsResponse>(
+                using var response = await client.Core.Calls.RequestAsync<ApiVersionsRequest, ApiVersionsResponse>(
                     address,
                     BrokerApiVersions.NewRequest(),
                     client.Options.ConnectTimeout,

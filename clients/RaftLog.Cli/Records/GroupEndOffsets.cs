@@ -30,7 +30,7 @@ internal sealed class GroupEndOffsets(AdminClient admin, string group)
             var position = await until.ToPositionAsync(client.Admin, topic, [], ct);
             foreach (
                 var (number, end) in await OffsetLookup.FindAsync(
-                    client,
+                    client.Core,
                     topic,
                     position,
                     ct,

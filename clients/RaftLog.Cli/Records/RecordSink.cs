@@ -101,7 +101,9 @@ internal sealed class RecordSink
         await foreach (var record in records)
         {
             // The lookup may create the topic, so it waits for the first record.
-            _partitions ??= (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
+            _partitions ??= (await client.Core.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token))
+                .Partitions
+                .Length;
             if (record.Partition is { } partition)
                 CheckPartition(topic, partition, _partitions.Value);
 

@@ -125,7 +125,7 @@ internal static class LiveStatus
     }
 
     private static async Task<StatusResponse> ReadAnyAsync(
-        RaftLogClient client,
+        ClientCore client,
         DescribeClusterRequest request,
         CancellationToken ct
     )
@@ -146,7 +146,7 @@ internal static class LiveStatus
     }
 
     private static async Task<StatusResponse?> TryReadAsync(
-        RaftLogClient client,
+        ClientCore client,
         BrokerAddress broker,
         DescribeClusterRequest request,
         TimeSpan limit,

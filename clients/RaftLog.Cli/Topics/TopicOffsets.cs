@@ -43,7 +43,7 @@ internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts
                 .Select(static partition => partition.Index),
         ];
         return BestEffortQuery.RunAsync(run, $"the offsets of topic {topic.Name}", ct =>
-            OffsetLookup.FindAsync(client, topic.Name, position, ct, withLeader)
+            OffsetLookup.FindAsync(client.Core, topic.Name, position, ct, withLeader)
         );
     }
 

@@ -41,7 +41,7 @@ internal sealed record TransactionBlockedPartitions(
         if (ends.Count == 0)
             return null;
         var stable = await OffsetLookup.FindAsync(
-            client,
+            client.Core,
             topic,
             Position.End,
             ct,

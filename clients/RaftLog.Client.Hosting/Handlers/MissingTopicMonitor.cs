@@ -69,7 +69,7 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
                     return true;
                 case true:
                     missingSince ??= Time.GetTimestamp();
-                    if (Time.GetElapsedTime(missingSince.Value) > client.Calls.ProbeTimeout)
+                    if (Time.GetElapsedTime(missingSince.Value) > client.Core.Calls.ProbeTimeout)
                         return false;
                     break;
             }
@@ -83,8 +83,9 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
     {
         try
         {
-            return (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Code
-                == ErrorCode.UnknownTopicOrPartition;
+            return (
+                    await client.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
+                ).Code == ErrorCode.UnknownTopicOrPartition;
         }
         catch (CallFailedException)
         {

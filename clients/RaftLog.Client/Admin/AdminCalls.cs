@@ -4,7 +4,7 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Admin;
 
 /// <summary>Routes admin requests to the responsible broker and retries them.</summary>
-internal sealed class AdminCalls(RaftLogClient client)
+internal sealed class AdminCalls(ClientCore client)
 {
     /// <summary>The timeout sent to the broker in requests.</summary>
     internal int TimeoutMs { get; } =

@@ -7,7 +7,7 @@ namespace RaftLog.Client;
 /// <inheritdoc cref="IRaftLogAdminClient"/>
 public sealed class AdminClient : IRaftLogAdminClient
 {
-    private readonly RaftLogClient _client;
+    private readonly ClientCore _client;
     private readonly TopicAdmin _topics;
     private readonly GroupAdmin _groups;
     private readonly ShareAdmin _shares;
@@ -19,7 +19,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     private readonly UserAdmin _users;
     private readonly QuotaAdmin _quotas;
 
-    internal AdminClient(RaftLogClient client)
+    internal AdminClient(ClientCore client)
     {
         var calls = new AdminCalls(client);
         (_client, _topics, _groups) = (client, new TopicAdmin(client, calls), new GroupAdmin(client, calls));
@@ -30,7 +30,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <summary>The owning client, for the CLI's RaftLog-specific requests.</summary>
-    internal RaftLogClient Client => _client;
+    internal ClientCore Client => _client;
 
     /// <summary>Has operations that only the CLI uses, like <see cref="Configs"/> and <see cref="Topics"/>.</summary>
     internal ShareAdmin Shares => _shares;

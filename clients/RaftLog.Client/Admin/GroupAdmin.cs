@@ -4,7 +4,7 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Admin;
 
 /// <summary>Implements the consumer group operations of <see cref="AdminClient"/>.</summary>
-internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
+internal sealed class GroupAdmin(ClientCore client, AdminCalls calls)
 {
     private const string StopConsumersRemedy = "Stop the group's consumers first.";
 

@@ -3,7 +3,7 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Admin;
 
 /// <summary>Describes share groups, and reads and changes their offsets.</summary>
-internal sealed class ShareAdmin(RaftLogClient client, AdminCalls calls)
+internal sealed class ShareAdmin(ClientCore client, AdminCalls calls)
 {
     /// <summary>Returns null if there is no such share group, or if the cluster has no share groups.</summary>
     internal async Task<GroupDescription?> DescribeAsync(string groupId, CancellationToken ct)

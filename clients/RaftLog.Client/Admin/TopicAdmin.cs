@@ -5,7 +5,7 @@ using RaftLog.Client.Reading;
 namespace RaftLog.Client.Admin;
 
 /// <summary>Implements the topic operations of <see cref="AdminClient"/>.</summary>
-internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
+internal sealed class TopicAdmin(ClientCore client, AdminCalls calls)
 {
     internal async Task<IEnumerable<TopicListing>> ListAsync(CancellationToken ct) =>
         from topic in await DescribeAllAsync(ct).ConfigureAwait(false)

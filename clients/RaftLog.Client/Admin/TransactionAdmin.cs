@@ -4,7 +4,7 @@ using RaftLog.Client.Metadata;
 namespace RaftLog.Client.Admin;
 
 /// <summary>Implements the transaction and producer operations of <see cref="AdminClient"/>.</summary>
-internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
+internal sealed class TransactionAdmin(ClientCore client, AdminCalls calls)
 {
     internal Task<List<TransactionListing>> ListAsync(CancellationToken ct) =>
         calls.ListAsync<ListTransactionsRequest, ListTransactionsResponse, TransactionListing>(

@@ -24,7 +24,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
         Task<BrokerConnection>? opening;
         lock (_gate)
         {
-            ObjectDisposedException.ThrowIf(_isDisposed, typeof(RaftLogClient));
+            Disposal.ThrowIfClient(_isDisposed);
             var isUsable =
                 _connections.TryGetValue(address, out opening)
                 && (!opening.IsCompleted || (opening.IsCompletedSuccessfully && opening.Result.TryReuse()));

@@ -30,7 +30,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     private volatile bool _hasAcknowledged;
 
     internal Consumer(
-        RaftLogClient client,
+        ClientCore client,
         ConsumerSettings settings,
         IDeserializer<TKey> keys,
         IDeserializer<TValue> values

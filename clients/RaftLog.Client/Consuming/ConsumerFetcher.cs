@@ -11,7 +11,7 @@ namespace RaftLog.Client.Consuming;
 /// thread-safe.
 /// </summary>
 internal sealed class ConsumerFetcher(
-    RaftLogClient client,
+    ClientCore client,
     ConnectionSet connections,
     ConsumerSettings settings,
     CancellationToken closing

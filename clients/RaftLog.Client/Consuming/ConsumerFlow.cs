@@ -14,7 +14,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 {
     private static readonly TimeSpan LastCommitTimeMax = TimeSpan.FromSeconds(10);
 
-    private readonly RaftLogClient _client;
+    private readonly ClientCore _client;
     private readonly ConsumerSettings _settings;
     private readonly ILogger _log;
     private readonly AsyncSignal _changed = new();
@@ -61,7 +61,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <param name="client">The client.</param>
     /// <param name="settings">The consumer settings.</param>
     /// <param name="unregister">Called when the consumer has closed.</param>
-    internal ConsumerFlow(RaftLogClient client, ConsumerSettings settings, Action unregister)
+    internal ConsumerFlow(ClientCore client, ConsumerSettings settings, Action unregister)
     {
         (_client, _settings, _disposal, _log) = (
             client,

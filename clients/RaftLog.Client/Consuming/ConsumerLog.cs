@@ -5,7 +5,7 @@ namespace RaftLog.Client.Consuming;
 /// <summary>Log messages of consumers. Event ids 100-199.</summary>
 internal static partial class ConsumerLog
 {
-    internal static ILogger Of(RaftLogClient client) =>
+    internal static ILogger Of(ClientCore client) =>
         client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Consumer");
 
     [LoggerMessage(100, LogLevel.Information, "Group {Group}: assigned partitions {Partitions}")]

@@ -33,7 +33,7 @@ internal sealed class GroupMembership : IMembership
     private readonly AsyncSignal _wake = new();
     private readonly CancellationTokenSource _leaving = new();
     private readonly CancellationTokenSource _shutdown = new();
-    private readonly RaftLogClient _client;
+    private readonly ClientCore _client;
     private readonly Coordinator _coordinator;
     private readonly ConnectionSet _connections;
     private readonly BrokerCalls _calls;
@@ -68,7 +68,7 @@ internal sealed class GroupMembership : IMembership
     /// Detects that the application has stopped requesting records, so that the member leaves the group.
     /// </param>
     internal GroupMembership(
-        RaftLogClient client,
+        ClientCore client,
         GroupSettings settings,
         Coordinator coordinator,
         AsyncSignal changed,

@@ -10,7 +10,7 @@ namespace RaftLog.Client.Consuming;
 /// Thread-safe.
 /// </summary>
 internal sealed class GroupOffsets(
-    RaftLogClient client,
+    ClientCore client,
     GroupSettings settings,
     Coordinator coordinator,
     IMembership membership

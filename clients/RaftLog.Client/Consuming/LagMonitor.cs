@@ -8,7 +8,7 @@ namespace RaftLog.Client.Consuming;
 /// <summary>
 /// Computes the position and lag of one consumer's partitions, for GetLagAsync and for the metric gauges. Thread-safe.
 /// </summary>
-internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
+internal sealed class LagMonitor(ClientCore client, ConsumerFlow flow)
 {
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentDictionary<LagMonitor, bool> Running = new();

@@ -18,7 +18,7 @@ internal static class TopicIdLookup
     /// A topic does not exist, or the ids still differ at the end of the call timeout.
     /// </exception>
     internal static async Task<Dictionary<string, Guid>> FindAsync(
-        RaftLogClient client,
+        ClientCore client,
         Coordinator coordinator,
         IReadOnlyCollection<GroupPartition> partitions,
         CancellationToken ct

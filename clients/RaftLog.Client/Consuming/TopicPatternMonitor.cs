@@ -5,7 +5,7 @@ namespace RaftLog.Client.Consuming;
 /// <summary>
 /// Periodically lists the cluster's topics and reports changes in those that match a member's pattern. Not thread-safe.
 /// </summary>
-internal sealed class TopicPatternMonitor(RaftLogClient client, GroupSettings settings, TopicPattern pattern)
+internal sealed class TopicPatternMonitor(ClientCore client, GroupSettings settings, TopicPattern pattern)
 {
     private string[]? _matches;
     private long _listedAt;

@@ -5,7 +5,7 @@ namespace RaftLog.Client.Metadata;
 /// <summary>
 /// Sends requests to a group or transaction coordinator, and rediscovers it when it may have moved. Thread-safe.
 /// </summary>
-internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyType = 0)
+internal sealed class Coordinator(ClientCore client, string key, sbyte keyType = 0)
 {
     /// <summary>
     /// The timeout for FindCoordinator. It allows the broker time to create the internal topic for a cluster's first
@@ -17,7 +17,7 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
         client.Options.RequestTimeout < FindTimeoutMax ? client.Options.RequestTimeout : FindTimeoutMax;
     private volatile CachedAddress? _cached;
 
-    internal static Coordinator OfTransactions(RaftLogClient client, string transactionalId) =>
+    internal static Coordinator OfTransactions(ClientCore client, string transactionalId) =>
         new(client, transactionalId, keyType: 1);
 
     /// <summary>Returns the coordinator's address, making one lookup if it is not cached.</summary>

@@ -7,7 +7,7 @@ namespace RaftLog.Client.Producing;
 /// Queues records, in call order, while they wait for an async serializer, for topic metadata or for buffer memory.
 /// Each topic has its own queue, so a missing topic does not delay other topics. Thread-safe.
 /// </summary>
-internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings settings, RecordAccumulator records)
+internal sealed class AdmissionQueues(ClientCore client, ProducerSettings settings, RecordAccumulator records)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Queue<Admission>> _queues = [];

@@ -20,7 +20,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             ThreadPool.UnsafeQueueUserWorkItem(sender, preferLocal: false);
     };
 
-    private readonly RaftLogClient _client;
+    private readonly ClientCore _client;
     private readonly ProducerSettings _settings;
     private readonly ConnectionSet _connections;
     private readonly BuilderPool _builders;
@@ -54,7 +54,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private volatile bool _isDisposed;
 
     internal BatchSender(
-        RaftLogClient client,
+        ClientCore client,
         ProducerSettings settings,
         ConnectionSet connections,
         BuilderPool builders,

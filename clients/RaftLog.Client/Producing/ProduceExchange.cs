@@ -26,7 +26,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     /// <param name="brokerQueue">The broker.</param>
     /// <param name="client">The client.</param>
     /// <param name="sender">Notified when the request completes or fails.</param>
-    internal ProduceExchange(BrokerSendQueue brokerQueue, RaftLogClient client, BatchSender sender)
+    internal ProduceExchange(BrokerSendQueue brokerQueue, ClientCore client, BatchSender sender)
         : this(
             brokerQueue,
             client,
@@ -38,12 +38,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
             }
         ) { }
 
-    private ProduceExchange(
-        BrokerSendQueue brokerQueue,
-        RaftLogClient client,
-        BatchSender sender,
-        ProduceRequest request
-    )
+    private ProduceExchange(BrokerSendQueue brokerQueue, ClientCore client, BatchSender sender, ProduceRequest request)
         : base(ApiKey.Produce, request)
     {
         (BrokerQueue, _sender, _request) = (brokerQueue, sender, request);

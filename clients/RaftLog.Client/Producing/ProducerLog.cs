@@ -5,7 +5,7 @@ namespace RaftLog.Client.Producing;
 /// <summary>Log messages of producers. Event ids 50-99.</summary>
 internal static partial class ProducerLog
 {
-    internal static ILogger Of(RaftLogClient client) =>
+    internal static ILogger Of(ClientCore client) =>
         client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Producer");
 
     [LoggerMessage(

@@ -27,7 +27,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
 
     private static readonly TimeSpan FinalCleanupTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly RaftLogClient _client;
+    private readonly ClientCore _client;
     private readonly ProducerSettings _settings;
     private readonly ConcurrentDictionary<string, TopicQueues> _topics = new();
     private readonly ConcurrentQueue<SerializedRecord> _idle = new();
@@ -42,7 +42,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private volatile bool _isDisposing;
     private volatile bool _isDisposed;
 
-    internal RecordAccumulator(RaftLogClient client, ProducerSettings settings, ConnectionSet connections)
+    internal RecordAccumulator(ClientCore client, ProducerSettings settings, ConnectionSet connections)
     {
         (_client, _settings) = (client, settings);
         Sends = new PendingSends(lingers: settings.Linger > TimeSpan.Zero);

@@ -19,7 +19,7 @@ internal sealed class RequestLimit(BrokerAddress broker)
     /// <summary>
     /// The limit; null while the lookup runs, and <see cref="int.MaxValue"/> if the broker does not return it.
     /// </summary>
-    internal int? Find(RaftLogClient client, BrokerConnection? connection)
+    internal int? Find(ClientCore client, BrokerConnection? connection)
     {
         if (_lookup is null || _connection != connection)
             (_connection, _lookup) = (connection, LookUpAsync(client));
@@ -28,7 +28,7 @@ internal sealed class RequestLimit(BrokerAddress broker)
         return _lookup.IsCompletedSuccessfully ? _lookup.Result : int.MaxValue;
     }
 
-    private async Task<int> LookUpAsync(RaftLogClient client)
+    private async Task<int> LookUpAsync(ClientCore client)
     {
         var id = client
             .Metadata.View.Brokers.FirstOrDefault(b => b.Value == broker)

@@ -7,7 +7,7 @@ namespace RaftLog.Client.Reading;
 /// Sends the fetches of one consumer or one reader call, with a <see cref="FetchSession"/> per broker. Not thread-safe,
 /// except for closing.
 /// </summary>
-internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connections)
+internal sealed class FetchSessions(ClientCore client, ConnectionSet connections)
 {
     /// <summary>
     /// The longest wait for brokers to close their sessions. A broker evicts a session that stays open.

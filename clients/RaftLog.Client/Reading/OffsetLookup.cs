@@ -11,7 +11,7 @@ internal static class OffsetLookup
     /// The topic does not exist, or a partition had no leader within the call timeout.
     /// </exception>
     internal static async Task<Dictionary<int, long>> FindAsync(
-        RaftLogClient client,
+        ClientCore client,
         string topic,
         Position position,
         CancellationToken ct,
@@ -54,7 +54,7 @@ internal static class OffsetLookup
         return found;
     }
 
-    private static void CheckExists(RaftLogClient client, TopicView topic, int partition)
+    private static void CheckExists(ClientCore client, TopicView topic, int partition)
     {
         if (partition < topic.Partitions.Length)
             return;
@@ -69,7 +69,7 @@ internal static class OffsetLookup
     }
 
     private static Task<Dictionary<int, long>> RequestAsync(
-        RaftLogClient client,
+        ClientCore client,
         string topic,
         List<int> partitions,
         long timestamp,

@@ -12,14 +12,14 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class Reader<TKey, TValue> : IAsyncDisposable
 {
-    private readonly RaftLogClient _client;
+    private readonly ClientCore _client;
     private readonly ConnectionSet _connections;
     private readonly FetchLimits _limits;
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;
 
     internal Reader(
-        RaftLogClient client,
+        ClientCore client,
         string topic,
         FetchLimits limits,
         IDeserializer<TKey> keys,

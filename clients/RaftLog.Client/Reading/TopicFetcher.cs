@@ -8,7 +8,7 @@ namespace RaftLog.Client.Reading;
 /// Fetches a topic's batches from leaders or preferred followers. Keeps one fetch in flight per broker while the caller
 /// processes the previous response. Not thread-safe.
 /// </summary>
-internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connections, string topic, FetchLimits limits)
+internal sealed class TopicFetcher(ClientCore client, ConnectionSet connections, string topic, FetchLimits limits)
 {
     private readonly FetchSessions _sessions = new(client, connections);
     private readonly List<Fetch<PartitionCursor>> _fetches = [];

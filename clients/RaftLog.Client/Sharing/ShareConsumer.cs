@@ -24,7 +24,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     private readonly IProcessingMonitor? _monitor;
     private readonly Lazy<Task> _disposal;
 
-    internal ShareConsumer(RaftLogClient client, ShareConsumerOptions<TKey, TValue> options)
+    internal ShareConsumer(ClientCore client, ShareConsumerOptions<TKey, TValue> options)
     {
         options.Check();
         (_telemetry, _monitor) = (new ConsumerTelemetry(client.Options, options.GroupId), options.Monitor);

@@ -42,7 +42,7 @@ internal sealed class ShareFlow : IAsyncDisposable
     private volatile bool _isClosing;
 
     internal ShareFlow(
-        RaftLogClient client,
+        ClientCore client,
         string groupId,
         IEnumerable<string> topics,
         IProcessingMonitor? monitor = null
@@ -57,7 +57,7 @@ internal sealed class ShareFlow : IAsyncDisposable
         );
     }
 
-    internal RaftLogClient Client { get; }
+    internal ClientCore Client { get; }
 
     internal string GroupId { get; }
 

@@ -11,7 +11,7 @@ internal sealed class ShareMembership(ShareFlow flow, List<string> topics)
     private const int LeaveEpoch = -1;
     private static readonly TimeSpan HeartbeatTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly RaftLogClient _client = flow.Client;
+    private readonly ClientCore _client = flow.Client;
     private readonly Coordinator _coordinator = new(flow.Client, flow.GroupId);
 
     // A hosted handler reports missing topics itself.

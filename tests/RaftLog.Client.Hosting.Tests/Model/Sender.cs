@@ -27,7 +27,7 @@ internal sealed class Sender : IAsyncDisposable
         );
     }
 
-    internal long HeldBytes => _client.Memory.HeldBytes;
+    internal long HeldBytes => _client.Core.Memory.HeldBytes;
 
     internal Task SendAsync(Operation.Send send)
     {

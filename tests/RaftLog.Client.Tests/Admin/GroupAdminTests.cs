@@ -141,7 +141,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     private static async Task<string> JoinAsync(RaftLogClient client, string group, string topic)
     {
         await client.Admin.ListGroupOffsetsAsync(group, Ct); // waits for the coordinator
-        var coordinator = new Coordinator(client, group);
+        var coordinator = new Coordinator(client.Core, group);
         var subscription = new ConsumerProtocolSubscription { Topics = [topic] };
         var join = new JoinGroupRequest
         {
@@ -162,7 +162,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         do
         {
             using var response = await coordinator.RequestAsync<JoinGroupRequest, JoinGroupResponse>(
-                client.Calls,
+                client.Core.Calls,
                 join,
                 TimeSpan.FromMinutes(1),
                 Ct
@@ -192,7 +192,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
             ],
         };
         using var synced = await coordinator.RequestAsync<SyncGroupRequest, SyncGroupResponse>(
-            client.Calls,
+            client.Core.Calls,
             sync,
             TimeSpan.FromMinutes(1),
             Ct

@@ -26,7 +26,7 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = Connect(Limit);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
         await producer.SendAsync(topic, "k", 0, ct: Ct);
-        var connection = await client.ProduceConnections.GetAsync(Address, Ct);
+        var connection = await client.Core.ProduceConnections.GetAsync(Address, Ct);
 
         _clock.Advance(Limit - Second);
         await producer.SendAsync(topic, "k", 1, ct: Ct);
@@ -44,7 +44,7 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     public async Task A_connection_with_a_request_in_flight_stays_open_and_its_idle_time_starts_at_the_response()
     {
         await using var client = Connect(Limit);
-        var connection = await client.ProduceConnections.GetAsync(Address, Ct);
+        var connection = await client.Core.ProduceConnections.GetAsync(Address, Ct);
         broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldResponse);
         var call = connection
             .CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), TimeSpan.FromHours(1), Ct)
@@ -64,11 +64,11 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     public async Task Without_a_limit_an_idle_connection_stays_open()
     {
         await using var client = Connect(Timeout.InfiniteTimeSpan);
-        var connection = await client.ProduceConnections.GetAsync(Address, Ct);
+        var connection = await client.Core.ProduceConnections.GetAsync(Address, Ct);
 
         _clock.Advance(TimeSpan.FromDays(30));
 
-        Assert.Same(connection, await client.ProduceConnections.GetAsync(Address, Ct));
+        Assert.Same(connection, await client.Core.ProduceConnections.GetAsync(Address, Ct));
     }
 
     [Fact]

@@ -299,7 +299,7 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
         await Assert.ThrowsAsync<TimeoutException>(() => client.DisposeAsync().AsTask());
 
         var address = new BrokerAddress(IPAddress.Loopback.ToString(), broker.Proxy.Broker!.Port); // set at startup
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => client.ProduceConnections.GetAsync(address, Ct));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => client.Core.ProduceConnections.GetAsync(address, Ct));
     }
 
     [Fact]

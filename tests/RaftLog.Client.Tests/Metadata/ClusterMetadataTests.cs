@@ -22,9 +22,9 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         var before = second.Requests[ApiKey.Metadata];
         broker.Proxy.Plan(ApiKey.Metadata, Fault.RespondUnknownTopic);
 
-        await client.Metadata.RefreshAsync();
+        await client.Core.Metadata.RefreshAsync();
 
-        Assert.True(client.Metadata.TryGetTopic(topic, out _));
+        Assert.True(client.Core.Metadata.TryGetTopic(topic, out _));
         Assert.Equal(before + 1, second.Requests[ApiKey.Metadata]);
     }
 
@@ -38,14 +38,14 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await other.Admin.DeleteTopicAsync(topic, Ct);
 
-        await client.Metadata.RefreshAsync();
-        Assert.True(client.Metadata.TryGetTopic(topic, out _));
+        await client.Core.Metadata.RefreshAsync();
+        Assert.True(client.Core.Metadata.TryGetTopic(topic, out _));
         clock.Elapsed = TimeSpan.FromMinutes(1);
-        Assert.False(client.Metadata.TryGetTopic(topic, out _));
+        Assert.False(client.Core.Metadata.TryGetTopic(topic, out _));
 
         await other.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);
-        await client.Metadata.RefreshAsync();
-        Assert.True(client.Metadata.TryGetTopic(topic, out var found));
+        await client.Core.Metadata.RefreshAsync();
+        Assert.True(client.Core.Metadata.TryGetTopic(topic, out var found));
         Assert.Equal(2, found.Partitions.Length);
     }
 
@@ -57,8 +57,8 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         await client.ConnectAsync(Ct);
         broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldResponse);
         broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldResponse, Fault.HoldResponse);
-        var slow = client.Calls.RequestAnyAsync<ListGroupsRequest, ListGroupsResponse>(
-            client.Metadata.View,
+        var slow = client.Core.Calls.RequestAnyAsync<ListGroupsRequest, ListGroupsResponse>(
+            client.Core.Metadata.View,
             new(),
             TimeSpan.FromSeconds(30),
             Ct
@@ -77,7 +77,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         async Task<Task<MetadataResponse>> AskForThreeSecondsAsync()
         {
             var before = broker.Proxy.Requests[ApiKey.Metadata];
-            var asking = client.Metadata.RequestAsync([], mayCreate: false, Ct);
+            var asking = client.Core.Metadata.RequestAsync([], mayCreate: false, Ct);
             await Waiting.UntilAsync(() => broker.Proxy.Requests[ApiKey.Metadata] > before);
             clock.Advance(TimeSpan.FromSeconds(3));
             return asking;

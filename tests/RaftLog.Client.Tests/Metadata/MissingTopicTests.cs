@@ -24,7 +24,7 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         {
             await admin.CreateFilledAsync(1, [], topic);
             await Waiting.UntilAsync(async () =>
-                (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is not null
+                (await client.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is not null
             );
             await admin.Admin.DeleteTopicAsync(topic, Ct);
         }
@@ -70,7 +70,7 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
 
         await admin.Admin.DeleteTopicAsync(topic, Ct);
         await Waiting.UntilAsync(async () =>
-            (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is null
+            (await client.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is null
         );
         var next = records.MoveNextAsync().AsTask();
         await clock.AdvanceUntilAsync(Step, () => next.IsCompleted);

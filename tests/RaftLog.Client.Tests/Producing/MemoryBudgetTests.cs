@@ -1,5 +1,3 @@
-using RaftLog.Client.Producing;
-
 namespace RaftLog.Client.Tests.Producing;
 
 public sealed class MemoryBudgetTests

@@ -62,7 +62,7 @@ public abstract class PartitionerTests(BrokerUnderTest broker)
             (0, 6, 4, 2),
             (await SendAsync(""), await SendAsync(null), await SendAsync("a"), await SendAsync("!", partition: 2))
         );
-        Assert.Equal(0, client.Memory.HeldBytes);
+        Assert.Equal(0, client.Core.Memory.HeldBytes);
 
         async Task<int> SendAsync(string? key, int? partition = null) =>
             (await producer.SendAsync(topic, key, "v", new() { Partition = partition }, Ct)).Partition;

@@ -181,7 +181,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         broker.Proxy.ReleaseHeldResponses();
         Assert.Equal(9, (await await tenth).Offset);
         await producer.FlushAsync(Ct);
-        Assert.Equal(0, client.Memory.HeldBytes);
+        Assert.Equal(0, client.Core.Memory.HeldBytes);
     }
 
     [Fact]
@@ -202,7 +202,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var rejected = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests >= before + 2);
         // Also wait until no attempt is in flight.
-        await clock.AdvanceUntilAsync(limit, () => rejected.IsCompleted && client.Memory.HeldBytes == 0);
+        await clock.AdvanceUntilAsync(limit, () => rejected.IsCompleted && client.Core.Memory.HeldBytes == 0);
         broker.Proxy.ClearFaults(ApiKey.Produce);
         var next = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => next.IsCompleted);
@@ -300,7 +300,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         foreach (var delivery in deliveries)
             await Assert.ThrowsAsync<RaftLogException>(() => delivery.AsTask(Ct));
         broker.Proxy.ReleaseHeldResponses();
-        await TestCluster.EventuallyAsync(() => client.Memory.HeldBytes == 0);
+        await TestCluster.EventuallyAsync(() => client.Core.Memory.HeldBytes == 0);
     }
 
     [Fact]
@@ -322,10 +322,10 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var disposal = producer.DisposeAsync().AsTask();
         await clock.AdvanceUntilAsync(limit, () => disposal.IsCompleted);
         await disposal;
-        Assert.NotEqual(0, client.Memory.HeldBytes);
+        Assert.NotEqual(0, client.Core.Memory.HeldBytes);
         broker.Proxy.ReleaseHeldResponses();
 
-        await TestCluster.EventuallyAsync(() => client.Memory.HeldBytes == 0);
+        await TestCluster.EventuallyAsync(() => client.Core.Memory.HeldBytes == 0);
     }
 
     [Fact]

@@ -234,9 +234,9 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     {
         await using var client = broker.Connect();
         await using var records = new RecordAccumulator(
-            client,
+            client.Core,
             new ProducerOptions<string, byte[]>().Check(),
-            client.ProduceConnections
+            client.Core.ProduceConnections
         );
         var burst = Enumerable.Range(0, 200).Select(_ => records.Rent()).ToList();
         var value = new byte[100_000];

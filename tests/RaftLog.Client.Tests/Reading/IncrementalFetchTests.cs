@@ -121,11 +121,11 @@ public abstract class IncrementalFetchTests : IDisposable
     {
         await using var admin = _broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0]);
-        var topicId = (await admin.Metadata.GetTopicAsync(topic, mayCreate: false, Ct)).Id;
+        var topicId = (await admin.Core.Metadata.GetTopicAsync(topic, mayCreate: false, Ct)).Id;
         var leader = BrokerAddress.ParseList(_broker.Proxy.Address)[0];
         await using var client = _broker.Connect(static o => o.TimeProvider = new FakeTimeProvider());
-        using var connections = new ConnectionSet(client.Services);
-        var sessions = new FetchSessions(client, connections);
+        using var connections = new ConnectionSet(client.Core.Services);
+        var sessions = new FetchSessions(client.Core, connections);
         await StepAsync(1);
         var evicted = (await StepAsync(1)).SessionId;
 
@@ -156,7 +156,7 @@ public abstract class IncrementalFetchTests : IDisposable
         async Task<ErrorCode> AskAsync(int id, int epoch)
         {
             var request = new FetchRequest { SessionId = id, SessionEpoch = epoch };
-            using var response = await admin.Calls.RequestAsync<FetchRequest, FetchResponse>(
+            using var response = await admin.Core.Calls.RequestAsync<FetchRequest, FetchResponse>(
                 leader,
                 request,
                 admin.Options.RequestTimeout,

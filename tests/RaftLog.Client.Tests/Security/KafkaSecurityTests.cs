@@ -70,7 +70,10 @@ public class KafkaSecurityTests(KafkaBroker broker)
         var sent = 0;
         for (var attempt = 0; attempt < 5; attempt++)
         {
-            var connection = await client.ProduceConnections.GetAsync(client.Metadata.View.Brokers.Values.Single(), Ct);
+            var connection = await client.Core.ProduceConnections.GetAsync(
+                client.Core.Metadata.View.Brokers.Values.Single(),
+                Ct
+            );
             var start = Stopwatch.GetTimestamp();
             while (connection.IsOpen && Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(5))
                 Assert.Equal(sent++, (await producer.SendAsync(topic, "k", sent, ct: Ct)).Offset);

@@ -48,7 +48,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         Task[] calls =
         [
             client.ConnectAsync(Ct),
-            client.ProduceConnections.GetAsync(new BrokerAddress("localhost", _proxy.Port), Ct),
+            client.Core.ProduceConnections.GetAsync(new BrokerAddress("localhost", _proxy.Port), Ct),
         ];
         await Waiting.UntilAsync(() => _proxy.Connections == 2 && !_issuer.Requests.IsEmpty);
         release.SetResult();
@@ -139,11 +139,11 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         await using var client = new RaftLogClient(Options(Oidc));
         var connecting = client.ConnectAsync(Ct);
         await Waiting.UntilAsync(() => !_issuer.Requests.IsEmpty);
-        var tokens = client.Services.Tokens!;
-        var probing = client.Metadata.RequestAsync([], mayCreate: false, Ct);
+        var tokens = client.Core.Services.Tokens!;
+        var probing = client.Core.Metadata.RequestAsync([], mayCreate: false, Ct);
         var token = tokens.GetAsync(Ct).AsTask();
 
-        _clock.Advance(client.Calls.ProbeTimeout);
+        _clock.Advance(client.Core.Calls.ProbeTimeout);
         var early = await Assert.ThrowsAsync<CallFailedException>(() => probing);
         _clock.Advance(client.Options.ConnectTimeout);
 

@@ -135,7 +135,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
             }
         );
 
-        var opening = client.ProduceConnections.GetAsync(new BrokerAddress("localhost", proxy.Port), Ct);
+        var opening = client.Core.ProduceConnections.GetAsync(new BrokerAddress("localhost", proxy.Port), Ct);
         await asked.Task.WaitAsync(TestCluster.WaitTimeout, Ct);
         clock.Advance(client.Options.ConnectTimeout);
         var failure = await Assert.ThrowsAsync<CallFailedException>(() => opening);

@@ -80,7 +80,7 @@ public abstract class AsyncSerializerTests : TransactionTestBase
         Assert.Equal(0, (await await sound).Offset);
         _gates.Open("slower");
         await producer.FlushAsync(Ct);
-        Assert.Equal(("sound", 0), (await ReadAsync(), Client.Memory.HeldBytes));
+        Assert.Equal(("sound", 0), (await ReadAsync(), Client.Core.Memory.HeldBytes));
     }
 
     [Fact]
@@ -113,13 +113,13 @@ public abstract class AsyncSerializerTests : TransactionTestBase
         await using var producer = client.CreateProducer(Options);
         Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
         await EnqueueAsync(producer, new string('x', 470));
-        var held = client.Memory.HeldBytes;
+        var held = client.Core.Memory.HeldBytes;
 
         var waiting = EnqueueAsync(producer, "slow");
         _gates.Open("slow");
         await client.Admin.DescribeTopicAsync(Name, Ct); // a round trip, in which the record would be admitted
 
-        Assert.Equal((false, held), (waiting.IsCompleted, client.Memory.HeldBytes));
+        Assert.Equal((false, held), (waiting.IsCompleted, client.Core.Memory.HeldBytes));
         Proxy.ReleaseHeldResponses();
         Assert.Equal(1, (await await waiting).Offset);
     }

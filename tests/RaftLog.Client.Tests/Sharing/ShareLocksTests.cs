@@ -14,7 +14,11 @@ public sealed class ShareLocksTests
     {
         // The flow is never started, so the client does not connect.
         await using var client = new RaftLogClient("unused.invalid:9092");
-        await using var flow = new ShareFlow(client, "g", ["t"]) { Capacity = 1, ProcessingTimeMax = TimeSpan.Zero };
+        await using var flow = new ShareFlow(client.Core, "g", ["t"])
+        {
+            Capacity = 1,
+            ProcessingTimeMax = TimeSpan.Zero,
+        };
         var locks = new ShareLocks(flow, new(Guid.NewGuid(), "t", 0));
         var batch = new RecordBatchBuilder().Append(0, NullableBytes.Null, NullableBytes.Null).ToArray();
         var record = Assert.Single(
@@ -32,7 +36,11 @@ public sealed class ShareLocksTests
     public async Task Only_equal_acknowledgements_share_a_batch()
     {
         await using var client = new RaftLogClient("unused.invalid:9092");
-        await using var flow = new ShareFlow(client, "g", ["t"]) { Capacity = 1, ProcessingTimeMax = TimeSpan.Zero };
+        await using var flow = new ShareFlow(client.Core, "g", ["t"])
+        {
+            Capacity = 1,
+            ProcessingTimeMax = TimeSpan.Zero,
+        };
         var locks = new ShareLocks(flow, new(Guid.NewGuid(), "t", 0));
         var batch = new RecordBatchBuilder();
         for (var i = 0; i < 4; i++)

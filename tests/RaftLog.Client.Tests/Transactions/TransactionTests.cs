@@ -43,7 +43,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         }
 
         Assert.Equal("a a b b c c", await ReadSettledAsync());
-        await Waiting.UntilAsync(() => Client.Memory.HeldBytes == 0);
+        await Waiting.UntilAsync(() => Client.Core.Memory.HeldBytes == 0);
     }
 
     [Fact]

@@ -75,7 +75,10 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 
     private async Task<Dictionary<int, FinishedLetters>> ReadProgressAsync()
     {
-        var commits = await new GroupAdmin(client, new AdminCalls(client)).ListCommitsAsync(ProgressGroup, run.Token);
+        var commits = await new GroupAdmin(client.Core, new AdminCalls(client.Core)).ListCommitsAsync(
+            ProgressGroup,
+            run.Token
+        );
         Dictionary<int, FinishedLetters> progress = [];
         foreach (var (partition, start) in await client.Admin.ListOffsetsAsync(topic, Position.Earliest, run.Token))
         {
@@ -114,7 +117,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     )
     {
         _ends ??= await OffsetLookup.FindAsync(
-            client,
+            client.Core,
             topic,
             Position.End,
             run.Token,

@@ -134,7 +134,7 @@ internal sealed class LetterSources(
         Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [source.Partition] = offset });
 
         async Task<long> FindAsync(Position position) =>
-            (await OffsetLookup.FindAsync(client, source.Topic, position, ct, [source.Partition], isolation))[
+            (await OffsetLookup.FindAsync(client.Core, source.Topic, position, ct, [source.Partition], isolation))[
                 source.Partition
             ];
     }

@@ -20,8 +20,8 @@ internal sealed class RedriveLock(RaftLogClient client, string group, string top
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly AdminCalls _calls = new(client);
-    private readonly Coordinator _coordinator = new(client, group);
+    private readonly AdminCalls _calls = new(client.Core);
+    private readonly Coordinator _coordinator = new(client.Core, group);
     private readonly string _memberId = Guid.NewGuid().ToKafkaString();
     private readonly CancellationTokenSource _release = new();
 
@@ -56,7 +56,13 @@ internal sealed class RedriveLock(RaftLogClient client, string group, string top
     /// <summary>Commits offsets. The coordinator refuses them if the lock is lost.</summary>
     internal Task CommitAsync(IReadOnlyDictionary<TopicPartition, (long, string)> offsets, CancellationToken ct) =>
         SerializeAsync(
-            () => new GroupAdmin(client, _calls).CommitAsync(group, new CommitIdentity(_memberId, _epoch), offsets, ct),
+            () =>
+                new GroupAdmin(client.Core, _calls).CommitAsync(
+                    group,
+                    new CommitIdentity(_memberId, _epoch),
+                    offsets,
+                    ct
+                ),
             ct
         );
 

@@ -13,7 +13,7 @@ namespace RaftLog.Client.Producing.Transactions;
 /// <param name="connections">The producer's connections.</param>
 /// <param name="end">Cancelled when the producer is disposed.</param>
 internal sealed class TransactionCalls(
-    RaftLogClient client,
+    ClientCore client,
     TransactionSettings settings,
     ConnectionSet connections,
     CancellationToken end

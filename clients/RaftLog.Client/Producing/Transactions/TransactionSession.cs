@@ -13,7 +13,7 @@ internal sealed class TransactionSession : IAsyncDisposable
     private const string FencedRemedy =
         "Dispose this producer. Create a new one, unless another producer is meant to own the TransactionalId.";
 
-    private readonly RaftLogClient _client;
+    private readonly ClientCore _client;
     private readonly ProducerSettings _settings;
     private readonly TransactionCalls _calls;
 
@@ -37,7 +37,7 @@ internal sealed class TransactionSession : IAsyncDisposable
     private volatile RaftLogException? _fenced;
     private volatile bool _isDisposed;
 
-    internal TransactionSession(RaftLogClient client, ProducerSettings settings, TransactionSettings transactions)
+    internal TransactionSession(ClientCore client, ProducerSettings settings, TransactionSettings transactions)
     {
         (_client, _settings) = (client, settings);
         _connections = new ConnectionSet(client.Services);

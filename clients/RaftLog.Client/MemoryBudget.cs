@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace RaftLog.Client.Producing;
+namespace RaftLog.Client;
 
 /// <summary>
 /// Limits the bytes of unacknowledged records across all producers of a client. Waiters are served in FIFO order.
