@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -27,12 +26,12 @@ public static class EmbeddedConsumerProtocol
     /// <remarks>
     /// Reads only the fields of version 0, as Kafka does. Some clients declare version 1 and omit its owned partitions.
     /// </remarks>
-    internal static HashSet<string>? TopicsOf(IEnumerable<ClassicMember> members, string protocol)
+    internal static HashSet<string>? TopicsOf(IEnumerable<ReadOnlyMemory<byte>> subscriptions)
     {
         var topics = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var member in members)
+        foreach (var metadata in subscriptions)
         {
-            if (Read<ConsumerProtocolSubscription>(member.MetadataFor(protocol), versionMax: 0) is not { } subscription)
+            if (Read<ConsumerProtocolSubscription>(metadata, versionMax: 0) is not { } subscription)
                 return null;
             topics.UnionWith(subscription.Topics);
         }

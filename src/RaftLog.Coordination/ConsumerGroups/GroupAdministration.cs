@@ -1,5 +1,4 @@
 using RaftLog.Coordination.ConsumerGroups.Classic;
-using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -13,7 +12,7 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
     internal void DecideDescribe(in GroupCaller caller, string groupId) =>
         context.Decision.Respond(
             caller.Handle,
-            context.FindClassic(groupId) is { } group ? Describe(group) : NotFound(groupId)
+            context.Find<ClassicGroup>(groupId) is { } group ? Describe(group) : NotFound(groupId)
         );
 
     internal void DecideList(in GroupCaller caller)

@@ -1,9 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Coordination.Configs;
-using RaftLog.Coordination.ConsumerGroups.Classic;
-using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
-using RaftLog.Coordination.ConsumerGroups.Share;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
@@ -46,12 +43,7 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
     internal bool TryFind(string groupId, [NotNullWhen(true)] out Group? group) =>
         Groups.TryGetValue(groupId, out group);
 
-    /// <summary>Returns the group if it exists and is a classic group; otherwise null.</summary>
-    internal ClassicGroup? FindClassic(string groupId) => Groups.GetValueOrDefault(groupId) as ClassicGroup;
-
-    /// <summary>Returns the group if it exists and is a consumer group; otherwise null.</summary>
-    internal ConsumerGroup? FindConsumer(string groupId) => Groups.GetValueOrDefault(groupId) as ConsumerGroup;
-
-    /// <summary>Returns the group if it exists and is a share group; otherwise null.</summary>
-    internal ShareGroup? FindShare(string groupId) => Groups.GetValueOrDefault(groupId) as ShareGroup;
+    /// <summary>Returns the group if it exists and has that type; otherwise null.</summary>
+    internal T? Find<T>(string groupId)
+        where T : Group => Groups.GetValueOrDefault(groupId) as T;
 }

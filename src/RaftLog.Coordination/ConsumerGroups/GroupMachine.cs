@@ -1,7 +1,6 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Consumer;
-using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.ConsumerGroups.Share;
 using RaftLog.Primitives;
@@ -123,7 +122,7 @@ public sealed class GroupMachine
                 break;
             case ClassicGroupRecord group:
                 // Ignore the tombstone if the group has been upgraded to a consumer group.
-                if (_context.FindClassic(group.GroupId) is not null)
+                if (_context.Find<ClassicGroup>(group.GroupId) is not null)
                     RemoveGroup(group.GroupId);
                 break;
             case ConsumerGroupRecord
@@ -235,7 +234,7 @@ public sealed class GroupMachine
     public GroupDecision DecideSync(in GroupCaller caller, SyncGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_context.FindConsumer(request.GroupId) is { } group)
+        if (_context.Find<ConsumerGroup>(request.GroupId) is { } group)
             _consumers.ClassicMembers.DecideSync(caller, group, request, now);
         else
             _members.DecideSync(caller, request, now);
@@ -246,7 +245,7 @@ public sealed class GroupMachine
     public GroupDecision DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_context.FindConsumer(request.GroupId) is { } group)
+        if (_context.Find<ConsumerGroup>(request.GroupId) is { } group)
             _consumers.ClassicMembers.DecideHeartbeat(caller, group, request, now);
         else
             _members.DecideHeartbeat(caller, request, now);
@@ -257,7 +256,7 @@ public sealed class GroupMachine
     public GroupDecision DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_context.FindConsumer(request.GroupId) is { } group)
+        if (_context.Find<ConsumerGroup>(request.GroupId) is { } group)
             _consumers.ClassicMembers.DecideLeave(caller, group, request, now);
         else
             _members.DecideLeave(caller, request, now);
@@ -335,7 +334,7 @@ public sealed class GroupMachine
     public GroupDecision DecideDelete(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
-        if (_context.FindShare(groupId) is null)
+        if (_context.Find<ShareGroup>(groupId) is null)
             _administration.DecideDelete(caller, groupId);
         else
             decision.Respond(caller.Handle, Shares.ViewOf(groupId, requiresEmpty: true));
@@ -439,7 +438,7 @@ public sealed class GroupMachine
             return;
         }
 
-        if (_context.FindClassic(timer.GroupId) is not { } group)
+        if (_context.Find<ClassicGroup>(timer.GroupId) is not { } group)
             return;
         switch (timer.Kind)
         {
@@ -466,7 +465,7 @@ public sealed class GroupMachine
 
     private ClassicGroup ClassicOf(string groupId)
     {
-        if (_context.FindClassic(groupId) is { } group)
+        if (_context.Find<ClassicGroup>(groupId) is { } group)
             return group;
         group = new ClassicGroup(groupId);
         _context.Groups[groupId] = group;
@@ -475,7 +474,7 @@ public sealed class GroupMachine
 
     private void ReplayConsumer(GroupRecord record)
     {
-        if (_context.FindConsumer(record.GroupId) is not { } group)
+        if (_context.Find<ConsumerGroup>(record.GroupId) is not { } group)
         {
             // A tombstone may refer to a consumer group that does not exist: either the group was downgraded, or
             // compaction removed the group's earlier records.

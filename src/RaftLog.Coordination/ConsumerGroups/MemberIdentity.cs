@@ -1,17 +1,7 @@
-using RaftLog.Coordination.ConsumerGroups.Classic;
-using RaftLog.Coordination.ConsumerGroups.Consumer;
-
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>Identifies a group member in log messages.</summary>
 /// <param name="GroupId">The group.</param>
 /// <param name="ClientId">The client id.</param>
 /// <param name="ClientHost">The client's address, in Kafka's format: <c>/10.0.0.7</c>.</param>
-public readonly record struct MemberIdentity(string GroupId, string ClientId, string ClientHost)
-{
-    internal static MemberIdentity Of(Group group, ClassicMember member) =>
-        new(group.Id, member.ClientId, member.ClientHost);
-
-    internal static MemberIdentity Of(Group group, ConsumerMember member) =>
-        new(group.Id, member.Metadata.ClientId, member.Metadata.ClientHost);
-}
+public readonly record struct MemberIdentity(string GroupId, string ClientId, string ClientHost);

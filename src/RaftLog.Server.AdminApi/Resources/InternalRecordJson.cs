@@ -3,7 +3,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;

@@ -1,6 +1,5 @@
 using System.Text;
 using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Protocol;
 

@@ -385,6 +385,8 @@ internal sealed class ClassicGroup(string id) : Group(id)
             return null;
         if (_members.Count == 0)
             return [];
-        return ProtocolName is null ? null : EmbeddedConsumerProtocol.TopicsOf(_members.Values, ProtocolName);
+        return ProtocolName is null
+            ? null
+            : EmbeddedConsumerProtocol.TopicsOf(_members.Values.Select(member => member.MetadataFor(ProtocolName)));
     }
 }

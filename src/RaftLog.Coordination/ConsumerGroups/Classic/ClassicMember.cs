@@ -66,4 +66,6 @@ internal sealed class ClassicMember
 
         return default;
     }
+
+    internal MemberIdentity IdentityIn(Group group) => new(group.Id, ClientId, ClientHost);
 }

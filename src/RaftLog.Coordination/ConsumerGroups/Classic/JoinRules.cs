@@ -21,7 +21,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         }
 
         var isUnknown = request.MemberId.Length == 0;
-        if (context.FindClassic(request.GroupId) is not { } group)
+        if (context.Find<ClassicGroup>(request.GroupId) is not { } group)
         {
             if (!isUnknown)
             {
@@ -38,7 +38,8 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
 
             // Persist the new group so that it survives a failover. It replaces any empty consumer group with the same
             // id.
-            context.FindConsumer(group.Id)?.AppendTombstones(context.Decision);
+            if (context.Find<Group>(group.Id) is { Type: GroupType.Consumer } replaced)
+                replaced.AppendTombstones(context.Decision);
             group.TransitionTo(ClassicGroupState.Empty, now.UnixMs);
             context.Groups[group.Id] = group;
             context.Decision.Append(group.ToRecord());
@@ -87,7 +88,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     {
         if (request.GroupId.Length == 0)
             return ErrorCode.InvalidGroupId;
-        if (context.FindShare(request.GroupId) is not null)
+        if (context.Find<Group>(request.GroupId) is { Type: GroupType.Share })
             return ErrorCode.InconsistentGroupProtocol;
         return
             request.SessionTimeoutMs < context.Settings.SessionTimeoutMsMin
@@ -159,7 +160,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         )
             join.Group.NewMemberAdded = true;
         join.Group.Add(member, join.Request.ProtocolType);
-        context.Observer.MemberJoined(MemberIdentity.Of(join.Group, member), join.Group.MembersCount);
+        context.Observer.MemberJoined(member.IdentityIn(join.Group), join.Group.MembersCount);
         rebalances.RestartSessionTimer(join.Group, member, context.Settings.NewMemberJoinTimeoutMs, now);
         rebalances.PrepareOrComplete(join.Group, GroupRebalanceReason.MemberJoined, now);
     }
@@ -174,7 +175,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         rebalances.RespondToJoin(old, JoinGroupResponses.Failed(oldId, ErrorCode.FencedInstanceId));
         rebalances.RespondToSync(old, new SyncGroupResponse { ErrorCode = ErrorCode.FencedInstanceId });
         var member = group.ReplaceStatic(old, newId, join.Caller.ClientId, join.Caller.ClientHost);
-        context.Observer.MemberJoined(MemberIdentity.Of(group, member), group.MembersCount);
+        context.Observer.MemberJoined(member.IdentityIn(group), group.MembersCount);
         rebalances.CancelSessionTimer(group, oldId);
         group.Update(member, join.Protocols, RebalanceTimeoutOf(join.Request), join.Request.SessionTimeoutMs);
         rebalances.RestartSessionTimer(group, member, now);

@@ -11,7 +11,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
 
     internal void DecideSync(in GroupCaller caller, SyncGroupRequest request, in DecisionTime now)
     {
-        var group = context.FindClassic(request.GroupId);
+        var group = context.Find<ClassicGroup>(request.GroupId);
         var error = Check(group, caller.Version, request);
         if (error != ErrorCode.None)
         {
@@ -49,7 +49,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
                 ? [new LeaveGroupRequest.MemberIdentity { MemberId = request.MemberId }]
                 : request.Members;
         var response = new LeaveGroupResponse();
-        var group = request.GroupId.Length == 0 ? null : context.FindClassic(request.GroupId);
+        var group = request.GroupId.Length == 0 ? null : context.Find<ClassicGroup>(request.GroupId);
         if (request.GroupId.Length == 0)
             response.ErrorCode = ErrorCode.InvalidGroupId;
         var hasLeft = false;
@@ -153,7 +153,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
     {
         if (request.GroupId.Length == 0)
             return ErrorCode.InvalidGroupId;
-        if (context.FindClassic(request.GroupId) is not { } group)
+        if (context.Find<ClassicGroup>(request.GroupId) is not { } group)
             return ErrorCode.UnknownMemberId;
         var error = group.CheckMember(request.MemberId, request.GroupInstanceId);
         if (error != ErrorCode.None)

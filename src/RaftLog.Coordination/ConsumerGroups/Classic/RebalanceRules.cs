@@ -134,7 +134,7 @@ internal sealed class RebalanceRules(GroupContext context)
             return;
         RespondToJoin(member, JoinGroupResponses.Failed("", ErrorCode.UnknownMemberId));
         RespondToSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.UnknownMemberId });
-        context.Observer.MemberLeft(MemberIdentity.Of(group, member), departure, group.MembersCount);
+        context.Observer.MemberLeft(member.IdentityIn(group), departure, group.MembersCount);
     }
 
     /// <summary>Restarts the member's session timer.</summary>

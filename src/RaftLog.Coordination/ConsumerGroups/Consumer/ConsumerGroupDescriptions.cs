@@ -12,7 +12,7 @@ internal sealed class ConsumerGroupDescriptions(GroupContext context, GroupEpoch
     internal void Decide(in GroupCaller caller, string groupId) =>
         context.Decision.Respond(
             caller.Handle,
-            context.FindConsumer(groupId) is { } group ? Describe(group) : NotFound(groupId)
+            context.Find<ConsumerGroup>(groupId) is { } group ? Describe(group) : NotFound(groupId)
         );
 
     private ConsumerGroupDescribeResponse.DescribedGroup NotFound(string groupId) =>

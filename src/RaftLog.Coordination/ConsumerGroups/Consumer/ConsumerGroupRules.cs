@@ -50,5 +50,5 @@ internal sealed class ConsumerGroupRules
     /// the member then joins a classic group.
     /// </summary>
     internal ConsumerGroup? FindJoinable(JoinGroupRequest request) =>
-        _context.FindConsumer(request.GroupId) is { MembersCount: > 0 } group ? group : null;
+        _context.Find<ConsumerGroup>(request.GroupId) is { MembersCount: > 0 } group ? group : null;
 }

@@ -35,4 +35,6 @@ internal sealed record ConsumerMember(string Id)
     /// <summary>True if the member has its full target assignment.</summary>
     internal bool IsReconciledTo(int targetEpoch) =>
         Current.State == MemberState.Stable && Current.Epoch == targetEpoch;
+
+    internal MemberIdentity IdentityIn(Group group) => new(group.Id, Metadata.ClientId, Metadata.ClientHost);
 }

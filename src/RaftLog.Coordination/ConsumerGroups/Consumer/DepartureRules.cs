@@ -27,7 +27,7 @@ internal sealed class DepartureRules(
                 progress.Decide(group, record);
             timers.Stop(group, member.Id);
             context.Observer.MemberLeft(
-                MemberIdentity.Of(group, member),
+                member.IdentityIn(group),
                 new MemberDeparture(reason, timers.WaitedMs(group, member, reason)),
                 group.MembersCount
             );
@@ -60,7 +60,7 @@ internal sealed class DepartureRules(
     /// <summary>Removes a member whose timer has expired.</summary>
     internal void TimedOut(GroupTimerKind kind, string groupId, string memberId, in DecisionTime now)
     {
-        if (context.FindConsumer(groupId) is not { } group || group.Find(memberId) is not { } member)
+        if (context.Find<ConsumerGroup>(groupId) is not { } group || group.Find(memberId) is not { } member)
             return;
         var reason = kind switch
         {

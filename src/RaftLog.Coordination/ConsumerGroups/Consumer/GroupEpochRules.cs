@@ -95,7 +95,7 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     internal GroupRebalanceReason Joined(ConsumerGroup group, string memberId)
     {
         // Find does not return null: the caller has stored the member.
-        context.Observer.MemberJoined(MemberIdentity.Of(group, group.Find(memberId)!), group.MembersCount);
+        context.Observer.MemberJoined(group.Find(memberId)!.IdentityIn(group), group.MembersCount);
         return GroupRebalanceReason.MemberJoined;
     }
 
@@ -131,7 +131,7 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
         Decide(group, new ConsumerMemberRecord(group.Id, newId, former.Metadata));
         Decide(group, new TargetAssignmentRecord(group.Id, newId, former.Target));
         Decide(group, new CurrentAssignmentRecord(group.Id, newId, WithEpochReset(former.Current)));
-        context.Observer.MemberJoined(MemberIdentity.Of(group, former), group.MembersCount);
+        context.Observer.MemberJoined(former.IdentityIn(group), group.MembersCount);
     }
 
     /// <summary>

@@ -47,7 +47,7 @@ internal sealed class HeartbeatRules(
 
     private GroupRequestError? Leave(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, in DecisionTime now)
     {
-        if (context.FindConsumer(request.GroupId) is not { } group)
+        if (context.Find<ConsumerGroup>(request.GroupId) is not { } group)
             return Unknown(request.GroupId, request.MemberId);
         var member = request.InstanceId is { } instanceId ? group.FindStatic(instanceId) : group.Find(request.MemberId);
         if (member is null)
@@ -80,7 +80,7 @@ internal sealed class HeartbeatRules(
     {
         var isJoining = request.MemberEpoch == JoinEpoch;
         var owned = request.TopicPartitions is { } rows ? SetOf(rows) : null;
-        var group = context.FindConsumer(request.GroupId);
+        var group = context.Find<ConsumerGroup>(request.GroupId);
         if (group is null && !isJoining)
             return Unknown(request.GroupId, request.MemberId);
         if (

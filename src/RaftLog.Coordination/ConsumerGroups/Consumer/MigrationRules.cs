@@ -26,13 +26,13 @@ internal sealed class MigrationRules(
     internal GroupRequestError? TryBegin(string groupId, in DecisionTime now, out ConsumerGroup? group)
     {
         group = null;
-        if (context.FindShare(groupId) is not null)
+        if (context.Find<Group>(groupId) is { Type: GroupType.Share })
             return new GroupRequestError(ErrorCode.GroupIdNotFound, $"Group {groupId} is not a consumer group.");
-        if (context.FindClassic(groupId) is not { State: not ClassicGroupState.Empty } classic)
+        if (context.Find<ClassicGroup>(groupId) is not { State: not ClassicGroupState.Empty } classic)
         {
             // An empty classic group is replaced, not upgraded. This includes groups with only offsets or pending
             // members.
-            if (context.FindClassic(groupId) is { } empty)
+            if (context.Find<ClassicGroup>(groupId) is { } empty)
             {
                 rebalances.StopTimers(empty);
                 if (empty.StoredGroup is not null)

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;

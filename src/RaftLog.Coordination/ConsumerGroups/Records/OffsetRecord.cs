@@ -1,5 +1,3 @@
-using RaftLog.Coordination.ConsumerGroups.Offsets;
-
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>A stored offset (record type 1).</summary>

@@ -34,7 +34,7 @@ public sealed class ShareGroups
 
     /// <summary>Handles ShareGroupDescribe for one group. The response is its row.</summary>
     public GroupDecision DecideDescribe(in GroupCaller caller, string groupId) =>
-        Decide(caller, () => _context.FindShare(groupId) is { } group
+        Decide(caller, () => _context.Find<ShareGroup>(groupId) is { } group
                 ? Describe(group)
                 : new()
                 {
@@ -76,7 +76,7 @@ public sealed class ShareGroups
         Decide(caller, () =>
         {
             _context.Groups.TryAdd(groupId, new ShareGroup(groupId));
-            if (_context.FindShare(groupId) is { IsEmpty: true } group)
+            if (_context.Find<ShareGroup>(groupId) is { IsEmpty: true } group)
             {
                 // The new epoch fails a deletion that is in progress, which would forget the topics.
                 group.Write(
@@ -106,7 +106,7 @@ public sealed class ShareGroups
         IReadOnlySet<Guid>? topics
     ) => Decide(caller, () =>
         {
-            if (_context.FindShare(groupId) is not { } group)
+            if (_context.Find<ShareGroup>(groupId) is not { } group)
                 return new ShareGroupView();
             if (group.Metadata.Epoch != epoch)
                 return NotEmpty;
@@ -146,7 +146,7 @@ public sealed class ShareGroups
     }
 
     internal ShareGroupView ViewOf(string groupId, bool requiresEmpty) =>
-        _context.FindShare(groupId) switch
+        _context.Find<ShareGroup>(groupId) switch
         {
             null => new(ErrorCode.GroupIdNotFound, NotFoundMessage(_context, groupId)),
             { IsEmpty: false } when requiresEmpty => NotEmpty,
@@ -169,7 +169,7 @@ public sealed class ShareGroups
 
     internal void Replay(ShareRecord record)
     {
-        var group = _context.FindShare(record.GroupId);
+        var group = _context.Find<ShareGroup>(record.GroupId);
         if (group is null && !record.IsTombstone)
             _context.Groups[record.GroupId] = group = new ShareGroup(record.GroupId);
         group?.Replay(record);

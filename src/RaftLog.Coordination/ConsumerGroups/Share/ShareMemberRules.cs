@@ -18,7 +18,7 @@ internal sealed class ShareMemberRules(GroupContext context)
         in DecisionTime now
     )
     {
-        var group = context.FindShare(request.GroupId) ?? new ShareGroup(request.GroupId);
+        var group = context.Find<ShareGroup>(request.GroupId) ?? new ShareGroup(request.GroupId);
         if ((CheckFields(request) ?? CheckMember(group, request)) is var (error, message))
             return new() { ErrorCode = error, ErrorMessage = message };
         if (request.MemberEpoch == LeaveEpoch)
@@ -73,7 +73,7 @@ internal sealed class ShareMemberRules(GroupContext context)
 
     internal void SessionTimedOut(string groupId, string memberId)
     {
-        if (context.FindShare(groupId) is { } group && group.Members.ContainsKey(memberId))
+        if (context.Find<ShareGroup>(groupId) is { } group && group.Members.ContainsKey(memberId))
             Remove(
                 group,
                 memberId,

@@ -1,10 +1,11 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups.Classic;
+using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
-namespace RaftLog.Coordination.ConsumerGroups.Offsets;
+namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>Commits, fetches, deletes and expires offsets, for groups of either protocol.</summary>
 internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalances)
@@ -301,7 +302,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     private void RestartSessionTimer(OffsetCommitRequest request, in DecisionTime now)
     {
         if (
-            context.FindClassic(request.GroupId)
+            context.Find<ClassicGroup>(request.GroupId)
                 is { State: ClassicGroupState.Stable or ClassicGroupState.PreparingRebalance } group
             && group.Find(request.MemberId) is { } member
         )

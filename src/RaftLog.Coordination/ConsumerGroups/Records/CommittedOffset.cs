@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.ConsumerGroups.Offsets;
+namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>A group's committed offset for one partition.</summary>
 /// <param name="Position">The offset to resume from. Stored without validation.</param>
