@@ -2,9 +2,6 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
-using RaftLog.Schemas.Avro;
-using RaftLog.Schemas.Json;
-using RaftLog.Schemas.Protobuf;
 
 namespace RaftLog.Schemas;
 
@@ -42,65 +39,9 @@ public abstract class ParsedSchema
     internal virtual bool HasStructure => true;
 
     /// <summary>The direct references, followed by the indirect references.</summary>
-    private protected IReadOnlyList<(string Name, ParsedSchema Schema)> Dependencies { get; private set; } = [];
+    internal IReadOnlyList<(string Name, ParsedSchema Schema)> Dependencies { get; private set; } = [];
 
-    private int Chars { get; set; }
-
-    /// <summary>Parses a schema. Never reads from the network or the disk.</summary>
-    /// <param name="type">The <c>schemaType</c>.</param>
-    /// <param name="text">The schema. A Protobuf schema may also be a Base64-encoded file descriptor.</param>
-    /// <param name="references">The referenced schemas, by type name, import path or URI.</param>
-    /// <exception cref="SchemaException">The schema is invalid.</exception>
-    public static ParsedSchema Parse(
-        string type,
-        string text,
-        params IReadOnlyList<(string Name, ParsedSchema Schema)> references
-    )
-    {
-        text = text.TrimStart('\uFEFF');
-        if (string.IsNullOrWhiteSpace(text))
-            throw new SchemaException("the schema is empty");
-        RequireSize(text);
-        var byName = references
-            .Concat(references.SelectMany(static each => each.Schema.Dependencies))
-            .Distinct()
-            .ToLookup(static each => each.Name, static each => each.Schema);
-        var all = byName.Select(static each => (Name: each.Key, Schema: each.First())).ToList();
-        if (all.Count > SchemaLimits.ReferencesMax)
-            throw new SchemaException(
-                $"the schema references {all.Count} schemas, and the limit is {SchemaLimits.ReferencesMax}"
-            );
-        if (text.Length + all.Sum(static each => each.Schema.Chars) > SchemaLimits.TotalCharsMax)
-            throw new SchemaException(
-                $"the schema and its references have more than {SchemaLimits.TotalCharsMax} characters"
-            );
-        ParsedSchema parsed = type switch
-        {
-            AvroType => new AvroSchema(text, Dependencies<AvroSchema>()),
-            JsonType => new JsonSchema(text, Dependencies<JsonSchema>()),
-            ProtobufType => new ProtobufSchema(text, Dependencies<ProtobufSchema>()),
-            _ => throw new SchemaException(
-                $"unknown schemaType '{SchemaException.Clip(type)}'; use AVRO, JSON or PROTOBUF"
-            ),
-        };
-        (parsed.Dependencies, parsed.Chars) = (all, text.Length);
-        parsed.Conflict = references
-            .Select(static each => each.Schema.Conflict)
-            .FirstOrDefault(static each => each is not null)
-            ?? DescribeConflict("reference name", byName.FirstOrDefault(Differ)?.Key)
-            ?? DescribeConflict("name", parsed.FindConflictingType())
-            ?? DescribeConflict("field number", parsed.FindConflictingFieldNumber());
-        return parsed;
-
-        Dictionary<string, T> Dependencies<T>()
-            where T : ParsedSchema =>
-            all.ToDictionary(
-                static each => each.Name,
-                each =>
-                    each.Schema as T
-                    ?? throw new SchemaException($"the reference '{each.Name}' is {each.Schema.Type}, not {type}")
-            );
-    }
+    internal int Chars { get; private set; }
 
     /// <summary>True if the text of a Protobuf schema is a Base64-encoded file descriptor.</summary>
     public static bool IsDescriptor(string text) => Base64.IsValid(text) && !text.Contains(' ');
@@ -164,6 +105,23 @@ public abstract class ParsedSchema
         if (Conflict is not null)
             throw new SchemaException(Conflict);
         output.Write(Encode(new JsonText(json).Root, message, new WorkBudget()));
+    }
+
+    /// <summary>Completes a new schema with its references, and looks for a <see cref="Conflict"/>.</summary>
+    internal void Link(
+        int chars,
+        IReadOnlyList<(string Name, ParsedSchema Schema)> references,
+        ILookup<string, ParsedSchema> byName,
+        IReadOnlyList<(string Name, ParsedSchema Schema)> dependencies
+    )
+    {
+        (Dependencies, Chars) = (dependencies, chars);
+        Conflict = references
+            .Select(static each => each.Schema.Conflict)
+            .FirstOrDefault(static each => each is not null)
+            ?? DescribeConflict("reference name", byName.FirstOrDefault(Differ)?.Key)
+            ?? DescribeConflict("name", FindConflictingType())
+            ?? DescribeConflict("field number", FindConflictingFieldNumber());
     }
 
     private protected abstract IReadOnlyList<Incompatibility> Compare(ParsedSchema writer, WorkBudget budget);

@@ -194,7 +194,7 @@ public sealed class RecordTranscoder(Func<string, Task<JsonElement?>> get)
             references.Add((Text(reference, "name") ?? "", referenced.Schema));
         }
 
-        var schema = ParsedSchema.Parse(
+        var schema = SchemaParser.Parse(
             Text(response, "schemaType") ?? ParsedSchema.AvroType,
             Text(response, "schema") ?? "",
             references

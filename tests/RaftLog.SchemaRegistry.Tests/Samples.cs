@@ -19,7 +19,7 @@ internal static class Samples
         );
 
     internal static ParsedSchema Parse(string type, string text, params (string, ParsedSchema)[] references) =>
-        ParsedSchema.Parse(
+        SchemaParser.Parse(
             type,
             Quoted(
                 type == "PROTOBUF" && text.Split('=', ' ')[0] is not ("syntax" or "edition")

@@ -67,7 +67,7 @@ internal sealed class SchemaWorkers
         call.Token.ThrowIfCancellationRequested();
         if (_parsed.Find(stored) is { } cached)
             return cached;
-        var parsed = ParsedSchema.Parse(stored.SchemaType, stored.Text, ParseAll(call, stored.References, done));
+        var parsed = SchemaParser.Parse(stored.SchemaType, stored.Text, ParseAll(call, stored.References, done));
         return Cache(stored, parsed);
     }
 }

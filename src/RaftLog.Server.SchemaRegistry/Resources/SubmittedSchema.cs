@@ -109,7 +109,7 @@ internal sealed record SubmittedSchema(SchemaBody Body, ParsedSchema Parsed, Sto
         var sorted = references.OrderBy(static each => each.Name, StringComparer.Ordinal).ToList();
         references = normalizes ? sorted : references;
         var resolved = call.Workers.ParseAll(call, references);
-        var parsed = ParsedSchema.Parse(
+        var parsed = SchemaParser.Parse(
             type,
             body.Schema ?? throw new SchemaException("the request has no \"schema\" field"),
             resolved
@@ -123,7 +123,7 @@ internal sealed record SubmittedSchema(SchemaBody Body, ParsedSchema Parsed, Sto
         parsed =
             text == body.Schema || (type == ParsedSchema.JsonType && !normalizes)
                 ? parsed
-                : ParsedSchema.Parse(type, text, resolved);
+                : SchemaParser.Parse(type, text, resolved);
         Invariant.Check(LayoutOf(parsed) == layout);
         var suffix = string.Concat(sorted.Select(static each => $"\0{each.Name}\0{each.Subject}\0{each.Version}"));
         var fingerprint = Hash($"{type}\0{parsed.Print(SchemaForm.Identity)}{suffix}");

@@ -54,7 +54,7 @@ internal sealed partial class SchemaTarget : FuzzTarget
     public override string Summary => "Avro, JSON and Protobuf schemas, and the data that they decode";
 
     public override void Prepare(ulong seed) =>
-        _originals = [.. Corpus.Select(static each => ParsedSchema.Parse(each.Type, each.Text))];
+        _originals = [.. Corpus.Select(static each => SchemaParser.Parse(each.Type, each.Text))];
 
     public override FuzzWorker CreateWorker() => new Worker(_originals);
 
@@ -89,13 +89,13 @@ internal sealed partial class SchemaTarget : FuzzTarget
             };
             try
             {
-                var schema = ParsedSchema.Parse(type, _text);
+                var schema = SchemaParser.Parse(type, _text);
                 Accepted++;
-                var printed = ParsedSchema.Parse(type, schema.Print(SchemaForm.Canonical));
+                var printed = SchemaParser.Parse(type, schema.Print(SchemaForm.Canonical));
                 OracleException.Require(
                     printed.Print(SchemaForm.Normalized) == schema.Print(SchemaForm.Normalized)
                         && printed.Layout == schema.Layout
-                        && ParsedSchema.Parse(type, schema.Print(SchemaForm.Normalized)).Layout == schema.Layout,
+                        && SchemaParser.Parse(type, schema.Print(SchemaForm.Normalized)).Layout == schema.Layout,
                     $"printing changed the {type} schema"
                 );
                 schema.FindIncompatibilities(originals[index]);

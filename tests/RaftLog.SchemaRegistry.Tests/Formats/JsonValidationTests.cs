@@ -144,7 +144,7 @@ public class JsonValidationTests
     {
         try
         {
-            ParsedSchema
+            SchemaParser
                 .Parse("JSON", JsonSerializer.Serialize(new { pattern }))
                 .Encode(JsonSerializer.SerializeToUtf8Bytes(input), new ArrayBufferWriter<byte>());
             return true;

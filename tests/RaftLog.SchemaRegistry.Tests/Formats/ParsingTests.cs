@@ -68,7 +68,7 @@ public class ParsingTests
         foreach (var form in (SchemaForm[])[SchemaForm.Canonical, SchemaForm.Normalized, SchemaForm.Serialized])
             Assert.Equal(
                 schema.Print(SchemaForm.NormalizedIdentity),
-                ParsedSchema.Parse(type, schema.Print(form)).Print(SchemaForm.NormalizedIdentity)
+                SchemaParser.Parse(type, schema.Print(form)).Print(SchemaForm.NormalizedIdentity)
             );
     }
 
@@ -126,13 +126,13 @@ public class ParsingTests
             var imports = file
                 .Dependencies.Select(each => (each.Name, done.GetValueOrDefault(each) ?? Load(each)))
                 .ToList();
-            var schema = ParsedSchema.Parse("PROTOBUF", file.SerializedData.ToBase64(), imports);
-            var serialized = ParsedSchema
+            var schema = SchemaParser.Parse("PROTOBUF", file.SerializedData.ToBase64(), imports);
+            var serialized = SchemaParser
                 .Parse("PROTOBUF", schema.Print(SchemaForm.Canonical), imports)
                 .Print(SchemaForm.Serialized);
             Assert.Equal(
                 schema.Print(SchemaForm.Identity),
-                ParsedSchema.Parse("PROTOBUF", serialized, imports).Print(SchemaForm.Identity)
+                SchemaParser.Parse("PROTOBUF", serialized, imports).Print(SchemaForm.Identity)
             );
             Assert.Equal(
                 Outline(file.ToProto().MessageType),

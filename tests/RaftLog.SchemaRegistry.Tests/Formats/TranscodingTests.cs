@@ -129,7 +129,7 @@ public class TranscodingTests
             "{'count':0,'mean':'NaN','bucket_counts':[1,'-2'],'bucketOptions':{'linearBuckets':{'width':0.1}},'exemplars':[{'timestamp':'2026-01-02T03:04:05.600Z'}]}"
         );
         var (schema, message) = (
-            ParsedSchema.Parse("PROTOBUF", Distribution.Descriptor.File.SerializedData.ToBase64()),
+            SchemaParser.Parse("PROTOBUF", Distribution.Descriptor.File.SerializedData.ToBase64()),
             Distribution.Parser.ParseJson(json)
         );
 
