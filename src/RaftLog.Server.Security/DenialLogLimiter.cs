@@ -1,5 +1,4 @@
 using RaftLog.Protocol;
-using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Security;
 
@@ -25,7 +24,7 @@ internal sealed class DenialLogLimiter(TimeProvider time)
     /// <summary>
     /// Returns true if the denial should be logged. Each distinct denial is logged at most once a minute.
     /// </summary>
-    /// <param name="request">The denied request.</param>
+    /// <param name="request">The API and the route of the denied request.</param>
     /// <param name="operation">The denied operation.</param>
     /// <param name="resource">The resource type.</param>
     /// <param name="name">The resource's name.</param>
@@ -33,7 +32,7 @@ internal sealed class DenialLogLimiter(TimeProvider time)
     /// True if the denial is new but suppressed because this minute's limit was reached.
     /// </param>
     internal bool ShouldLog(
-        IAuthorizableRequest request,
+        (ApiKey, string?) request,
         AclOperation operation,
         AclResource resource,
         string name,
@@ -48,8 +47,8 @@ internal sealed class DenialLogLimiter(TimeProvider time)
                 _since = time.GetTimestamp();
             }
 
-            if (!_logged.TryGetValue((request.Api, request.Route), out var logged))
-                _logged[(request.Api, request.Route)] = logged = [];
+            if (!_logged.TryGetValue(request, out var logged))
+                _logged[request] = logged = [];
             var denial = (operation, resource, name.GetHashCode(StringComparison.Ordinal));
             isOverLimit = logged.Count >= DenialsMax && !logged.Contains(denial);
             return !isOverLimit && logged.Add(denial);

@@ -103,7 +103,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     {
         var client = context.Client;
         var told = client.DenialLog ??= new DenialLogLimiter(time);
-        if (!told.ShouldLog(context, operation, resource, name, out var isOverLimit))
+        if (!told.ShouldLog((context.Api, context.Route), operation, resource, name, out var isOverLimit))
         {
             if (isOverLimit)
                 Omitted.Add(new(client, context.Api, ErrorOf(resource)));

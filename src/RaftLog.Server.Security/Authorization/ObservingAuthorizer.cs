@@ -52,7 +52,7 @@ internal sealed class ObservingAuthorizer(
     {
         countDenial(operation, resource);
         var limiter = context.Client.DenialLog ??= new DenialLogLimiter(time);
-        if (limiter.ShouldLog(context, operation, resource, name, out _))
+        if (limiter.ShouldLog((context.Api, context.Route), operation, resource, name, out _))
             Log.WouldRefuse(
                 logger,
                 context.Client.Principal,
