@@ -1,3 +1,5 @@
+using static RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.BalancerOptions>;
+
 namespace RaftLog.Server.Configuration;
 
 /// <summary>The keys of <c>cluster.balancer</c>.</summary>
@@ -8,21 +10,20 @@ internal static class BalancerKeys
             "balancer",
             o => o.Balancer,
             "Continuous balancing. Use the same values on all brokers. Settings made with `raftlog cluster balancer` take precedence.",
-            new ValueKey<BalancerOptions, bool>(
+            Flag(
                 "enabled",
-                new TrueOrFalse(),
                 o => o.Enabled,
                 (o, v) => o.Enabled = v,
                 "Give new brokers their share of replicas, even out disk usage, and recreate the replicas of lost brokers."
             ),
-            new ValueKey<BalancerOptions, TimeSpan>(
+            Key(
                 "brokerDownTimeout",
                 new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)),
                 o => o.BrokerDownTimeout,
                 (o, v) => o.BrokerDownTimeout = v,
                 "How long a broker must be down before its replicas are recreated on other brokers."
             ),
-            new ValueKey<BalancerOptions, int>(
+            Key(
                 "reassignmentsMax",
                 new WholeNumber(2, 1000),
                 o => o.ReassignmentsMax,

@@ -107,5 +107,5 @@ internal static class ListenerTlsChecks
             static value => value is not null
         );
 
-    private static string Word(ListenerSecurity security) => BrokerKeys.Security.Format(security);
+    private static string Word(ListenerSecurity security) => ListenerKeys.Security.Format(security);
 }

@@ -1,3 +1,5 @@
+using static RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.SchemaRegistryOptions>;
+
 namespace RaftLog.Server.Configuration;
 
 /// <summary>The keys and checks of the <c>schemaRegistry</c> section.</summary>
@@ -5,26 +7,26 @@ internal static class SchemaRegistryKeys
 {
     internal const string Name = "schemaRegistry";
 
-    internal static SectionKey<BrokerOptions, SchemaRegistryOptions> Section(WholeNumber port) =>
+    internal static SectionKey<BrokerOptions, SchemaRegistryOptions> Section() =>
         new(
             Name,
             o => o.SchemaRegistry,
             "The built-in schema registry, with Confluent's REST API.",
-            new ValueKey<SchemaRegistryOptions, int?>(
+            Key(
                 "port",
-                new Optional<int>(port),
+                new Optional<int>(AddressTypes.Port),
                 o => o.Port,
                 (o, v) => o.Port = v,
                 "The port, usually 8081; 0 picks a free one. Null disables the endpoint."
             ),
-            new ValueKey<SchemaRegistryOptions, string?>(
+            Key(
                 "listener",
                 new OptionalText(new Text("the name of a listener")),
                 o => o.Listener,
                 (o, v) => o.Listener = v,
                 "The Kafka listener whose address, TLS settings and authentication the registry uses. Null selects the first listener."
             ),
-            new ValueKey<SchemaRegistryOptions, long>(
+            Key(
                 "memoryMax",
                 new Size(1 << 20, 1L << 40),
                 o => o.MemoryMax,

@@ -3,7 +3,7 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The configuration keys for authentication and authorization.</summary>
 internal static class SecurityKeys
 {
-    internal static SectionKey<BrokerOptions, SecurityOptions> Root() =>
+    internal static SectionKey<BrokerOptions, SecurityOptions> Section() =>
         new(
             "security",
             o => o.Security,

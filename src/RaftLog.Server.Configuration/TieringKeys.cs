@@ -1,13 +1,20 @@
+using static RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.TieringOptions>;
+
 namespace RaftLog.Server.Configuration;
 
 /// <summary>The configuration keys of tiered storage, and the constraints between them.</summary>
 internal static class TieringKeys
 {
-    internal static SectionKey<BrokerOptions, TieringOptions> Root() =>
+    internal static SectionKey<BrokerOptions, TieringOptions> Section() =>
         new(
             "tiering",
             o => o.Tiering,
             "The object store for tiered storage and backup. Every broker of a cluster must use the same store.",
+            [.. Store(), .. Credentials(), .. Transfers()]
+        );
+
+    private static ConfigKey<TieringOptions>[] Store() =>
+        [
             Key(
                 "url",
                 new OptionalText(
@@ -37,20 +44,22 @@ internal static class TieringKeys
                 (o, v) => o.Region = v,
                 "The bucket's region."
             ),
-            Key(
+            Flag(
                 "pathStyle",
-                new TrueOrFalse(),
                 o => o.PathStyle,
                 (o, v) => o.PathStyle = v,
                 "Whether requests to `endpoint` have the bucket in the path. Set it to false for a store that needs the bucket in the host name."
             ),
-            Key(
+            FileKey(
                 "caFile",
-                new OptionalText(new Text("a file")),
                 o => o.CaFile,
                 (o, v) => o.CaFile = v,
                 "A PEM file with the private CAs of the store and of its token service, which are trusted in addition to the system's. It is read at startup."
             ),
+        ];
+
+    private static ConfigKey<TieringOptions>[] Credentials() =>
+        [
             Key(
                 "accessKey",
                 new OptionalText(new Text("an access key id")),
@@ -58,9 +67,8 @@ internal static class TieringKeys
                 (o, v) => o.AccessKey = v,
                 "The access key id."
             ),
-            Key(
+            FileKey(
                 "accessKeyFile",
-                new OptionalText(new Text("a file")),
                 o => o.AccessKeyFile,
                 (o, v) => o.AccessKeyFile = v,
                 "A file with the access key id. A change takes effect at once."
@@ -72,23 +80,20 @@ internal static class TieringKeys
                 (o, v) => o.SecretKey = v,
                 "The secret access key, or the Azure account key. Better kept in a file, or in the environment."
             ),
-            Key(
+            FileKey(
                 "secretKeyFile",
-                new OptionalText(new Text("a file")),
                 o => o.SecretKeyFile,
                 (o, v) => o.SecretKeyFile = v,
                 "A file with the secret access key, or the Azure account key. A change takes effect at once."
             ),
-            Key(
+            FileKey(
                 "sasTokenFile",
-                new OptionalText(new Text("a file")),
                 o => o.SasTokenFile,
                 (o, v) => o.SasTokenFile = v,
                 "A file with a shared access signature for the Azure container. A change takes effect at once."
             ),
-            Key(
+            Flag(
                 "ambientCredentials",
-                new TrueOrFalse(),
                 o => o.AmbientCredentials,
                 (o, v) => o.AmbientCredentials = v,
                 "Use the environment's identity instead of a configured key. For S3: `AWS_*` variables, a web identity, the shared profile, or the role of the container or instance. For Azure: a workload identity or a managed identity."
@@ -107,6 +112,10 @@ internal static class TieringKeys
                 (o, v) => o.KmsKeyId = v,
                 "The key for SSE-KMS. Null for the bucket's default encryption."
             ),
+        ];
+
+    private static ConfigKey<TieringOptions>[] Transfers() =>
+        [
             Key(
                 "uploadInterval",
                 new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
@@ -134,8 +143,8 @@ internal static class TieringKeys
                 o => o.CacheSize,
                 (o, v) => o.CacheSize = v,
                 "The memory for records that are read from the store. A memory budget may lower it."
-            )
-        );
+            ),
+        ];
 
     internal static void AddErrors(TieringOptions tiering, ConfigErrors errors)
     {
@@ -203,12 +212,4 @@ internal static class TieringKeys
     private static bool IsEndpoint(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url)
         && url is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" };
-
-    private static ValueKey<TieringOptions, T> Key<T>(
-        string name,
-        ValueType<T> type,
-        Func<TieringOptions, T> get,
-        Action<TieringOptions, T> set,
-        string doc
-    ) => new(name, type, get, set, doc);
 }

@@ -1,0 +1,61 @@
+using static RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.StorageOptions>;
+
+namespace RaftLog.Server.Configuration;
+
+/// <summary>The keys of <c>storage</c>.</summary>
+internal static class StorageKeys
+{
+    internal static SectionKey<BrokerOptions, StorageOptions> Section() =>
+        new(
+            "storage",
+            o => o.Storage,
+            "How the disk is used.",
+            Key(
+                "minFreeDisk",
+                new Size(0, 1L << 50),
+                o => o.MinFreeDisk,
+                (o, v) => o.MinFreeDisk = v,
+                "With less free space than this, the broker rejects produce requests with a retriable error until there is room again. The limit is never more than 5 % of the filesystem. The same amount, up to 64 MiB, is preallocated for freeing a full disk."
+            ),
+            Key(
+                "slowDiskThreshold",
+                new Duration(TimeSpan.Zero, TimeSpan.FromHours(1)),
+                o => o.SlowDiskThreshold,
+                (o, v) => o.SlowDiskThreshold = v,
+                "The disk counts as slow once a write has waited this long. If most other brokers' disks are much faster, the broker becomes unready and transfers its partitions and the controller role. 0 disables the check and its write once a second."
+            ),
+            Key(
+                "walSize",
+                new Optional<long>(new Size(0, 1L << 30)),
+                o => o.WalSize,
+                (o, v) => o.WalSize = v,
+                "The size of the write-ahead log, which makes small appends of all partitions durable with one fsync. 0 disables it; the minimum is otherwise 256 KiB. It is created only while eight times its size is free. Null means 64 MiB, at most 1/64 of the volume, created after the first 1,000 small appends."
+            ),
+            Flag(
+                "fairSyncs",
+                o => o.FairSyncs,
+                (o, v) => o.FairSyncs = v,
+                "Fair fsync scheduling: partitions with a backlog yield to those that write little. While both are written, that can cost the former more than half of their throughput: switch it off where throughput counts and latency does not."
+            ),
+            Flag(
+                "directIo",
+                o => o.DirectIo,
+                (o, v) => o.DirectIo = v,
+                "On Linux, the write-ahead log, the large appends of followers and the scrub bypass the page cache (O_DIRECT), which saves CPU time. Durability is the same. A file system without direct I/O gets buffered I/O."
+            ),
+            Key(
+                "scrubRate",
+                new Size(0, 1L << 40),
+                o => o.ScrubRate,
+                (o, v) => o.ScrubRate = v,
+                "The bytes per second that the background scrub may read, for the whole broker. The scrub checks the CRCs of all stored segments, so that corruption is repaired before a client needs the data. 0 disables it."
+            ),
+            Key(
+                "scrubInterval",
+                new Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
+                o => o.ScrubInterval,
+                (o, v) => o.ScrubInterval = v,
+                "The longest pause between two passes of the background scrub. Up to this limit, the pause is 100 times the duration of a pass, and at least a minute."
+            )
+        );
+}
