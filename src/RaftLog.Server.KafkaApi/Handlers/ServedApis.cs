@@ -6,8 +6,9 @@ using RaftLog.Server.KafkaApi.Handlers.ShareGroups;
 using RaftLog.Server.KafkaApi.Handlers.Transactions;
 using RaftLog.Server.KafkaApi.Produce;
 using RaftLog.Server.KafkaApi.Requests;
-using RaftLog.Server.Security.Authorization;
 using static RaftLog.Protocol.AclOperation;
+using static RaftLog.Server.KafkaApi.Requests.ServedApi;
+using static RaftLog.Server.Security.Authorization.AccessCheck;
 
 namespace RaftLog.Server.KafkaApi.Handlers;
 
@@ -23,17 +24,7 @@ internal static class ServedApis
         var cluster = services.Cluster;
         var logger = services.Logger;
         var time = services.Time;
-        var partitions = services.Partitions;
         var leadership = services.Leadership;
-        var produce = new ProduceDependencies(
-            services.Deadlines,
-            services.Metrics,
-            services.Taps,
-            services.DecompressedBytesMax
-        )
-        {
-            SchemaIds = services.SubjectIds is { } ids ? new(ids, services.DecompressedBytesMax) : null,
-        };
         var fetch = new FetchDependencies(
             authorizer,
             cluster,
@@ -50,31 +41,6 @@ internal static class ServedApis
         ApiTable? table = null;
         table = new ApiTable([
             Concurrent(
-                ApiKey.Produce,
-                new ProduceHandler(
-                    authorizer,
-                    cluster,
-                    partitions,
-                    leadership,
-                    services.Transactions,
-                    services.Payloads,
-                    services.Calendar,
-                    produce
-                ),
-                OnTopic(Write),
-                TransactionApis.OnId(Write)
-            ),
-            Concurrent(
-                ApiKey.Fetch,
-                new FetchHandler(authorizer, cluster, partitions, services.Fetch, time, fetch),
-                OnTopic(Read)
-            ),
-            Concurrent(
-                ApiKey.ListOffsets,
-                new ListOffsetsHandler(authorizer, cluster, partitions, services.Blocking, time, logger),
-                OnTopic(Describe)
-            ),
-            Concurrent(
                 ApiKey.Metadata,
                 new MetadataHandler(authorizer, cluster, leadership, services.Quotas, services.Audit, time, logger),
                 OnTopic(Describe),
@@ -84,19 +50,69 @@ internal static class ServedApis
             // table is not null when the handler reads it: it is assigned before any request can arrive.
             Concurrent(ApiKey.ApiVersions, new ApiVersionsHandler(cluster, services.Metrics, () => table!)),
             Concurrent(ApiKey.SaslHandshake, new SaslHandshakeHandler(logger)),
-            new(
-                ApiKey.SaslAuthenticate,
-                Apis.AdvertisedVersions(ApiKey.SaslAuthenticate),
-                RequestOrder.Exclusive,
-                [],
-                new SaslAuthenticateHandler(logger)
-            ),
+            Exclusive(ApiKey.SaslAuthenticate, new SaslAuthenticateHandler(logger)),
             Concurrent(
                 ApiKey.InitProducerId,
                 new InitProducerIdHandler(authorizer, cluster, services.Transactions, logger),
                 OnCluster(IdempotentWrite),
                 OnTopic(Write),
-                TransactionApis.OnId(Write)
+                OnTransactionalId(Write)
+            ),
+            .. PartitionApis(services, fetch),
+            .. new AdminApis(services).Rows(),
+            .. GroupApis.Rows(services),
+            .. ShareApis.Rows(services, fetch),
+            .. TransactionApis.Rows(services),
+        ]);
+        return table;
+    }
+
+    /// <summary>The APIs that a partition's replica serves.</summary>
+    private static ServedApi[] PartitionApis(HandlerServices services, FetchDependencies fetch)
+    {
+        var (authorizer, cluster, partitions) = (services.Authorizer, services.Cluster, services.Partitions);
+        var produce = new ProduceDependencies(
+            services.Deadlines,
+            services.Metrics,
+            services.Taps,
+            services.DecompressedBytesMax
+        )
+        {
+            SchemaIds = services.SubjectIds is { } ids ? new(ids, services.DecompressedBytesMax) : null,
+        };
+        return
+        [
+            Concurrent(
+                ApiKey.Produce,
+                new ProduceHandler(
+                    authorizer,
+                    cluster,
+                    partitions,
+                    services.Leadership,
+                    services.Transactions,
+                    services.Payloads,
+                    services.Calendar,
+                    produce
+                ),
+                OnTopic(Write),
+                OnTransactionalId(Write)
+            ),
+            Concurrent(
+                ApiKey.Fetch,
+                new FetchHandler(authorizer, cluster, partitions, services.Fetch, services.Time, fetch),
+                OnTopic(Read)
+            ),
+            Concurrent(
+                ApiKey.ListOffsets,
+                new ListOffsetsHandler(
+                    authorizer,
+                    cluster,
+                    partitions,
+                    services.Blocking,
+                    services.Time,
+                    services.Logger
+                ),
+                OnTopic(Describe)
             ),
             Concurrent(
                 ApiKey.OffsetForLeaderEpoch,
@@ -106,21 +122,9 @@ internal static class ServedApis
             ),
             Concurrent(
                 ApiKey.DescribeProducers,
-                new DescribeProducersHandler(authorizer, cluster, partitions, logger),
+                new DescribeProducersHandler(authorizer, cluster, partitions, services.Logger),
                 OnTopic(Read)
             ),
-            .. AdminApis.Rows(services),
-            .. GroupApis.Rows(services),
-            .. ShareApis.Rows(services, fetch),
-            .. TransactionApis.Rows(services),
-        ]);
-        return table;
+        ];
     }
-
-    private static AccessCheck OnTopic(AclOperation operation) => new(operation, AclResource.Topic);
-
-    private static AccessCheck OnCluster(AclOperation operation) => new(operation, AclResource.Cluster);
-
-    private static ServedApi Concurrent(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-        new(key, Apis.AdvertisedVersions(key), RequestOrder.Concurrent, checks, handler);
 }

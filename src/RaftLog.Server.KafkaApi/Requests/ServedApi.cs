@@ -17,4 +17,11 @@ internal sealed record ServedApi(
     RequestOrder Order,
     IReadOnlyList<AccessCheck> Checks,
     IRequestHandler Handler
-);
+)
+{
+    internal static ServedApi Concurrent(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
+        new(key, Apis.AdvertisedVersions(key), RequestOrder.Concurrent, checks, handler);
+
+    internal static ServedApi Exclusive(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
+        new(key, Apis.AdvertisedVersions(key), RequestOrder.Exclusive, checks, handler);
+}

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
@@ -5,6 +6,8 @@ using RaftLog.Server.KafkaApi.Forwarding;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security.Authorization;
 using static RaftLog.Protocol.AclOperation;
+using static RaftLog.Server.KafkaApi.Requests.ServedApi;
+using static RaftLog.Server.Security.Authorization.AccessCheck;
 
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
@@ -13,183 +16,202 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// APIs that change something use <c>RequestOrder.Exclusive</c>, so a client that pipelines "create" and "describe"
 /// sees what it created.
 /// </remarks>
-internal static class AdminApis
+internal sealed class AdminApis(HandlerServices services)
 {
+    private readonly IAuthorizer _authorizer = services.Authorizer;
+    private readonly IClusterMetadata _cluster = services.Cluster;
+    private readonly ILogger _logger = services.Logger;
+    private readonly MetadataWriter _writer = new(services.Cluster, services.Time);
+    private readonly MetadataVoters _voters = new(services.Cluster, services.Quorum, services.Time);
+    private readonly TopicChangeLogger _topicLog = new(services.Logger, services.Cluster.Configs);
+
     /// <summary>Returns the API table entries for the handlers in this folder.</summary>
-    internal static IEnumerable<ServedApi> Rows(HandlerServices services)
-    {
-        var authorizer = services.Authorizer;
-        var cluster = services.Cluster;
-        var logger = services.Logger;
-        var time = services.Time;
-        var writer = new MetadataWriter(cluster, time);
-        var voters = new MetadataVoters(cluster, services.Quorum, time);
-        var topicLog = new TopicChangeLogger(logger, cluster.Configs);
-        return
+    internal IEnumerable<ServedApi> Rows() =>
+        [.. TopicsRows(), .. ReplicasRows(), .. ConfigsRows(), .. SecurityRows(), .. ClusterRows()];
+
+    private ServedApi[] TopicsRows() =>
         [
             Controlled(
                 ApiKey.CreateTopics,
-                new CreateTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger),
+                new CreateTopicsHandler(_authorizer, _cluster, _writer, _topicLog, services.Quotas, _logger),
                 OnCluster(Create),
                 OnTopic(Create),
                 OnTopic(DescribeConfigs)
             ),
             Controlled(
                 ApiKey.DeleteTopics,
-                new DeleteTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger),
+                new DeleteTopicsHandler(_authorizer, _cluster, _writer, _topicLog, services.Quotas, _logger),
                 OnCluster(Delete),
                 OnTopic(Delete),
                 OnTopic(Describe)
             ),
-            Exclusive(
-                ApiKey.DeleteRecords,
-                new DeleteRecordsHandler(authorizer, cluster, services.Partitions, services.Blocking, time, logger),
-                OnTopic(Delete)
-            ),
-            Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(authorizer, cluster), OnCluster(Describe)),
-            Exclusive(
-                ApiKey.CreateAcls,
-                OnController(new CreateAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel),
-                OnCluster(Alter)
-            ),
-            Exclusive(
-                ApiKey.DeleteAcls,
-                OnController(new DeleteAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel),
-                OnCluster(Alter)
-            ),
-            Concurrent(
-                ApiKey.DescribeConfigs,
-                new DescribeConfigsHandler(authorizer, cluster, services.SchemaRegistryUrl),
-                OnConfigs(DescribeConfigs)
-            ),
-            Controlled(
-                ApiKey.AlterConfigs,
-                new AlterConfigsHandler(authorizer, writer, topicLog, logger),
-                OnConfigs(AlterConfigs)
-            ),
-            Concurrent(
-                ApiKey.AlterReplicaLogDirs,
-                new AlterReplicaLogDirsHandler(authorizer, cluster, services.Partitions, services.LogDirectories),
-                OnCluster(Alter)
-            ),
-            Concurrent(
-                ApiKey.DescribeLogDirs,
-                new DescribeLogDirsHandler(authorizer, services.LogDirectories),
-                OnCluster(Describe)
-            ),
             Controlled(
                 ApiKey.CreatePartitions,
-                new CreatePartitionsHandler(authorizer, writer, topicLog, services.Quotas, logger),
+                new CreatePartitionsHandler(_authorizer, _writer, _topicLog, services.Quotas, _logger),
                 OnTopic(Alter)
             ),
+            Exclusive(
+                ApiKey.DeleteRecords,
+                new DeleteRecordsHandler(
+                    _authorizer,
+                    _cluster,
+                    services.Partitions,
+                    services.Blocking,
+                    services.Time,
+                    _logger
+                ),
+                OnTopic(Delete)
+            ),
+            Concurrent(
+                ApiKey.DescribeTopicPartitions,
+                new DescribeTopicPartitionsHandler(_authorizer, _cluster, services.Leadership, _logger),
+                OnTopic(Describe)
+            ),
+        ];
+
+    private ServedApi[] ReplicasRows() =>
+        [
             Controlled(
                 ApiKey.ElectLeaders,
                 new ElectLeadersHandler(
-                    authorizer,
+                    _authorizer,
                     services.Leadership,
-                    writer,
+                    _writer,
                     services.Transfers,
                     services.UncleanElections,
-                    time,
-                    logger
+                    services.Time,
+                    _logger
                 ),
                 OnCluster(Alter)
             ),
             Controlled(
-                ApiKey.IncrementalAlterConfigs,
-                new IncrementalAlterConfigsHandler(authorizer, writer, topicLog, logger),
-                OnConfigs(AlterConfigs)
-            ),
-            Controlled(
                 ApiKey.AlterPartitionReassignments,
-                new AlterPartitionReassignmentsHandler(authorizer, writer, logger),
+                new AlterPartitionReassignmentsHandler(_authorizer, _writer, _logger),
                 OnCluster(Alter)
             ),
             Controlled(
                 ApiKey.ListPartitionReassignments,
-                new ListPartitionReassignmentsHandler(authorizer, writer, logger),
+                new ListPartitionReassignmentsHandler(_authorizer, _writer, _logger),
                 OnCluster(Describe)
             ),
             Concurrent(
+                ApiKey.AlterReplicaLogDirs,
+                new AlterReplicaLogDirsHandler(_authorizer, _cluster, services.Partitions, services.LogDirectories),
+                OnCluster(Alter)
+            ),
+            Concurrent(
+                ApiKey.DescribeLogDirs,
+                new DescribeLogDirsHandler(_authorizer, services.LogDirectories),
+                OnCluster(Describe)
+            ),
+        ];
+
+    private ServedApi[] ConfigsRows() =>
+        [
+            Concurrent(
+                ApiKey.DescribeConfigs,
+                new DescribeConfigsHandler(_authorizer, _cluster, services.SchemaRegistryUrl),
+                OnConfigs(DescribeConfigs)
+            ),
+            Controlled(
+                ApiKey.AlterConfigs,
+                new AlterConfigsHandler(_authorizer, _writer, _topicLog, _logger),
+                OnConfigs(AlterConfigs)
+            ),
+            Controlled(
+                ApiKey.IncrementalAlterConfigs,
+                new IncrementalAlterConfigsHandler(_authorizer, _writer, _topicLog, _logger),
+                OnConfigs(AlterConfigs)
+            ),
+            Concurrent(
+                ApiKey.ListConfigResources,
+                new ListConfigResourcesHandler(_authorizer, _cluster),
+                OnCluster(DescribeConfigs)
+            ),
+        ];
+
+    private ServedApi[] SecurityRows() =>
+        [
+            Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(_authorizer, _cluster), OnCluster(Describe)),
+            Exclusive(
+                ApiKey.CreateAcls,
+                OnController(new CreateAclsHandler(_authorizer, _writer, _logger), ClusterFeatures.AclsLevel),
+                OnCluster(Alter)
+            ),
+            Exclusive(
+                ApiKey.DeleteAcls,
+                OnController(new DeleteAclsHandler(_authorizer, _writer, _logger), ClusterFeatures.AclsLevel),
+                OnCluster(Alter)
+            ),
+            Concurrent(
                 ApiKey.DescribeClientQuotas,
-                new DescribeClientQuotasHandler(authorizer, cluster),
+                new DescribeClientQuotasHandler(_authorizer, _cluster),
                 OnCluster(DescribeConfigs)
             ),
             Exclusive(
                 ApiKey.AlterClientQuotas,
-                OnController(new AlterClientQuotasHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel),
+                OnController(new AlterClientQuotasHandler(_authorizer, _writer, _logger), ClusterFeatures.AclsLevel),
                 OnCluster(AlterConfigs)
             ),
             Concurrent(
                 ApiKey.DescribeUserScramCredentials,
-                new DescribeUserScramCredentialsHandler(authorizer, cluster),
+                new DescribeUserScramCredentialsHandler(_authorizer, _cluster),
                 OnCluster(Describe)
             ),
             Exclusive(
                 ApiKey.AlterUserScramCredentials,
                 OnController(
-                    new AlterUserScramCredentialsHandler(authorizer, writer, logger),
+                    new AlterUserScramCredentialsHandler(_authorizer, _writer, _logger),
                     ClusterFeatures.UsersLevel
                 ),
                 OnCluster(Alter)
             ),
-            Controlled(
-                ApiKey.DescribeQuorum,
-                new DescribeQuorumHandler(authorizer, cluster, services.Quorum, services.Calendar, logger),
-                OnCluster(Describe)
-            ),
-            Controlled(ApiKey.UpdateFeatures, new UpdateFeaturesHandler(authorizer, writer, logger), OnCluster(Alter)),
+        ];
+
+    private ServedApi[] ClusterRows() =>
+        [
             Exclusive(
                 ApiKey.DescribeCluster,
-                new DescribeClusterHandler(authorizer, cluster, services.ClusterStatus, logger),
+                new DescribeClusterHandler(_authorizer, _cluster, services.ClusterStatus, _logger),
                 OnCluster(Describe)
             ),
-            Concurrent(
-                ApiKey.ListConfigResources,
-                new ListConfigResourcesHandler(authorizer, cluster),
-                OnCluster(DescribeConfigs)
-            ),
             Controlled(
-                ApiKey.UnregisterBroker,
-                new UnregisterBrokerHandler(authorizer, writer, logger),
-                OnCluster(Alter)
+                ApiKey.DescribeQuorum,
+                new DescribeQuorumHandler(_authorizer, _cluster, services.Quorum, services.Calendar, _logger),
+                OnCluster(Describe)
             ),
             Controlled(
                 ApiKey.AddRaftVoter,
-                new AddRaftVoterHandler(authorizer, writer, voters, logger),
+                new AddRaftVoterHandler(_authorizer, _writer, _voters, _logger),
                 OnCluster(Alter)
             ),
             Controlled(
                 ApiKey.RemoveRaftVoter,
-                new RemoveRaftVoterHandler(authorizer, services.Quorum, writer, voters, logger),
+                new RemoveRaftVoterHandler(_authorizer, services.Quorum, _writer, _voters, _logger),
                 OnCluster(Alter)
             ),
-            Concurrent(
-                ApiKey.DescribeTopicPartitions,
-                new DescribeTopicPartitionsHandler(authorizer, cluster, services.Leadership, logger),
-                OnTopic(Describe)
+            Controlled(
+                ApiKey.UnregisterBroker,
+                new UnregisterBrokerHandler(_authorizer, _writer, _logger),
+                OnCluster(Alter)
+            ),
+            Controlled(
+                ApiKey.UpdateFeatures,
+                new UpdateFeaturesHandler(_authorizer, _writer, _logger),
+                OnCluster(Alter)
             ),
         ];
 
-        // Controller-only requests are forwarded. They are also exclusive: later requests on the connection wait for
-        // the response.
-        ServedApi Controlled(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-            Exclusive(key, OnController(handler), checks);
+    /// <summary>
+    /// Controller-only requests are forwarded. They are also exclusive: later requests on the connection wait for the
+    /// response.
+    /// </summary>
+    private ServedApi Controlled(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
+        Exclusive(key, OnController(handler), checks);
 
-        ControllerHandler OnController(IRequestHandler handler, int formatLevel = 0) =>
-            new(cluster, services.Quorum, services.Quotas, time, logger, handler, formatLevel);
-    }
-
-    private static AccessCheck OnTopic(AclOperation operation) => new(operation, AclResource.Topic);
-
-    private static AccessCheck OnCluster(AclOperation operation) => new(operation, AclResource.Cluster);
+    private ControllerHandler OnController(IRequestHandler handler, int formatLevel = 0) =>
+        new(_cluster, services.Quorum, services.Quotas, services.Time, _logger, handler, formatLevel);
 
     private static AccessCheck[] OnConfigs(AclOperation operation) =>
-        [OnTopic(operation), OnCluster(operation), new(operation, AclResource.Group)];
-
-    private static ServedApi Concurrent(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-        new(key, Apis.AdvertisedVersions(key), RequestOrder.Concurrent, checks, handler);
-
-    private static ServedApi Exclusive(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-        new(key, Apis.AdvertisedVersions(key), RequestOrder.Exclusive, checks, handler);
+        [OnTopic(operation), OnCluster(operation), OnGroup(operation)];
 }

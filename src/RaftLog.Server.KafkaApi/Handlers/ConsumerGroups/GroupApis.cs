@@ -1,7 +1,8 @@
 using RaftLog.Protocol;
 using RaftLog.Server.KafkaApi.Requests;
-using RaftLog.Server.Security.Authorization;
 using static RaftLog.Protocol.AclOperation;
+using static RaftLog.Server.KafkaApi.Requests.ServedApi;
+using static RaftLog.Server.Security.Authorization.AccessCheck;
 
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
@@ -19,19 +20,7 @@ internal static class GroupApis
         var groups = services.Groups;
         return
         [
-            Row(
-                ApiKey.OffsetCommit,
-                new OffsetCommitHandler(authorizer, cluster, groups),
-                OnGroup(Read),
-                OnTopic(Read)
-            ),
-            Row(
-                ApiKey.OffsetFetch,
-                new OffsetFetchHandler(authorizer, cluster, groups),
-                OnGroup(Describe),
-                OnTopic(Describe)
-            ),
-            Row(
+            Concurrent(
                 ApiKey.FindCoordinator,
                 new FindCoordinatorHandler(
                     authorizer,
@@ -43,56 +32,70 @@ internal static class GroupApis
                     services.Logger
                 ),
                 OnGroup(Describe),
-                new AccessCheck(Describe, AclResource.TransactionalId)
+                OnTransactionalId(Describe)
             ),
-            Row(ApiKey.JoinGroup, new JoinGroupHandler(authorizer, groups), OnGroup(Read)),
-            Row(ApiKey.Heartbeat, new HeartbeatHandler(authorizer, groups), OnGroup(Read)),
-            Row(ApiKey.LeaveGroup, new LeaveGroupHandler(authorizer, groups), OnGroup(Read)),
-            Row(ApiKey.SyncGroup, new SyncGroupHandler(authorizer, groups), OnGroup(Read)),
-            Row(ApiKey.DescribeGroups, new DescribeGroupsHandler(authorizer, groups), OnGroup(Describe)),
-            Row(
+            Concurrent(ApiKey.JoinGroup, new JoinGroupHandler(authorizer, groups), OnGroup(Read)),
+            Concurrent(ApiKey.Heartbeat, new HeartbeatHandler(authorizer, groups), OnGroup(Read)),
+            Concurrent(ApiKey.LeaveGroup, new LeaveGroupHandler(authorizer, groups), OnGroup(Read)),
+            Concurrent(ApiKey.SyncGroup, new SyncGroupHandler(authorizer, groups), OnGroup(Read)),
+            Concurrent(ApiKey.DescribeGroups, new DescribeGroupsHandler(authorizer, groups), OnGroup(Describe)),
+            Concurrent(
                 ApiKey.ListGroups,
                 new ListGroupsHandler(authorizer, groups),
-                new AccessCheck(Describe, AclResource.Cluster),
+                OnCluster(Describe),
                 OnGroup(Describe)
             ),
-            Row(
-                ApiKey.TxnOffsetCommit,
-                new TxnOffsetCommitHandler(authorizer, cluster, groups, services.Transactions),
-                new(Write, AclResource.TransactionalId),
-                OnGroup(Read),
-                OnTopic(Read)
-            ),
-            Row(
+            Concurrent(
                 ApiKey.DeleteGroups,
                 new DeleteGroupsHandler(authorizer, groups, services.Shares, services.Logger),
                 OnGroup(Delete)
             ),
-            Row(
-                ApiKey.OffsetDelete,
-                new OffsetDeleteHandler(authorizer, cluster, groups),
-                OnGroup(Delete),
-                OnTopic(Read)
-            ),
-            Row(
+            Concurrent(
                 ApiKey.ConsumerGroupHeartbeat,
                 new ConsumerGroupHeartbeatHandler(authorizer, cluster, groups, services.Patterns, services.Logger),
                 OnGroup(Read),
                 OnTopic(Describe)
             ),
-            Row(
+            Concurrent(
                 ApiKey.ConsumerGroupDescribe,
                 new ConsumerGroupDescribeHandler(authorizer, groups),
                 OnGroup(Describe),
                 OnTopic(Describe)
             ),
+            .. Offsets(services),
         ];
     }
 
-    private static AccessCheck OnGroup(AclOperation operation) => new(operation, AclResource.Group);
-
-    private static AccessCheck OnTopic(AclOperation operation) => new(operation, AclResource.Topic);
-
-    private static ServedApi Row(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-        new(key, Apis.AdvertisedVersions(key), RequestOrder.Concurrent, checks, handler);
+    private static ServedApi[] Offsets(HandlerServices services)
+    {
+        var (authorizer, cluster, groups) = (services.Authorizer, services.Cluster, services.Groups);
+        return
+        [
+            Concurrent(
+                ApiKey.OffsetCommit,
+                new OffsetCommitHandler(authorizer, cluster, groups),
+                OnGroup(Read),
+                OnTopic(Read)
+            ),
+            Concurrent(
+                ApiKey.OffsetFetch,
+                new OffsetFetchHandler(authorizer, cluster, groups),
+                OnGroup(Describe),
+                OnTopic(Describe)
+            ),
+            Concurrent(
+                ApiKey.TxnOffsetCommit,
+                new TxnOffsetCommitHandler(authorizer, cluster, groups, services.Transactions),
+                OnTransactionalId(Write),
+                OnGroup(Read),
+                OnTopic(Read)
+            ),
+            Concurrent(
+                ApiKey.OffsetDelete,
+                new OffsetDeleteHandler(authorizer, cluster, groups),
+                OnGroup(Delete),
+                OnTopic(Read)
+            ),
+        ];
+    }
 }

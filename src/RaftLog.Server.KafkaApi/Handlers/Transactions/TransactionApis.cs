@@ -1,7 +1,8 @@
 using RaftLog.Protocol;
 using RaftLog.Server.KafkaApi.Requests;
-using RaftLog.Server.Security.Authorization;
 using static RaftLog.Protocol.AclOperation;
+using static RaftLog.Server.KafkaApi.Requests.ServedApi;
+using static RaftLog.Server.Security.Authorization.AccessCheck;
 
 namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 
@@ -21,43 +22,41 @@ internal static class TransactionApis
         var transactions = services.Transactions;
         return
         [
-            Row(
+            Concurrent(
                 ApiKey.AddPartitionsToTxn,
                 new AddPartitionsToTxnHandler(authorizer, cluster, transactions, logger),
-                OnId(Write),
-                new(Write, AclResource.Topic),
-                new(ClusterAction, AclResource.Cluster)
+                OnTransactionalId(Write),
+                OnTopic(Write),
+                OnCluster(ClusterAction)
             ),
-            Row(
+            Concurrent(
                 ApiKey.AddOffsetsToTxn,
                 new AddOffsetsToTxnHandler(authorizer, services.Groups, transactions, logger),
-                OnId(Write),
-                new(Read, AclResource.Group)
+                OnTransactionalId(Write),
+                OnGroup(Read)
             ),
-            Row(ApiKey.EndTxn, new EndTxnHandler(authorizer, cluster, transactions, logger), OnId(Write)),
-            Row(
+            Concurrent(
+                ApiKey.EndTxn,
+                new EndTxnHandler(authorizer, cluster, transactions, logger),
+                OnTransactionalId(Write)
+            ),
+            Concurrent(
                 ApiKey.WriteTxnMarkers,
                 new WriteTxnMarkersHandler(authorizer, cluster, transactions, services.Calendar, logger),
-                new(Alter, AclResource.Cluster),
-                new(ClusterAction, AclResource.Cluster)
+                OnCluster(Alter),
+                OnCluster(ClusterAction)
             ),
-            Row(
+            Concurrent(
                 ApiKey.DescribeTransactions,
                 new DescribeTransactionsHandler(authorizer, transactions, logger),
-                OnId(Describe),
-                new(Describe, AclResource.Topic)
+                OnTransactionalId(Describe),
+                OnTopic(Describe)
             ),
-            Row(
+            Concurrent(
                 ApiKey.ListTransactions,
                 new ListTransactionsHandler(authorizer, transactions, services.Patterns, services.Calendar, logger),
-                OnId(Describe)
+                OnTransactionalId(Describe)
             ),
         ];
     }
-
-    /// <summary>A permission on the transactional id.</summary>
-    internal static AccessCheck OnId(AclOperation operation) => new(operation, AclResource.TransactionalId);
-
-    private static ServedApi Row(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-        new(key, Apis.AdvertisedVersions(key), RequestOrder.Concurrent, checks, handler);
 }

@@ -101,7 +101,7 @@ internal sealed class AdminHarness
             Logger = NullLogger.Instance,
             Fetch = new FetchOptions(),
         };
-        Rows = [.. AdminApis.Rows(services)];
+        Rows = [.. new AdminApis(services).Rows()];
     }
 
     internal IReadOnlyList<ServedApi> Rows { get; }
