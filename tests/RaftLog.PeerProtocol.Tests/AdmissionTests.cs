@@ -274,6 +274,7 @@ public class AdmissionTests
             new HandshakeStream(input, new StreamOutput(stream, new Liveness())),
             peer.Node,
             PeerLane.Urgent,
+            provesNewestSecretFirst: false,
             Token
         );
         return client;

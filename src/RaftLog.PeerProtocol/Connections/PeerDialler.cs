@@ -144,9 +144,9 @@ internal sealed class PeerDialler(TransportContext context)
     {
         try
         {
-            var handshake = context.NewHandshake();
-            handshake.ProvesNewestSecretFirst = _provesNewestSecretFirst;
-            return await handshake.DialAsync(stream, peer, lane, cancellationToken);
+            return await context
+                .NewHandshake()
+                .DialAsync(stream, peer, lane, _provesNewestSecretFirst, cancellationToken);
         }
         catch (HandshakeRejectedException rejected) when (rejected.Code == HandshakeRejectionCode.Secret)
         {

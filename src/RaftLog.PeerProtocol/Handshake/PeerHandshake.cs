@@ -47,20 +47,21 @@ internal sealed class PeerHandshake(
     IHistoryCheck? history = null
 )
 {
-    /// <summary>The order of the dialler's proofs. It matters only to release 0.2.0, which reads the first.</summary>
-    internal bool ProvesNewestSecretFirst { get; set; }
-
     private bool HasSecret => secrets.Count > 0;
 
     /// <summary>The keys to prove. Without a secret there is one null key, whose proof is zeros.</summary>
     private IReadOnlyList<byte[]?> Keys => HasSecret ? secrets : (IReadOnlyList<byte[]?>)[null];
 
-    /// <summary>Runs the dialler's side of the handshake.</summary>
+    /// <summary>
+    /// Runs the dialler's side of the handshake. The order of the proofs matters only to release 0.2.0, which reads the
+    /// first.
+    /// </summary>
     /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     internal async Task<HandshakeResult> DialAsync(
         HandshakeStream stream,
         NodeId expected,
         PeerLane lane,
+        bool provesNewestSecretFirst,
         CancellationToken cancellationToken
     )
     {
@@ -80,7 +81,7 @@ internal sealed class PeerHandshake(
             throw mismatch;
         }
 
-        var keys = ProvesNewestSecretFirst ? Keys : Keys.Reverse();
+        var keys = provesNewestSecretFirst ? Keys : Keys.Reverse();
         await stream.WriteAsync(HandshakeCodec.EncodeProofs(keys.Select(ProofOf)), cancellationToken);
         var secret = FindProved(await stream.ReadAsync(HandshakeCodec.WelcomeType, cancellationToken), key =>
             SecretProof.OfAcceptor(key, hello, challengeBytes, ProofOf(key))

@@ -120,7 +120,13 @@ public class HandshakeMatrixTests
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
         var dialling = CatchAsync(
             New(Identity(1, "c"))
-                .DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(2), PeerLane.Urgent, Token)
+                .DialAsync(
+                    Stream(toDialler.Reader, toAcceptor.Writer),
+                    new NodeId(2),
+                    PeerLane.Urgent,
+                    provesNewestSecretFirst: false,
+                    Token
+                )
         );
         var mirror = Stream(toAcceptor.Reader, toDialler.Writer);
 
@@ -234,7 +240,13 @@ public class HandshakeMatrixTests
     {
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
         var dialling = CatchAsync(
-            dialler.DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(expected), PeerLane.Bulk, Token)
+            dialler.DialAsync(
+                Stream(toDialler.Reader, toAcceptor.Writer),
+                new NodeId(expected),
+                PeerLane.Bulk,
+                provesNewestSecretFirst: false,
+                Token
+            )
         );
         var accepting = CatchAsync(acceptor.AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token));
         return (await dialling, await accepting);
