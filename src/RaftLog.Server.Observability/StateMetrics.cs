@@ -19,12 +19,7 @@ public sealed class StateMetrics
     private readonly Gauge _failed;
     private readonly Gauge _refilling;
     private readonly Gauge _corrupt;
-    private readonly Gauge _diskFull;
-    private readonly Gauge _diskSlow;
-    private readonly Gauge _diskFailed;
-    private readonly Gauge _diskLatency;
-    private readonly Gauge _diskFree;
-    private readonly Gauge _diskTotal;
+    private readonly DiskGauges _disks;
     private readonly Gauge _segments;
     private readonly ClusterGauges _cluster;
     private readonly Gauge.Child[] _roles;
@@ -71,36 +66,7 @@ public sealed class StateMetrics
             "raftlog_partitions_damaged",
             "Replicas on this broker that are in use but have corrupt records. The log names them. Should be 0."
         );
-        _diskFull = factory.CreateGauge(
-            "raftlog_disk_full",
-            "1 while produce requests are rejected because the data directory's filesystem is full or below its free-space minimum. Should be 0.",
-            "path"
-        );
-        _diskSlow = factory.CreateGauge(
-            "raftlog_disk_slow",
-            "1 while writes wait longer than storage.slowDiskThreshold. Should be 0.",
-            "path"
-        );
-        _diskFailed = factory.CreateGauge(
-            "raftlog_disk_failed",
-            "1 while the disk hangs or is much slower than those of most other brokers. The broker is then not ready, and transfers its leaderships. Should be 0.",
-            "path"
-        );
-        _diskLatency = factory.CreateGauge(
-            "raftlog_disk_latency_seconds",
-            "The longest time that a write has waited for the disk in the last 10 s, including unfinished writes. The resolution is 50 ms.",
-            "path"
-        );
-        _diskFree = factory.CreateGauge(
-            "raftlog_disk_free_bytes",
-            "Bytes that can still be written to the filesystem of the data directory.",
-            "path"
-        );
-        _diskTotal = factory.CreateGauge(
-            "raftlog_disk_total_bytes",
-            "Size of the filesystem of the data directory.",
-            "path"
-        );
+        _disks = new DiskGauges(factory);
         _segments = factory.CreateGauge("raftlog_storage_segments", "Segment files on this broker.");
         var groups = factory.CreateGauge(
             "raftlog_raft_groups",
@@ -135,14 +101,7 @@ public sealed class StateMetrics
             _cluster.Set(cluster);
             _kafkaNames?.Publish(cluster, partitions);
             foreach (var disk in _source.Disks())
-            {
-                _diskFull.WithLabels(disk.Path).Set(disk.IsFull ? 1 : 0);
-                _diskSlow.WithLabels(disk.Path).Set(disk.IsSlow ? 1 : 0);
-                _diskFailed.WithLabels(disk.Path).Set(disk.IsFailed ? 1 : 0);
-                _diskLatency.WithLabels(disk.Path).Set(disk.Latency.TotalSeconds);
-                _diskFree.WithLabels(disk.Path).Set(disk.FreeBytes);
-                _diskTotal.WithLabels(disk.Path).Set(disk.TotalBytes);
-            }
+                _disks.Set(disk);
         }
     }
 

@@ -74,45 +74,7 @@ internal sealed class BrokerNode
                 );
         }
 
-        Host = new ReplicationHost(
-            new ReplicationEnvironment
-            {
-                Directory = directory,
-                Journal = storage.Journal,
-                Wal = storage.Wal,
-                Flusher = storage.Flusher,
-                DiskProbe = storage.Probe,
-                Io = storage.Io,
-                Truncations = storage.Truncations,
-                Payloads = Payloads,
-                TailBudget = TailCache,
-                Transport = (IPeerTransport?)_network ?? new NoPeers(),
-                Random = new SystemRandom(),
-                Time = time,
-                Calendar = Calendar,
-                Loggers = loggers,
-                Remote = Remote,
-                Checkpoints = storage.Checkpoints,
-                Checkpoint = storage.Checkpoint,
-                Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
-                Options = memory.Apply(
-                    new ReplicationOptions
-                    {
-                        ElectionTimeout = options.Cluster.ElectionTimeout,
-                        Heartbeat = options.Cluster.Heartbeat,
-                        PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
-                        SlowDiskThreshold = options.Node.IsInMemory ? TimeSpan.Zero : options.Storage.SlowDiskThreshold,
-                        FreeDiskBytesMin = options.Storage.MinFreeDisk,
-                        ScrubBytesPerSecond = options.Node.IsInMemory ? 0 : options.Storage.ScrubRate,
-                        ScrubInterval = options.Storage.ScrubInterval,
-                        UncommittedBytesTotalMax = Math.Min(
-                            new ReplicationOptions().UncommittedBytesTotalMax,
-                            storage.Budget.UncommittedBytes
-                        ),
-                    }
-                ),
-            }
-        );
+        Host = new ReplicationHost(CreateEnvironment(metrics, loggers));
         metrics.Compaction.Watch(Host.Cleaner);
         metrics.Scrub.Watch(Host.Scrubber);
         if (Remote is { } remote)
@@ -395,4 +357,43 @@ internal sealed class BrokerNode
         network.BindToCluster(formation.ClusterId, History);
         _isBound = true;
     }
+
+    private ReplicationEnvironment CreateEnvironment(BrokerMetrics metrics, ILoggerFactory loggers) =>
+        new()
+        {
+            Directory = _storage.Directory,
+            Journal = _storage.Journal,
+            Wal = _storage.Wal,
+            Flusher = _storage.Flusher,
+            DiskProbe = _storage.Probe,
+            Io = _storage.Io,
+            Truncations = _storage.Truncations,
+            Payloads = Payloads,
+            TailBudget = TailCache,
+            Transport = (IPeerTransport?)_network ?? new NoPeers(),
+            Random = new SystemRandom(),
+            Time = Time,
+            Calendar = Calendar,
+            Loggers = loggers,
+            Remote = Remote,
+            Checkpoints = _storage.Checkpoints,
+            Checkpoint = _storage.Checkpoint,
+            Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
+            Options = Limits.Memory.Apply(
+                new ReplicationOptions
+                {
+                    ElectionTimeout = Options.Cluster.ElectionTimeout,
+                    Heartbeat = Options.Cluster.Heartbeat,
+                    PreferredLeaderDelay = Options.Cluster.PreferredLeaderDelay,
+                    SlowDiskThreshold = Options.Node.IsInMemory ? TimeSpan.Zero : Options.Storage.SlowDiskThreshold,
+                    FreeDiskBytesMin = Options.Storage.MinFreeDisk,
+                    ScrubBytesPerSecond = Options.Node.IsInMemory ? 0 : Options.Storage.ScrubRate,
+                    ScrubInterval = Options.Storage.ScrubInterval,
+                    UncommittedBytesTotalMax = Math.Min(
+                        new ReplicationOptions().UncommittedBytesTotalMax,
+                        _storage.Budget.UncommittedBytes
+                    ),
+                }
+            ),
+        };
 }

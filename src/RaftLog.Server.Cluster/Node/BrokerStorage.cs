@@ -90,15 +90,7 @@ internal sealed class BrokerStorage : IDisposable
         var location = PathOf(options.Node);
         IDisk disk = options.Node.IsInMemory
             ? new MemoryDisk()
-            : WithHandleCache(
-                new MeasuredDisk(
-                    OpenDisk(location, options.Storage, metrics.Storage, dependencies.OpenDisk),
-                    new DiskObserver(metrics),
-                    time
-                ),
-                files,
-                metrics.Resources
-            );
+            : OpenCachedDisk(location, options.Storage, files, metrics, time, dependencies);
         var directory = DataDirectory.Open(
             disk,
             new DataDirectoryOptions
@@ -130,17 +122,7 @@ internal sealed class BrokerStorage : IDisposable
                 directory,
                 journal,
                 flusher,
-                new WalOptions
-                {
-                    Bytes = options.Storage.WalSize ?? budget.WalBytes,
-                    AppendsBeforeCreation = options.Storage.WalSize is null ? AppendsBeforeDefaultWal : 0,
-                    OnFailure = failure => NodeLog.WalFailed(logger, failure.Message),
-                    OnCheckpointFailure = failure => NodeLog.WalCheckpointFailed(logger, failure.Message),
-                    OnInvalidEnd = () => NodeLog.WalEndInvalid(logger, Path.Combine(location, WriteAheadLog.Path)),
-                    OnQuarantined = path => NodeLog.WalQuarantined(logger, Path.Combine(location, path)),
-                    OnRecordsOrphaned = (folder, path) =>
-                        NodeLog.WalRecordsOrphaned(logger, Path.Combine(location, folder), path),
-                }
+                WalOptionsOf(options.Storage, budget, location, logger)
             );
             if (wal.WasCorrupt)
                 NodeLog.WalCorrupt(logger, Path.Combine(location, WriteAheadLog.Path));
@@ -163,12 +145,43 @@ internal sealed class BrokerStorage : IDisposable
         }
     }
 
-    private static SegmentHandleCache WithHandleCache(IDisk disk, FileBudget files, ResourceMetrics metrics)
+    private static SegmentHandleCache OpenCachedDisk(
+        string location,
+        StorageOptions storage,
+        FileBudget files,
+        BrokerMetrics metrics,
+        TimeProvider time,
+        NodeDependencies dependencies
+    )
     {
-        var cache = new SegmentHandleCache(disk, files.SegmentFiles);
-        metrics.WatchDescriptors("segments", files.SegmentFiles, () => cache.OpenCount, () => cache.Evictions);
+        var disk = OpenDisk(location, storage, metrics.Storage, dependencies.OpenDisk);
+        var cache = new SegmentHandleCache(new MeasuredDisk(disk, new DiskObserver(metrics), time), files.SegmentFiles);
+        metrics.Resources.WatchDescriptors(
+            "segments",
+            files.SegmentFiles,
+            () => cache.OpenCount,
+            () => cache.Evictions
+        );
         return cache;
     }
+
+    private static WalOptions WalOptionsOf(
+        StorageOptions storage,
+        DiskBudget budget,
+        string location,
+        ILogger logger
+    ) =>
+        new()
+        {
+            Bytes = storage.WalSize ?? budget.WalBytes,
+            AppendsBeforeCreation = storage.WalSize is null ? AppendsBeforeDefaultWal : 0,
+            OnFailure = failure => NodeLog.WalFailed(logger, failure.Message),
+            OnCheckpointFailure = failure => NodeLog.WalCheckpointFailed(logger, failure.Message),
+            OnInvalidEnd = () => NodeLog.WalEndInvalid(logger, Path.Combine(location, WriteAheadLog.Path)),
+            OnQuarantined = path => NodeLog.WalQuarantined(logger, Path.Combine(location, path)),
+            OnRecordsOrphaned = (folder, path) =>
+                NodeLog.WalRecordsOrphaned(logger, Path.Combine(location, folder), path),
+        };
 
     private static IDisk OpenDisk(
         string location,

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
@@ -46,11 +47,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     {
         (_node, _logger) = (node, node.Logger);
         var self = node.Identity with { ClusterId = formation.ClusterId };
-        var configs = new ConfigLookup(self.Node, StaticConfigs.Create(EffectiveBrokerConfigs.Of(node.Options), out _))
-        {
-            BrokerDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
-            HasObjectStore = node.Remote is not null,
-        };
+        var replica = new ReplicaIdentity(self.Node, self.NodeUuid);
+        var configs = ConfigsOf(node);
         _state = new MetadataState(
             new MetadataMachine(configs)
             {
@@ -61,60 +59,23 @@ internal sealed class ClusterMember : IAsyncDisposable
         _restoring = new RestoringReplicas(
             node.Host,
             node.Remote,
-            new ReplicaIdentity(self.Node, self.NodeUuid),
+            replica,
             () => _state.Committed,
             node.Time,
             _logger,
             _stopping.Token
         );
-        _applier = new PartitionApplier(
-            node.Host,
-            configs,
-            new ReplicaIdentity(self.Node, self.NodeUuid),
-            node.Time,
-            _logger
-        )
+        _applier = new PartitionApplier(node.Host, configs, replica, node.Time, _logger)
         {
             KeyMapBytesMax = node.Limits.Memory.KeyMapBytes,
             Restoring = _restoring,
         };
         _state.Advanced += _applier.Post;
-        Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
-        _group = node.Host.OpenStateMachine(
-            RaftGroupId.ClusterMetadata,
-            MetadataState.LogDirectory,
-            voters,
-            _state,
-            new StateMachineReplicaSettings { TrustsLeader = node.History.TrustsLeader }
-        );
-        node.Peers?.AddDiscovered(_state.LoggedBrokers);
-        node.Recovery.Watch(_group, _state);
-        node.History.Watch(_group, _state);
+        _group = OpenGroup(formation);
         var decider = new MetadataDecider(_state, _group, node.Payloads, _logger) { KeepsLineage = !node.IsStandalone };
-        var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger)
-        {
-            MayRegisterWith = async (controller, token) =>
-            {
-                await node.Recovery.CompareAsync(controller, token);
-                return await node.History.VerifyAsync(controller, token);
-            },
-        };
-        calls.Register(_state);
-        var brokerSessions = node.IsStandalone ? null : new BrokerSessions(node.Time, sessions.Timeout);
+        var calls = CreateControllerCalls(self);
         _clocks = new BrokerClocks(node.Time, sessions.Timeout, _logger);
-        new ControllerRpcHandler(
-            _state,
-            _group,
-            decider,
-            brokerSessions,
-            _clocks,
-            [.. formation.Voters.Select(static v => v.Node.Value)],
-            formation.ClusterId,
-            _logger
-        )
-        {
-            HoldsFormatLevel = node.Options.Cluster.HoldFormatLevel,
-        }.Register(node.Calls);
+        _periodicTasks = CreateController(formation, decider, sessions);
         _registration = new BrokerRegistration(
             self,
             calls,
@@ -127,25 +88,8 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             HoldsFormatLevel = node.Options.Cluster.HoldFormatLevel,
         };
-        ImmutableSortedSet<int> seeds = [.. node.Options.Cluster.Seeds.Select(static s => s.Id)];
-        _periodicTasks = brokerSessions is null
-            ? null
-            : new ControllerPeriodicTasks(
-                self.Node,
-                seeds,
-                _state,
-                _group,
-                decider,
-                brokerSessions,
-                node.Time,
-                _logger
-            );
         _reports = new LeaderReports(node.IsStandalone ? null : node.Host, _state, calls, node.Time, _logger);
-        _applier.Deleted += _reports.Deleted;
-        _applier.Applying += image => node.Wal.IsEnabled = image.FormatLevel >= ClusterFeatures.WalLevel;
-        _applier.Applying += image => node.Host.SetBrokerInMaintenance(image.BrokerInMaintenance());
-        if (node.Peers is { } peers)
-            _applier.Applying += peers.ApplyMetadata;
+        SubscribeToImages();
         Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger)
         {
             Host = node.Host,
@@ -357,4 +301,86 @@ internal sealed class ClusterMember : IAsyncDisposable
             FormatLevelMin = ClusterFeatures.FormatLevelMin,
             FormatLevelMax = _node.FormatLevelMax,
         };
+
+    private static ConfigLookup ConfigsOf(BrokerNode node) =>
+        new(node.Identity.Node, StaticConfigs.Create(EffectiveBrokerConfigs.Of(node.Options), out _))
+        {
+            BrokerDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
+            HasObjectStore = node.Remote is not null,
+        };
+
+    private StateMachineReplica OpenGroup(Formation formation)
+    {
+        Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
+        var group = _node.Host.OpenStateMachine(
+            RaftGroupId.ClusterMetadata,
+            MetadataState.LogDirectory,
+            voters,
+            _state,
+            new StateMachineReplicaSettings { TrustsLeader = _node.History.TrustsLeader }
+        );
+        _node.Peers?.AddDiscovered(_state.LoggedBrokers);
+        _node.Recovery.Watch(group, _state);
+        _node.History.Watch(group, _state);
+        return group;
+    }
+
+    private ControllerCalls CreateControllerCalls(PeerIdentity self)
+    {
+        var calls = new ControllerCalls(self, _group, _node.Calls, _node.PeerCalls, _node.Peers, _node.Time, _logger)
+        {
+            MayRegisterWith = async (controller, token) =>
+            {
+                await _node.Recovery.CompareAsync(controller, token);
+                return await _node.History.VerifyAsync(controller, token);
+            },
+        };
+        calls.Register(_state);
+        return calls;
+    }
+
+    /// <summary>Serves the controller's RPCs. Returns its periodic tasks, which a standalone broker lacks.</summary>
+    private ControllerPeriodicTasks? CreateController(
+        Formation formation,
+        MetadataDecider decider,
+        SessionOptions sessions
+    )
+    {
+        var brokerSessions = _node.IsStandalone ? null : new BrokerSessions(_node.Time, sessions.Timeout);
+        new ControllerRpcHandler(
+            _state,
+            _group,
+            decider,
+            brokerSessions,
+            _clocks,
+            [.. formation.Voters.Select(static v => v.Node.Value)],
+            formation.ClusterId,
+            _logger
+        )
+        {
+            HoldsFormatLevel = _node.Options.Cluster.HoldFormatLevel,
+        }.Register(_node.Calls);
+        ImmutableSortedSet<int> seeds = [.. _node.Options.Cluster.Seeds.Select(static s => s.Id)];
+        return brokerSessions is null
+            ? null
+            : new ControllerPeriodicTasks(
+                _node.Identity.Node,
+                seeds,
+                _state,
+                _group,
+                decider,
+                brokerSessions,
+                _node.Time,
+                _logger
+            );
+    }
+
+    private void SubscribeToImages()
+    {
+        _applier.Deleted += _reports.Deleted;
+        _applier.Applying += image => _node.Wal.IsEnabled = image.FormatLevel >= ClusterFeatures.WalLevel;
+        _applier.Applying += image => _node.Host.SetBrokerInMaintenance(image.BrokerInMaintenance());
+        if (_node.Peers is { } peers)
+            _applier.Applying += peers.ApplyMetadata;
+    }
 }

@@ -24,36 +24,7 @@ internal sealed class ReplicaSeries
             Jmx + "reassigningpartitions",
             "Partitions led by this broker with a reassignment in progress."
         );
-        _counts =
-        [
-            (factory.CreateGauge(Jmx + "partitioncount", "Replicas on this broker."), static _ => true),
-            (factory.CreateGauge(Jmx + "leadercount", "Partitions led by this broker."), Leads),
-            (
-                factory.CreateGauge(Jmx + "offlinereplicacount", "Replicas on this broker whose disk or log failed."),
-                static p => p.Role == ReplicaRole.Failed
-            ),
-            (
-                factory.CreateGauge(
-                    Jmx + "underreplicatedpartitions",
-                    "Under-replicated partitions led by this broker."
-                ),
-                IsUnderReplicated
-            ),
-            (
-                factory.CreateGauge(
-                    Jmx + "underminisrpartitioncount",
-                    "Partitions led by this broker with fewer replicas in sync than min.insync.replicas."
-                ),
-                IsUnderMin
-            ),
-            (
-                factory.CreateGauge(
-                    Jmx + "atminisrpartitioncount",
-                    "Partitions led by this broker with exactly min.insync.replicas in sync."
-                ),
-                IsAtMin
-            ),
-        ];
+        _counts = CreateCounts(factory);
         if (!perPartition)
             return;
 
@@ -122,6 +93,37 @@ internal sealed class ReplicaSeries
 
         _set.End();
     }
+
+    private static (Gauge, Func<PartitionSample, bool>)[] CreateCounts(MetricFactory factory) =>
+        [
+            (factory.CreateGauge(Jmx + "partitioncount", "Replicas on this broker."), static _ => true),
+            (factory.CreateGauge(Jmx + "leadercount", "Partitions led by this broker."), Leads),
+            (
+                factory.CreateGauge(Jmx + "offlinereplicacount", "Replicas on this broker whose disk or log failed."),
+                static p => p.Role == ReplicaRole.Failed
+            ),
+            (
+                factory.CreateGauge(
+                    Jmx + "underreplicatedpartitions",
+                    "Under-replicated partitions led by this broker."
+                ),
+                IsUnderReplicated
+            ),
+            (
+                factory.CreateGauge(
+                    Jmx + "underminisrpartitioncount",
+                    "Partitions led by this broker with fewer replicas in sync than min.insync.replicas."
+                ),
+                IsUnderMin
+            ),
+            (
+                factory.CreateGauge(
+                    Jmx + "atminisrpartitioncount",
+                    "Partitions led by this broker with exactly min.insync.replicas in sync."
+                ),
+                IsAtMin
+            ),
+        ];
 
     private static bool Leads(PartitionSample partition) => partition.Role == ReplicaRole.Leader;
 

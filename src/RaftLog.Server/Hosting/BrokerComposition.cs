@@ -91,9 +91,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
-        var (connections, handlers) = CreateConnections(
+        var handlers = CreateHandlerServices(
             node,
-            member,
+            member.Metadata,
             coordinators,
             _groups,
             _transactions,
@@ -101,19 +101,10 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             metrics,
             loggers
         );
-        _connections = connections;
-        if (!node.IsStandalone)
-            node.Host.Disk.BecameFailed += connections.Connections.DisconnectAfterTransfers;
-        metrics.Resources.WatchMemory(
-            "requests",
-            () => connections.RequestMemory.HeldBytes,
-            connections.Options.RequestMemoryBytesMax
+        metrics.KafkaNames?.ReadFrom(
+            new LayoutSource(member.Metadata, handlers.Leadership, node.Options.Listeners[0].Name)
         );
-        metrics.Resources.WatchMemory(
-            "responses",
-            () => connections.UnsentBytes,
-            connections.Options.UnsentBytesHardMax
-        );
+        var connections = _connections = CreateConnections(node, handlers, metrics, loggers);
         _authorizer = handlers.Authorizer;
         _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
         member.Applying += image =>
@@ -170,9 +161,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _groupDeadlines?.Dispose();
     }
 
-    private (ConnectionServices Connections, HandlerServices Handlers) CreateConnections(
+    private HandlerServices CreateHandlerServices(
         BrokerNode node,
-        ClusterMember member,
+        ClusterMetadata cluster,
         CoordinatorServices coordinators,
         GroupCoordinator groups,
         TransactionService transactions,
@@ -183,56 +174,33 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     {
         var requests = new RequestMetricsAdapter(metrics);
         var time = node.Time;
-        var quotas = new ClientQuotas(time, requests);
-        var transfers = new LeadershipTransfers(member.Metadata.SelfId, node.Partitions, node.PeerCalls, time);
+        var transfers = new LeadershipTransfers(cluster.SelfId, node.Partitions, node.PeerCalls, time);
         var elections = new UncleanElections(
-            member.Metadata,
+            cluster,
             node.Host.UncleanRecovery.Describe,
             node.PeerCalls,
             time,
             loggers.CreateLogger("RaftLog.Server.Cluster")
         );
-        var internalProducer = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
-        var shareHost = new ShareHost(member.Metadata, internalProducer, shares.Subscriptions, node.Calendar);
-        shareHost.Register(node.Calls);
-        node.Host.ServeShareGroups(shareHost);
-        var audit = new AuditTrail(loggers, time)
+        node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
+        node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
+        var internalProducer = ServeInternalProducer(node, cluster, shares);
+        var audit = CreateAudit(node, cluster, internalProducer, metrics, loggers);
+        var authorizer = new AuditingAuthorizer(AuthorizerOf(node, cluster, metrics, loggers), audit);
+        return new HandlerServices
         {
-            Topic = node.Options.Security.Audit.Topic is { } topic
-                ? new AuditTopic(
-                    topic,
-                    member.Metadata,
-                    internalProducer,
-                    metrics.Audit.Drop,
-                    time,
-                    loggers.CreateLogger("RaftLog.Server.Security")
-                )
-                : null,
-        };
-        var authorizer = new AuditingAuthorizer(AuthorizerOf(node, member.Metadata, metrics, loggers), audit);
-        var services = new HandlerServices
-        {
-            Cluster = member.Metadata,
+            Cluster = cluster,
             Partitions = node.Partitions,
             Authorizer = authorizer,
-            SubjectIds = CreateSchemaRegistry(
-                node,
-                coordinators with
-                {
-                    Logger = loggers.CreateLogger(RegistryLog.Category),
-                },
-                authorizer,
-                audit,
-                metrics.SchemaRegistry
-            ),
+            SubjectIds = CreateSchemaRegistry(node, coordinators, authorizer, audit, metrics.SchemaRegistry, loggers),
             SchemaRegistryUrl = Registry?.Url,
             Audit = audit,
             Metrics = requests,
-            Quotas = quotas,
+            Quotas = new ClientQuotas(time, requests),
             Payloads = node.Payloads,
             Deadlines = node.Host.Deadlines,
             Blocking = node.Blocking,
-            Quorum = member.Metadata,
+            Quorum = cluster,
             Groups = groups,
             Shares = shares,
             Transactions = transactions,
@@ -250,37 +218,88 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 node.Limits.Memory.RequestBytes
             ),
         };
-        metrics.KafkaNames?.ReadFrom(
-            new LayoutSource(member.Metadata, services.Leadership, node.Options.Listeners[0].Name)
-        );
-        var apis = ServedApis.Build(services);
-        node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, time).HandleAsync);
-        node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
-        node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
-        node.Calls.Register(PeerCallKind.AppendOwnRecords, internalProducer.HandleAsync);
+    }
+
+    /// <summary>Creates the producer of the broker's own records, and lets share groups write dead letters.</summary>
+    private static InternalProducer ServeInternalProducer(
+        BrokerNode node,
+        ClusterMetadata cluster,
+        ShareStateService shares
+    )
+    {
+        var producer = new InternalProducer(cluster, node.Partitions, node.PeerCalls, node.Payloads);
+        var shareHost = new ShareHost(cluster, producer, shares.Subscriptions, node.Calendar);
+        shareHost.Register(node.Calls);
+        node.Host.ServeShareGroups(shareHost);
+        node.Calls.Register(PeerCallKind.AppendOwnRecords, producer.HandleAsync);
+        return producer;
+    }
+
+    private static AuditTrail CreateAudit(
+        BrokerNode node,
+        ClusterMetadata cluster,
+        InternalProducer producer,
+        BrokerMetrics metrics,
+        ILoggerFactory loggers
+    ) =>
+        new(loggers, node.Time)
+        {
+            Topic = node.Options.Security.Audit.Topic is { } topic
+                ? new AuditTopic(
+                    topic,
+                    cluster,
+                    producer,
+                    metrics.Audit.Drop,
+                    node.Time,
+                    loggers.CreateLogger("RaftLog.Server.Security")
+                )
+                : null,
+        };
+
+    private ConnectionServices CreateConnections(
+        BrokerNode node,
+        HandlerServices handlers,
+        BrokerMetrics metrics,
+        ILoggerFactory loggers
+    )
+    {
+        var apis = ServedApis.Build(handlers);
+        node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, node.Time).HandleAsync);
         var logger = loggers.CreateLogger("RaftLog.Server.Connections");
         var connections = new ConnectionServices(
             OptionsOf(node.Options.Network, node.Limits),
             apis,
-            requests,
+            handlers.Metrics,
             node.Payloads,
-            quotas,
-            time,
+            handlers.Quotas,
+            node.Time,
             logger
         )
         {
             Faults = requestFaults,
             Authentication = new AuthenticationServices(
-                new UserDirectory(() => member.Metadata.Image, node.Administrator),
-                time,
+                new UserDirectory(() => handlers.Cluster.Image, node.Administrator),
+                node.Time,
                 logger
             )
             {
-                Audit = audit,
+                Audit = handlers.Audit,
             },
-            Audit = audit,
+            Audit = handlers.Audit,
         };
-        return (connections, services);
+        if (!node.IsStandalone)
+            node.Host.Disk.BecameFailed += connections.Connections.DisconnectAfterTransfers;
+        metrics.Resources.WatchMemory(
+            "requests",
+            () => connections.RequestMemory.HeldBytes,
+            connections.Options.RequestMemoryBytesMax
+        );
+        metrics.Resources.WatchMemory(
+            "responses",
+            () => connections.UnsentBytes,
+            connections.Options.UnsentBytesHardMax
+        );
+        return connections;
     }
 
     private SubjectIdCache CreateSchemaRegistry(
@@ -288,9 +307,11 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         CoordinatorServices services,
         IAuthorizer authorizer,
         AuditTrail audit,
-        SchemaRegistryMetrics metrics
+        SchemaRegistryMetrics metrics,
+        ILoggerFactory loggers
     )
     {
+        services = services with { Logger = loggers.CreateLogger(RegistryLog.Category) };
         _schemas = new RegistryService(
             services,
             node.PeerCalls,
@@ -345,7 +366,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 node.Time
             ),
             HighWatermarks = highWatermarks,
-            Schemas = _schemas!, // CreateConnections has set it.
+            Schemas = _schemas!, // CreateHandlerServices has set it.
             Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),
             DecompressedBytesMax = handlers.DecompressedBytesMax,
             Time = node.Time,

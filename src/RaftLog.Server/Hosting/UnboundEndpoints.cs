@@ -113,7 +113,6 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             BearerTokens = BearerTokens.Open(options.Admin, _sasl, time, logger),
         };
         _api = new ApiEndpoint(new ApiAccessControl(options, _access), logger);
-        var files = new EmbeddedFiles(options.Admin.Console, EmbeddedFiles.OfAssembly);
         if (SchemaRegistryKeys.EndpointOf(options) is var (shared, port))
         {
             var index = options.Listeners.IndexOf(shared);
@@ -125,15 +124,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         _application = WebServer.Build(limits.Memory.Sockets, Listen, loggers);
         var blocks = _application.Services.GetRequiredService<SocketBlockPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
-        if (_registry is not null)
-            _application.Use(_registry.InvokeAsync);
-        _application.Use(_api.InvokeAsync); // the admin API does its own access control
-        if (AdminChecks.EndpointRequiresAuthentication(options.Admin))
-            _application.Use(_access.InvokeAsync);
-        _application.Use(files.InvokeAsync);
-        if (!AdminChecks.EndpointRequiresAuthentication(options.Admin) && !options.Admin.Insecure)
-            _application.Use(new HostCheck(options).InvokeAsync);
-        _application.Run(AdminEndpoints.CreateHandler(metrics, health));
+        BuildHttpPipeline(metrics, health);
         foreach (var listener in options.Listeners)
             metrics.Connections.Listening(listener.Name);
     }
@@ -342,5 +333,19 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         {
             _waitingConnections.Leave(address.Address);
         }
+    }
+
+    private void BuildHttpPipeline(BrokerMetrics metrics, IBrokerHealth health)
+    {
+        var files = new EmbeddedFiles(_options.Admin.Console, EmbeddedFiles.OfAssembly);
+        if (_registry is not null)
+            _application.Use(_registry.InvokeAsync);
+        _application.Use(_api.InvokeAsync); // the admin API does its own access control
+        if (AdminChecks.EndpointRequiresAuthentication(_options.Admin))
+            _application.Use(_access.InvokeAsync);
+        _application.Use(files.InvokeAsync);
+        if (!AdminChecks.EndpointRequiresAuthentication(_options.Admin) && !_options.Admin.Insecure)
+            _application.Use(new HostCheck(_options).InvokeAsync);
+        _application.Run(AdminEndpoints.CreateHandler(metrics, health));
     }
 }
