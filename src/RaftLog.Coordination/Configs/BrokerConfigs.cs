@@ -225,7 +225,8 @@ public static class BrokerConfigs
             .. Identity(),
             .. Topics(),
             .. Limits(),
-            .. Coordinators(),
+            .. Groups(),
+            .. Transactions(),
             .. ConsumerGroups(),
             .. ShareConfigs.OfBrokers(),
             .. Replication(),
@@ -403,7 +404,7 @@ public static class BrokerConfigs
             Int("request.timeout.ms", 30_000, "The timeout for inter-broker requests, in ms."),
         ];
 
-    private static ConfigDefinition[] Coordinators() =>
+    private static ConfigDefinition[] Groups() =>
         [
             Int(
                 OffsetsRetentionMinutes,
@@ -439,6 +440,10 @@ public static class BrokerConfigs
                 "The time a new group waits for more members before its first rebalance, in ms; by default 3000 in a cluster and 0 on a single broker."
             ),
             Int(GroupMaxSize, int.MaxValue, "The maximum number of members in a group.", 1),
+        ];
+
+    private static ConfigDefinition[] Transactions() =>
+        [
             Int(
                 TransactionStateLogNumPartitions,
                 50,

@@ -63,15 +63,7 @@ internal sealed class PeerAcceptor(
                 {
                     secured = new SslStream(stream);
                     await secured.AuthenticateAsServerAsync(tls(), either.Token);
-                    input = securedInput = PipeReader.Create(
-                        secured,
-                        new StreamPipeReaderOptions(
-                            context.Blocks,
-                            bufferSize: SocketBlockPool.BlockBytes,
-                            minimumReadSize: 4096,
-                            leaveOpen: true
-                        )
-                    );
+                    input = securedInput = CreateReader(secured);
                     output = new StreamOutput(secured, liveness);
                 }
 
@@ -87,15 +79,7 @@ internal sealed class PeerAcceptor(
             else
                 await transport.Transport.Output.CompleteAsync();
         }
-        catch (Exception broken)
-            when (broken
-                    is IOException
-                        or OperationCanceledException
-                        or AuthenticationException
-                        or ConnectionAbortedException
-                        or ConnectionResetException
-                        or ObjectDisposedException
-            )
+        catch (Exception broken) when (IsConnectionFailure(broken))
         {
             var reason =
                 broken is OperationCanceledException ? "the connection timed out or was closed" : broken.Message;
@@ -144,6 +128,26 @@ internal sealed class PeerAcceptor(
 
     private static async ValueTask<bool> DetectTlsAsync(PipeReader input, CancellationToken cancellationToken) =>
         await ForeignProtocol.RecogniseAsync(input, cancellationToken) == ForeignProtocol.Tls;
+
+    private static bool IsConnectionFailure(Exception e) =>
+        e
+            is IOException
+                or OperationCanceledException
+                or AuthenticationException
+                or ConnectionAbortedException
+                or ConnectionResetException
+                or ObjectDisposedException;
+
+    private PipeReader CreateReader(SslStream secured) =>
+        PipeReader.Create(
+            secured,
+            new StreamPipeReaderOptions(
+                context.Blocks,
+                bufferSize: SocketBlockPool.BlockBytes,
+                minimumReadSize: 4096,
+                leaveOpen: true
+            )
+        );
 
     /// <summary>Closes stale connections from earlier incarnations of the peer.</summary>
     private void CloseEarlierIncarnations(PeerIdentity peer)

@@ -91,19 +91,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             return report;
 
         survey.RequireAccepted(acceptance);
-        var (nowMs, nonce) = (
-            backup.Metadata.NowMs,
-            BitConverter.ToInt64(cluster.NewTopicId().ToByteArray()) & NonceMask
-        );
-        var items = await Concurrently.SelectAsync(survey.Partitions, async point =>
-            point.Backup is { } source
-                ? RestorePlan.Item.Of(point, await source.CopyToAsync(ownId, topics[point.Topic.Id].Id, nowMs, nonce))
-                : null
-        );
-        await new RestorePlan([.. items.OfType<RestorePlan.Item>()], ownId, safeMs).WriteAsync(
-            backup.Storage.Client,
-            order.Plan
-        );
+        await WritePlanAsync(survey, topics, order, ownId, safeMs);
 
         // The sources must keep the objects even if this cluster stops, or loses the store, right after its commit.
         await cluster.DecideAsync(machine => BackupDecisions.AddSources(machine.Image, order), CancellationToken.None);
@@ -133,6 +121,30 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
                 Warnings = [.. report.Warnings, $"The new metadata is not uploaded yet. {e.Message}"],
             };
         }
+    }
+
+    /// <summary>Copies the manifests into this cluster's backup, and stores the plan that lists them.</summary>
+    private async Task WritePlanAsync(
+        BackupSurvey survey,
+        OrderedDictionary<Guid, NewTopic> topics,
+        RestoreOrder order,
+        string ownId,
+        long safeMs
+    )
+    {
+        var (nowMs, nonce) = (
+            backup.Metadata.NowMs,
+            BitConverter.ToInt64(cluster.NewTopicId().ToByteArray()) & NonceMask
+        );
+        var items = await Concurrently.SelectAsync(survey.Partitions, async point =>
+            point.Backup is { } source
+                ? RestorePlan.Item.Of(point, await source.CopyToAsync(ownId, topics[point.Topic.Id].Id, nowMs, nonce))
+                : null
+        );
+        await new RestorePlan([.. items.OfType<RestorePlan.Item>()], ownId, safeMs).WriteAsync(
+            backup.Storage.Client,
+            order.Plan
+        );
     }
 
     private async Task<RestoreResult> DecideAsync(Func<MetadataMachine, Decision<RestoreResult>> decide)

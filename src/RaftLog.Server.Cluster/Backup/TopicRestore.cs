@@ -75,31 +75,10 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         );
         if (isLive && order.BeforeMs is null)
             points = await JudgeLiveAsync(points, uploads, isReplaced: existing?.Id == topic.Id);
-        if (Array.TrueForAll(points, static each => !(each.Backup?.EndOffset > each.Backup?.StartOffset)))
-            points = Array.ConvertAll(points, static each =>
-                each.WithProblem("The backup has no records of the topic.")
-            );
-
-        // The retention that deleted the records by mistake would delete them again.
-        var survey = new BackupSurvey(order.From, metadata, [], points);
-        survey = survey.WithProblems(point =>
-            from name in survey.FindExpiringConfigs(point, cluster.Configs, backup.Metadata.NowMs)
-            where !order.Configs.ContainsKey(name)
-            select $"The topic's {name} would delete restored records at once. To keep them, add --config {name}=-1."
-        );
-
-        var wanted = RestoreStart.NewTopicOf(topic) with { Name = order.NewName, Id = cluster.NewTopicId() };
-        wanted = wanted with
-        {
-            Configs =
-            [
-                .. wanted.Configs.Where(each => !order.Configs.ContainsKey(each.Key)),
-                .. order.Configs.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value)),
-            ],
-        };
+        var survey = Survey(order, metadata, points);
         var report = await start.RunAsync(
             survey,
-            new() { [topic.Id] = wanted },
+            new() { [topic.Id] = NewTopicOf(order, topic) },
             long.MaxValue,
             new Acceptance(order.Accepted),
             order.IsDryRun,
@@ -116,6 +95,38 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                     $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.",
                 ],
             };
+    }
+
+    /// <summary>Adds the problems that only the restore of a single topic has.</summary>
+    private BackupSurvey Survey(TopicRestoreOrder order, BackedUpMetadata metadata, RestorePoint[] points)
+    {
+        if (Array.TrueForAll(points, static each => !(each.Backup?.EndOffset > each.Backup?.StartOffset)))
+            points = Array.ConvertAll(points, static each =>
+                each.WithProblem("The backup has no records of the topic.")
+            );
+
+        // The retention that deleted the records by mistake would delete them again.
+        var survey = new BackupSurvey(order.From, metadata, [], points);
+        return survey.WithProblems(point =>
+            from name in survey.FindExpiringConfigs(point, cluster.Configs, backup.Metadata.NowMs)
+            where !order.Configs.ContainsKey(name)
+            select $"The topic's {name} would delete restored records at once. To keep them, add --config {name}=-1."
+        );
+    }
+
+    private NewTopic NewTopicOf(TopicRestoreOrder order, TopicImage topic)
+    {
+        var stored = RestoreStart.NewTopicOf(topic);
+        return stored with
+        {
+            Name = order.NewName,
+            Id = cluster.NewTopicId(),
+            Configs =
+            [
+                .. stored.Configs.Where(each => !order.Configs.ContainsKey(each.Key)),
+                .. order.Configs.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value)),
+            ],
+        };
     }
 
     /// <summary>Backs up the partitions that have a leader, and returns those that remain incomplete.</summary>

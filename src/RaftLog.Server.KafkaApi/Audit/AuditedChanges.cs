@@ -45,6 +45,9 @@ internal static class AuditedChanges
 
     /// <summary>Lazily enumerates the requested changes with their error codes.</summary>
     internal static IEnumerable<Row> Of(IWireMessage request, IWireMessage response) =>
+        OfPartitions(request, response) ?? OfCluster(request, response) ?? OfGroups(request, response) ?? [];
+
+    private static IEnumerable<Row>? OfPartitions(IWireMessage request, IWireMessage response) =>
         (request, response) switch
         {
             (CreateTopicsRequest r, CreateTopicsResponse a) => Created(r, a),
@@ -55,6 +58,42 @@ internal static class AuditedChanges
             )),
             (CreatePartitionsRequest r, CreatePartitionsResponse a) => PartitionsCreated(r, a),
             (DeleteRecordsRequest r, DeleteRecordsResponse a) => RecordsDeleted(r, a),
+            (AlterPartitionReassignmentsRequest r, AlterPartitionReassignmentsResponse a)
+                when a.ErrorCode == ErrorCode.None => Reassigned(r, a),
+            (_, AlterPartitionReassignmentsResponse a) => [new Row("", "", a.ErrorCode)],
+            (ElectLeadersRequest r, ElectLeadersResponse a) when a.ErrorCode == ErrorCode.None =>
+                a.ReplicaElectionResults.SelectMany(t =>
+                    t.PartitionResult.Select(p => new Row(
+                        Partition(t.Topic, p.PartitionId),
+                        r.ElectionType == 0 ? "preferred" : "unclean",
+                        p.ErrorCode
+                    ))
+                ),
+            (_, ElectLeadersResponse a) => [new Row("", "", a.ErrorCode)],
+            (_, AlterReplicaLogDirsResponse a) => a.Results.Select(static t => new Row(
+                Topic(t.TopicName),
+                "",
+                FirstOf(t.Partitions.Select(static p => p.ErrorCode))
+            )),
+            (WriteTxnMarkersRequest r, WriteTxnMarkersResponse a) => r
+                .Markers.Zip(a.Markers)
+                .SelectMany(static m =>
+                    m.Second.Topics.SelectMany(
+                        static t => t.Partitions,
+                        (t, p) =>
+                            new Row(
+                                Partition(t.Name, p.PartitionIndex),
+                                $"{(m.First.TransactionResult ? "commit" : "abort")} the transaction of producer {m.First.ProducerId}",
+                                p.ErrorCode
+                            )
+                    )
+                ),
+            _ => null,
+        };
+
+    private static IEnumerable<Row>? OfCluster(IWireMessage request, IWireMessage response) =>
+        (request, response) switch
+        {
             (AlterConfigsRequest r, AlterConfigsResponse a) => Configured(
                 r.Resources.ToLookup(
                     static x => (x.ResourceType, x.ResourceName),
@@ -69,18 +108,6 @@ internal static class AuditedChanges
                 ),
                 a.Responses.Select(static x => (x.ResourceType, x.ResourceName, x.ErrorCode))
             ),
-            (AlterPartitionReassignmentsRequest r, AlterPartitionReassignmentsResponse a)
-                when a.ErrorCode == ErrorCode.None => Reassigned(r, a),
-            (_, AlterPartitionReassignmentsResponse a) => [new Row("", "", a.ErrorCode)],
-            (ElectLeadersRequest r, ElectLeadersResponse a) when a.ErrorCode == ErrorCode.None =>
-                a.ReplicaElectionResults.SelectMany(t =>
-                    t.PartitionResult.Select(p => new Row(
-                        Partition(t.Topic, p.PartitionId),
-                        r.ElectionType == 0 ? "preferred" : "unclean",
-                        p.ErrorCode
-                    ))
-                ),
-            (_, ElectLeadersResponse a) => [new Row("", "", a.ErrorCode)],
             (AlterUserScramCredentialsRequest r, AlterUserScramCredentialsResponse a) => CredentialsAltered(r, a),
             (CreateAclsRequest r, CreateAclsResponse a) => r.Creations.Zip(a.Results, static (c, result) =>
                 new Row(
@@ -112,6 +139,12 @@ internal static class AuditedChanges
             ],
             (AddRaftVoterRequest r, AddRaftVoterResponse a) => [new Row($"broker {r.VoterId}", "", a.ErrorCode)],
             (RemoveRaftVoterRequest r, RemoveRaftVoterResponse a) => [new Row($"broker {r.VoterId}", "", a.ErrorCode)],
+            _ => null,
+        };
+
+    private static IEnumerable<Row>? OfGroups(IWireMessage request, IWireMessage response) =>
+        (request, response) switch
+        {
             (_, DeleteGroupsResponse a) => a.Results.Select(static g => new Row($"group {g.GroupId}", "", g.ErrorCode)),
             (OffsetDeleteRequest r, OffsetDeleteResponse a) when a.ErrorCode != ErrorCode.None =>
             [
@@ -137,25 +170,7 @@ internal static class AuditedChanges
                 $"offsets of {(t.Name.Length > 0 ? t.Name : t.TopicId.ToString())}",
                 FirstOf(t.Partitions.Select(static p => p.ErrorCode))
             )),
-            (_, AlterReplicaLogDirsResponse a) => a.Results.Select(static t => new Row(
-                Topic(t.TopicName),
-                "",
-                FirstOf(t.Partitions.Select(static p => p.ErrorCode))
-            )),
-            (WriteTxnMarkersRequest r, WriteTxnMarkersResponse a) => r
-                .Markers.Zip(a.Markers)
-                .SelectMany(static m =>
-                    m.Second.Topics.SelectMany(
-                        static t => t.Partitions,
-                        (t, p) =>
-                            new Row(
-                                Partition(t.Name, p.PartitionIndex),
-                                $"{(m.First.TransactionResult ? "commit" : "abort")} the transaction of producer {m.First.ProducerId}",
-                                p.ErrorCode
-                            )
-                    )
-                ),
-            _ => [],
+            _ => null,
         };
 
     private static IEnumerable<Row> Created(CreateTopicsRequest request, CreateTopicsResponse response)

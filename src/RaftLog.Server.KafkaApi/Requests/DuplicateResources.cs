@@ -63,6 +63,16 @@ internal static class DuplicateResources
                     static row => row.PartitionIndex
                 );
                 break;
+            default:
+                RemoveOffsetsFrom(request);
+                break;
+        }
+    }
+
+    private static void RemoveOffsetsFrom(IWireMessage request)
+    {
+        switch (request)
+        {
             case OffsetCommitRequest commit:
                 KeepLastOffsets(
                     commit.Topics,

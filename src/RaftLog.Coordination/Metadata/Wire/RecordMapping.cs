@@ -15,100 +15,60 @@ internal static class RecordMapping
 
     public static bool IsKnown(uint type) => type > 0 && Enum.IsDefined((MetadataRecordType)type);
 
-    public static IWireMessage ToLayout(MetadataRecord record)
-    {
-        switch (record)
+    public static IWireMessage ToLayout(MetadataRecord record) =>
+        record switch
         {
-            case FormatLevelRecord r:
-                return new FormatLevelLayout { Level = r.Level };
-            case FeatureLevelRecord r:
-                return new FeatureLevelLayout
-                {
-                    Name = r.Name,
-                    Level = r.Level,
-                    Epoch = r.Epoch,
-                };
-            case RegisterBrokerRecord r:
-                return ToLayout(r.Broker);
-            case FenceBrokerRecord r:
-                return new FenceBrokerLayout { NodeId = r.Node.Value, IsFenced = r.IsFenced };
-            case UnregisterBrokerRecord r:
-                return new UnregisterBrokerLayout { NodeId = r.Node.Value };
-            case CreateTopicRecord r:
-                return ToLayout(r);
-            case AddPartitionsRecord r:
-                return ToLayout(r);
-            case DeleteTopicRecord r:
-                return new DeleteTopicLayout { Name = r.Name, TopicId = r.TopicId };
-            case ConfirmTopicDeletionsRecord r:
-                return new ConfirmTopicDeletionsLayout { NodeId = r.Node.Value, TopicIds = [.. r.TopicIds] };
-            case SetTopicConfigsRecord r:
-                return new SetTopicConfigsLayout
-                {
-                    TopicId = r.TopicId,
-                    Changes =
-                    [
-                        .. r.Changes.Select(static c => new SetTopicConfigsLayout.ConfigRow
-                        {
-                            Name = c.Name,
-                            Value = c.Value,
-                        }),
-                    ],
-                };
-            case ExtendLineageRecord r:
-                return ExtendLineageLayout.Of(r);
-            case SetGroupConfigsRecord r:
-                return SetGroupConfigsLayout.Of(r);
-            case SetBrokerConfigsRecord r:
-                return new SetBrokerConfigsLayout
-                {
-                    NodeId = r.Node.Value,
-                    Changes =
-                    [
-                        .. r.Changes.Select(static c => new SetBrokerConfigsLayout.ConfigRow
-                        {
-                            Name = c.Name,
-                            Value = c.Value,
-                        }),
-                    ],
-                };
-            case AllocateProducerIdsRecord r:
-                return new AllocateProducerIdsLayout { NodeId = r.Node.Value, NextProducerId = r.NextProducerId };
-            case RetainDeletedTopicRecord r:
-                return new RetainDeletedTopicLayout
-                {
-                    TopicId = r.Topic.Id,
-                    Name = r.Topic.Name,
-                    AwaitedBrokers = [.. r.Topic.AwaitedBrokers],
-                };
-            case PartitionStatesRecord r:
-                return PartitionMapping.ToLayout(r);
-            case SetTargetsRecord r:
-                return PartitionMapping.ToLayout(r);
-            case ClearTargetsRecord r:
-                return PartitionMapping.ToLayout(r);
-            case SurvivorsRecord r:
-                return PartitionMapping.ToLayout(r);
-            case MetadataVotersRecord r:
-                return new MetadataVotersLayout { NodeIds = [.. r.Nodes] };
-            case SetScramCredentialRecord r:
-                return UserMapping.ToLayout(r);
-            case DeleteScramCredentialRecord r:
-                return new DeleteScramCredentialLayout { User = r.User, Mechanism = (sbyte)r.Mechanism };
-            case AddAclRecord r:
-                return AclRecordMapping.ToLayout(r);
-            case DeleteAclRecord r:
-                return AclRecordMapping.ToLayout(r);
-            case BackupRecord r:
-                return BackupMapping.ToLayout(r.Backup);
-            case BackupRevisionRecord r:
-                return BackupMapping.ToLayout(r.Revision);
-            case SetQuotasRecord r:
-                return QuotaMapping.ToLayout(r);
-            default:
-                throw new InvariantBrokenException($"No layout for {record.Type}");
-        }
-    }
+            FormatLevelRecord r => new FormatLevelLayout { Level = r.Level },
+            FeatureLevelRecord r => new FeatureLevelLayout
+            {
+                Name = r.Name,
+                Level = r.Level,
+                Epoch = r.Epoch,
+            },
+            RegisterBrokerRecord r => ToLayout(r.Broker),
+            FenceBrokerRecord r => new FenceBrokerLayout { NodeId = r.Node.Value, IsFenced = r.IsFenced },
+            UnregisterBrokerRecord r => new UnregisterBrokerLayout { NodeId = r.Node.Value },
+            CreateTopicRecord r => ToLayout(r),
+            AddPartitionsRecord r => ToLayout(r),
+            DeleteTopicRecord r => new DeleteTopicLayout { Name = r.Name, TopicId = r.TopicId },
+            ConfirmTopicDeletionsRecord r => new ConfirmTopicDeletionsLayout
+            {
+                NodeId = r.Node.Value,
+                TopicIds = [.. r.TopicIds],
+            },
+            SetTopicConfigsRecord r => ToLayout(r),
+            ExtendLineageRecord r => ExtendLineageLayout.Of(r),
+            SetGroupConfigsRecord r => SetGroupConfigsLayout.Of(r),
+            SetBrokerConfigsRecord r => ToLayout(r),
+            AllocateProducerIdsRecord r => new AllocateProducerIdsLayout
+            {
+                NodeId = r.Node.Value,
+                NextProducerId = r.NextProducerId,
+            },
+            RetainDeletedTopicRecord r => new RetainDeletedTopicLayout
+            {
+                TopicId = r.Topic.Id,
+                Name = r.Topic.Name,
+                AwaitedBrokers = [.. r.Topic.AwaitedBrokers],
+            },
+            PartitionStatesRecord r => PartitionMapping.ToLayout(r),
+            SetTargetsRecord r => PartitionMapping.ToLayout(r),
+            ClearTargetsRecord r => PartitionMapping.ToLayout(r),
+            SurvivorsRecord r => PartitionMapping.ToLayout(r),
+            MetadataVotersRecord r => new MetadataVotersLayout { NodeIds = [.. r.Nodes] },
+            SetScramCredentialRecord r => UserMapping.ToLayout(r),
+            DeleteScramCredentialRecord r => new DeleteScramCredentialLayout
+            {
+                User = r.User,
+                Mechanism = (sbyte)r.Mechanism,
+            },
+            AddAclRecord r => AclRecordMapping.ToLayout(r),
+            DeleteAclRecord r => AclRecordMapping.ToLayout(r),
+            BackupRecord r => BackupMapping.ToLayout(r.Backup),
+            BackupRevisionRecord r => BackupMapping.ToLayout(r.Revision),
+            SetQuotasRecord r => QuotaMapping.ToLayout(r),
+            _ => throw new InvariantBrokenException($"No layout for {record.Type}"),
+        };
 
     public static MetadataRecord Read(
         MetadataRecordType type,
@@ -238,6 +198,34 @@ internal static class RecordMapping
         );
         return layout;
     }
+
+    private static SetTopicConfigsLayout ToLayout(SetTopicConfigsRecord record) =>
+        new()
+        {
+            TopicId = record.TopicId,
+            Changes =
+            [
+                .. record.Changes.Select(static c => new SetTopicConfigsLayout.ConfigRow
+                {
+                    Name = c.Name,
+                    Value = c.Value,
+                }),
+            ],
+        };
+
+    private static SetBrokerConfigsLayout ToLayout(SetBrokerConfigsRecord record) =>
+        new()
+        {
+            NodeId = record.Node.Value,
+            Changes =
+            [
+                .. record.Changes.Select(static c => new SetBrokerConfigsLayout.ConfigRow
+                {
+                    Name = c.Name,
+                    Value = c.Value,
+                }),
+            ],
+        };
 
     private static FormatLevelRecord FromLayout(FormatLevelLayout layout)
     {
