@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Recovery;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Inspection;

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Recovery;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 

@@ -1,6 +1,6 @@
 using RaftLog.Storage.Node;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>The files that a crash leaves in a log's folder: temporary files, and files of deleted segments.</summary>
 internal static class OrphanFiles

@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>
 /// Scans a log's last segment and truncates a torn tail. A bad entry that had been synced is corruption, which either

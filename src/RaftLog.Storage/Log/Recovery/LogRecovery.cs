@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>
 /// Recovers a log's folder after a clean shutdown, a crash or a power failure: finds the segments, scans those after

@@ -3,7 +3,7 @@ using RaftLog.Records;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>Lets recovery read a segment whose header is corrupt.</summary>
 /// <param name="files">The log's files.</param>

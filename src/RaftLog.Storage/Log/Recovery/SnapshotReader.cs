@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>Reads and validates the snapshot files of a log that is being recovered. Read errors throw.</summary>
 internal readonly struct SnapshotReader(SegmentFiles files, RaftGroupId group)

@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>
 /// Distinguishes a torn tail from corruption in the last segment. Unsynced pages reach the disk in any order, so after

@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>Collects the terms and the Raft configurations of a log, as recovery scans its segments in order.</summary>
 internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionTolerance tolerance)

@@ -2,7 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
-namespace RaftLog.Storage.Log;
+namespace RaftLog.Storage.Log.Recovery;
 
 /// <summary>
 /// Determines which segments and which snapshot make up a log. Completes or undoes interrupted operations, and
