@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using static RaftLog.Coordination.Metadata.Records.MetadataRecordType;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
@@ -75,75 +76,49 @@ internal static class RecordMapping
         ref KafkaReader reader,
         short version,
         out IWireMessage layout
-    )
-    {
-        switch (type)
+    ) =>
+        type switch
         {
-            case MetadataRecordType.FormatLevel:
-                return FromLayout(Keep(FormatLevelLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.FeatureLevel:
-                return FromLayout(Keep(FeatureLevelLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.RegisterBroker:
-                return FromLayout(Keep(RegisterBrokerLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.FenceBroker:
-                return FromLayout(Keep(FenceBrokerLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.UnregisterBroker:
-                return FromLayout(Keep(UnregisterBrokerLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.CreateTopic:
-                return FromLayout(Keep(CreateTopicLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.AddPartitions:
-                return FromLayout(Keep(AddPartitionsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.DeleteTopic:
-                return FromLayout(Keep(DeleteTopicLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.ConfirmTopicDeletions:
-                return FromLayout(Keep(ConfirmTopicDeletionsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.SetTopicConfigs:
-                return FromLayout(Keep(SetTopicConfigsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.ExtendLineage:
-                return Keep(ExtendLineageLayout.Read(ref reader, version), out layout).ToRecord();
-            case MetadataRecordType.SetGroupConfigs:
-                return Keep(SetGroupConfigsLayout.Read(ref reader, version), out layout).ToRecord();
-            case MetadataRecordType.SetBrokerConfigs:
-                return FromLayout(Keep(SetBrokerConfigsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.AllocateProducerIds:
-                return FromLayout(Keep(AllocateProducerIdsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.RetainDeletedTopic:
-                return FromLayout(Keep(RetainDeletedTopicLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.PartitionStates:
-                return PartitionMapping.FromLayout(Keep(PartitionStatesLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.SetTargets:
-                return PartitionMapping.FromLayout(Keep(SetTargetsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.ClearTargets:
-                return PartitionMapping.FromLayout(Keep(ClearTargetsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.Survivors:
-                return PartitionMapping.FromLayout(Keep(SurvivorsLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.MetadataVoters:
-                return FromLayout(Keep(MetadataVotersLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.SetScramCredential:
-                return UserMapping.FromLayout(Keep(SetScramCredentialLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.DeleteScramCredential:
-                return UserMapping.FromLayout(Keep(DeleteScramCredentialLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.AddAccessRule:
-                return AclRecordMapping.FromLayout(Keep(AddAclLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.DeleteAccessRule:
-                return AclRecordMapping.FromLayout(Keep(DeleteAclLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.Backup:
-                return BackupMapping.FromLayout(Keep(BackupLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.BackupRevision:
-                return BackupMapping.FromLayout(Keep(BackupRevisionLayout.Read(ref reader, version), out layout));
-            case MetadataRecordType.SetQuotas:
-                return QuotaMapping.FromLayout(Keep(SetQuotasLayout.Read(ref reader, version), out layout));
-            default:
-                throw new InvariantBrokenException($"No layout for {type}");
-        }
-    }
+            FormatLevel => FromLayout(Read<FormatLevelLayout>(ref reader, version, out layout)),
+            FeatureLevel => FromLayout(Read<FeatureLevelLayout>(ref reader, version, out layout)),
+            RegisterBroker => FromLayout(Read<RegisterBrokerLayout>(ref reader, version, out layout)),
+            FenceBroker => FromLayout(Read<FenceBrokerLayout>(ref reader, version, out layout)),
+            UnregisterBroker => FromLayout(Read<UnregisterBrokerLayout>(ref reader, version, out layout)),
+            CreateTopic => FromLayout(Read<CreateTopicLayout>(ref reader, version, out layout)),
+            AddPartitions => FromLayout(Read<AddPartitionsLayout>(ref reader, version, out layout)),
+            DeleteTopic => FromLayout(Read<DeleteTopicLayout>(ref reader, version, out layout)),
+            ConfirmTopicDeletions => FromLayout(Read<ConfirmTopicDeletionsLayout>(ref reader, version, out layout)),
+            SetTopicConfigs => FromLayout(Read<SetTopicConfigsLayout>(ref reader, version, out layout)),
+            ExtendLineage => Read<ExtendLineageLayout>(ref reader, version, out layout).ToRecord(),
+            SetGroupConfigs => Read<SetGroupConfigsLayout>(ref reader, version, out layout).ToRecord(),
+            SetBrokerConfigs => FromLayout(Read<SetBrokerConfigsLayout>(ref reader, version, out layout)),
+            AllocateProducerIds => FromLayout(Read<AllocateProducerIdsLayout>(ref reader, version, out layout)),
+            RetainDeletedTopic => FromLayout(Read<RetainDeletedTopicLayout>(ref reader, version, out layout)),
+            PartitionStates => PartitionMapping.FromLayout(
+                Read<PartitionStatesLayout>(ref reader, version, out layout)
+            ),
+            SetTargets => PartitionMapping.FromLayout(Read<SetTargetsLayout>(ref reader, version, out layout)),
+            ClearTargets => PartitionMapping.FromLayout(Read<ClearTargetsLayout>(ref reader, version, out layout)),
+            Survivors => PartitionMapping.FromLayout(Read<SurvivorsLayout>(ref reader, version, out layout)),
+            MetadataVoters => FromLayout(Read<MetadataVotersLayout>(ref reader, version, out layout)),
+            SetScramCredential => UserMapping.FromLayout(
+                Read<SetScramCredentialLayout>(ref reader, version, out layout)
+            ),
+            DeleteScramCredential => UserMapping.FromLayout(
+                Read<DeleteScramCredentialLayout>(ref reader, version, out layout)
+            ),
+            AddAccessRule => AclRecordMapping.FromLayout(Read<AddAclLayout>(ref reader, version, out layout)),
+            DeleteAccessRule => AclRecordMapping.FromLayout(Read<DeleteAclLayout>(ref reader, version, out layout)),
+            Backup => BackupMapping.FromLayout(Read<BackupLayout>(ref reader, version, out layout)),
+            MetadataRecordType.BackupRevision => BackupMapping.FromLayout(
+                Read<BackupRevisionLayout>(ref reader, version, out layout)
+            ),
+            SetQuotas => QuotaMapping.FromLayout(Read<SetQuotasLayout>(ref reader, version, out layout)),
+            _ => throw new InvariantBrokenException($"No layout for {type}"),
+        };
 
-    private static T Keep<T>(T read, out IWireMessage layout)
-        where T : IWireMessage
-    {
-        layout = read;
-        return read;
-    }
+    private static T Read<T>(ref KafkaReader reader, short version, out IWireMessage layout)
+        where T : class, IWireMessage<T> => (T)(layout = T.Read(ref reader, version));
 
     private static RegisterBrokerLayout ToLayout(BrokerImage broker) =>
         new()
