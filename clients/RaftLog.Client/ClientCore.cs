@@ -34,6 +34,8 @@ internal sealed class ClientCore : IAsyncDisposable
 
     internal RaftLogClientOptions Options { get; }
 
+    internal TimeProvider Time => Options.TimeProvider;
+
     internal ConnectionServices Services { get; }
 
     internal BrokerCalls Calls { get; }
@@ -51,6 +53,8 @@ internal sealed class ClientCore : IAsyncDisposable
     internal ConnectionSet ProduceConnections { get; }
 
     internal MemoryBudget Memory { get; }
+
+    internal RetryDeadline NewCallDeadline(string operation) => new(operation, Options.CallTimeout, Options);
 
     internal async Task ConnectAsync(CancellationToken ct)
     {

@@ -7,12 +7,8 @@ namespace RaftLog.Client;
 /// <inheritdoc cref="IRaftLogAdminClient"/>
 public sealed class AdminClient : IRaftLogAdminClient
 {
-    private readonly ClientCore _client;
-    private readonly TopicAdmin _topics;
     private readonly GroupAdmin _groups;
-    private readonly ShareAdmin _shares;
     private readonly TransactionAdmin _transactions;
-    private readonly ConfigAdmin _configs;
     private readonly ClusterAdmin _cluster;
     private readonly PlacementAdmin _placement;
     private readonly AclAdmin _acls;
@@ -22,27 +18,27 @@ public sealed class AdminClient : IRaftLogAdminClient
     internal AdminClient(ClientCore client)
     {
         var calls = new AdminCalls(client);
-        (_client, _topics, _groups) = (client, new TopicAdmin(client, calls), new GroupAdmin(client, calls));
+        (Client, Topics, _groups) = (client, new TopicAdmin(client, calls), new GroupAdmin(client, calls));
         _transactions = new TransactionAdmin(client, calls);
-        _shares = new ShareAdmin(client, calls);
-        (_configs, _cluster, _placement) = (new ConfigAdmin(calls), new ClusterAdmin(calls), new PlacementAdmin(calls));
+        Shares = new ShareAdmin(client, calls);
+        (Configs, _cluster, _placement) = (new ConfigAdmin(calls), new ClusterAdmin(calls), new PlacementAdmin(calls));
         (_acls, _users, _quotas) = (new AclAdmin(calls), new UserAdmin(calls), new QuotaAdmin(calls));
     }
 
-    /// <summary>The owning client, for the CLI's RaftLog-specific requests.</summary>
-    internal ClientCore Client => _client;
+    /// <summary>For the CLI's RaftLog-specific requests.</summary>
+    internal ClientCore Client { get; }
 
     /// <summary>Has operations that only the CLI uses, like <see cref="Configs"/> and <see cref="Topics"/>.</summary>
-    internal ShareAdmin Shares => _shares;
+    internal ShareAdmin Shares { get; }
 
-    internal ConfigAdmin Configs => _configs;
+    internal ConfigAdmin Configs { get; }
 
-    internal TopicAdmin Topics => _topics;
+    internal TopicAdmin Topics { get; }
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<TopicListing> ListTopicsAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        foreach (var topic in await _topics.ListAsync(ct).ConfigureAwait(false))
+        foreach (var topic in await Topics.ListAsync(ct).ConfigureAwait(false))
             yield return topic;
     }
 
@@ -50,21 +46,21 @@ public sealed class AdminClient : IRaftLogAdminClient
     public Task CreateTopicAsync(NewTopic topic, bool ifNotExists = false, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(topic);
-        return _topics.CreateAsync(topic, ifNotExists, ct);
+        return Topics.CreateAsync(topic, ifNotExists, ct);
     }
 
     /// <inheritdoc/>
     public Task DeleteTopicAsync(string topic, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        return _topics.DeleteAsync(topic, ct);
+        return Topics.DeleteAsync(topic, ct);
     }
 
     /// <inheritdoc/>
     public Task<TopicDescription> DescribeTopicAsync(string topic, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        return _topics.DescribeAsync(topic, ct);
+        return Topics.DescribeAsync(topic, ct);
     }
 
     /// <inheritdoc/>
@@ -72,7 +68,7 @@ public sealed class AdminClient : IRaftLogAdminClient
         [EnumeratorCancellation] CancellationToken ct = default
     )
     {
-        foreach (var topic in await _topics.DescribeAllAsync(ct).ConfigureAwait(false))
+        foreach (var topic in await Topics.DescribeAllAsync(ct).ConfigureAwait(false))
             yield return topic;
     }
 
@@ -81,7 +77,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentOutOfRangeException.ThrowIfLessThan(total, 1);
-        return _topics.AddPartitionsAsync(topic, total, ct);
+        return Topics.AddPartitionsAsync(topic, total, ct);
     }
 
     /// <inheritdoc/>
@@ -91,7 +87,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        return await _configs.DescribeTopicAsync(topic, ct).ConfigureAwait(false);
+        return await Configs.DescribeTopicAsync(topic, ct).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -103,7 +99,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(changes);
-        return _configs.AlterTopicAsync(topic, changes, ct);
+        return Configs.AlterTopicAsync(topic, changes, ct);
     }
 
     /// <inheritdoc/>
@@ -115,7 +111,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(position);
-        return await OffsetLookup.FindAsync(_client, topic, position, ct).ConfigureAwait(false);
+        return await OffsetLookup.FindAsync(Client, topic, position, ct).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -127,7 +123,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(before);
-        return await _topics.DeleteRecordsAsync(topic, before, ct).ConfigureAwait(false);
+        return await Topics.DeleteRecordsAsync(topic, before, ct).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -158,7 +154,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
-        return await _configs.DescribeGroupAsync(groupId, ct).ConfigureAwait(false);
+        return await Configs.DescribeGroupAsync(groupId, ct).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -170,7 +166,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         ArgumentNullException.ThrowIfNull(changes);
-        return _configs.AlterGroupAsync(groupId, changes, ct);
+        return Configs.AlterGroupAsync(groupId, changes, ct);
     }
 
     /// <inheritdoc/>
@@ -180,7 +176,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
-        return _shares.ListOffsetsAsync(groupId, ct);
+        return Shares.ListOffsetsAsync(groupId, ct);
     }
 
     /// <inheritdoc/>
@@ -193,7 +189,7 @@ public sealed class AdminClient : IRaftLogAdminClient
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         ArgumentNullException.ThrowIfNull(offsets);
         ArgumentOutOfRangeException.ThrowIfNegative(offsets.Values.DefaultIfEmpty().Min(), nameof(offsets));
-        return _shares.AlterOffsetsAsync(groupId, offsets, ct);
+        return Shares.AlterOffsetsAsync(groupId, offsets, ct);
     }
 
     /// <inheritdoc/>
@@ -201,7 +197,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        return _shares.DeleteOffsetsAsync(groupId, topic, ct);
+        return Shares.DeleteOffsetsAsync(groupId, topic, ct);
     }
 
     /// <inheritdoc/>
@@ -305,7 +301,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeBrokerConfigAsync(
         int broker,
         CancellationToken ct = default
-    ) => await _configs.DescribeBrokerAsync(broker, ct).ConfigureAwait(false);
+    ) => await Configs.DescribeBrokerAsync(broker, ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public Task AlterBrokerConfigAsync(
@@ -315,7 +311,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     )
     {
         ArgumentNullException.ThrowIfNull(changes);
-        return _configs.AlterBrokerAsync(broker, changes, ct);
+        return Configs.AlterBrokerAsync(broker, changes, ct);
     }
 
     /// <inheritdoc/>

@@ -134,7 +134,7 @@ internal sealed class ShareAdmin(ClientCore client, AdminCalls calls)
         IEnumerable<(TopicPartition Name, DescribeShareGroupOffsetsResponse.Partition Row)>
     > ReadRowsAsync(string groupId, TimeSpan leaderWait, CancellationToken ct)
     {
-        var (time, start) = (client.Options.TimeProvider, client.Options.TimeProvider.GetTimestamp());
+        var (time, start) = (client.Time, client.Time.GetTimestamp());
         var response = await RequestAsync(
                 "Reading the offsets of",
                 groupId,

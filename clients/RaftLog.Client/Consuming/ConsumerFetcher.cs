@@ -346,14 +346,10 @@ internal sealed class ConsumerFetcher(
     /// <summary>Suspends fetching of a partition until the metadata is refreshed.</summary>
     private void Block(PartitionFetchState fetchState, Problem problem, CancellationToken ct)
     {
-        _retryDeadline ??= new RetryDeadline(
-            $"Reading as group {settings.Group.GroupId}",
-            client.Options.CallTimeout,
-            client.Options
-        );
+        _retryDeadline ??= client.NewCallDeadline($"Reading as group {settings.Group.GroupId}");
         if (!problem.MayBeTransient && problem.Code != ErrorCode.OffsetOutOfRange)
             throw _retryDeadline.Failure(problem);
-        _failingSince ??= client.Options.TimeProvider.GetTimestamp();
+        _failingSince ??= client.Time.GetTimestamp();
         fetchState.IsBlocked = true;
         _blocked.Add(fetchState);
         _metadataRefresh ??= RefreshMetadataAsync(_retryDeadline, problem, ct);
@@ -379,7 +375,7 @@ internal sealed class ConsumerFetcher(
         catch (RaftLogException e)
         {
             _retryDeadline = null;
-            var elapsed = _failingSince is { } since ? client.Options.TimeProvider.GetElapsedTime(since) : e.Elapsed;
+            var elapsed = _failingSince is { } since ? client.Time.GetElapsedTime(since) : e.Elapsed;
             if (!_hasHealthyPartition)
                 throw new RaftLogException(e.Operation, e.Problem, elapsed);
             _hasHealthyPartition = false;

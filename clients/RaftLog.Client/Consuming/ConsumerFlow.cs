@@ -69,7 +69,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             new ConsumerShutdown(unregister),
             ConsumerLog.Of(client)
         );
-        PollTimer = new PollTimer(client.Options.TimeProvider);
+        PollTimer = new PollTimer(client.Time);
         var coordinator = new Coordinator(client, settings.Group.GroupId);
         _membership = settings.Partitions is { } partitions
             ? new FixedMembership(partitions)
@@ -376,7 +376,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private Task BackOffAfterAsync(RaftLogException failure, CancellationToken ct)
     {
         ConsumerLog.ReadFailed(_log, _settings.Group.GroupId, failure.Message);
-        return Task.Delay(_client.Options.RetryBackoff, _client.Options.TimeProvider, ct);
+        return Task.Delay(_client.Options.RetryBackoff, _client.Time, ct);
     }
 
     /// <summary>Called when all fetched records have been delivered.</summary>
@@ -629,7 +629,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private async Task AutoCommitAsync()
     {
-        using var timer = new PeriodicTimer(_settings.CommitInterval, _client.Options.TimeProvider);
+        using var timer = new PeriodicTimer(_settings.CommitInterval, _client.Time);
         while (await timer.WaitForNextTickAsync(_shutdown.Token).ConfigureAwait(false))
             await CommitOrLogAsync([.. _owned.Values], _client.Options.CallTimeout, _shutdown.Token)
                 .ConfigureAwait(false);
@@ -642,7 +642,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private async Task CommitLastAsync(OwnedPartition[] partitions)
     {
         var timeMax = _client.Options.WithinCall(LastCommitTimeMax);
-        using var limit = new CancellationTokenSource(timeMax, _client.Options.TimeProvider);
+        using var limit = new CancellationTokenSource(timeMax, _client.Time);
         try
         {
             await CommitOrLogAsync(partitions, timeMax, limit.Token).ConfigureAwait(false);

@@ -81,17 +81,13 @@ internal sealed class GroupMembership : IMembership
         _calls = new BrokerCalls(client.Options, _connections);
 
         // A hosted handler reports missing topics itself.
-        _topics = new TopicCheck(
-            settings.IsHosted ? [] : settings.Topics,
-            client.Calls.ProbeTimeout,
-            client.Options.TimeProvider
-        );
+        _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.ProbeTimeout, client.Time);
         _pattern = settings.Pattern is { } pattern ? new TopicPatternMonitor(client, settings, pattern) : null;
         _member = settings.IsClassic
             ? new ClassicProtocolMember(settings, () => client.Metadata.View)
             : new ConsumerProtocolMember(settings, Guid.NewGuid().ToString(), () => client.Metadata.View);
         _target = _member.Target;
-        _sessionTimer = client.Options.TimeProvider.CreateTimer(
+        _sessionTimer = client.Time.CreateTimer(
             static state => ((GroupMembership)state!).ExpireSession(),
             this,
             Timeout.InfiniteTimeSpan,
@@ -147,7 +143,7 @@ internal sealed class GroupMembership : IMembership
         _wake.Set();
         if (_running is { } running)
             await running
-                .WaitAsync(_client.Options.WithinCall(LeaveTimeMax), _client.Options.TimeProvider)
+                .WaitAsync(_client.Options.WithinCall(LeaveTimeMax), _client.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await AbandonAsync().ConfigureAwait(false);
     }
@@ -192,7 +188,7 @@ internal sealed class GroupMembership : IMembership
 
     private async Task RunAsync()
     {
-        var time = _client.Options.TimeProvider;
+        var time = _client.Time;
         var respondedAt = time.GetTimestamp();
         RetryDeadline? retryDeadline = null;
         while (true)
@@ -404,7 +400,7 @@ internal sealed class GroupMembership : IMembership
         where TResponse : class, IKafkaMessage<TResponse>
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, _shutdown.Token);
-        var sentAt = _client.Options.TimeProvider.GetTimestamp();
+        var sentAt = _client.Time.GetTimestamp();
         using var response = await _coordinator
             .RequestAsync<TRequest, TResponse>(calls, request, timeout, linked.Token)
             .ConfigureAwait(false);
@@ -421,11 +417,7 @@ internal sealed class GroupMembership : IMembership
 
             // The coordinator restarts the session when a heartbeat arrives, and when it responds to a join or sync.
             if (problem is null)
-                RenewSession(
-                    request is JoinGroupRequest or SyncGroupRequest
-                        ? _client.Options.TimeProvider.GetTimestamp()
-                        : sentAt
-                );
+                RenewSession(request is JoinGroupRequest or SyncGroupRequest ? _client.Time.GetTimestamp() : sentAt);
         }
 
         if (problem is not null)
@@ -439,7 +431,7 @@ internal sealed class GroupMembership : IMembership
     /// </summary>
     private void RenewSession(long since)
     {
-        var time = _client.Options.TimeProvider;
+        var time = _client.Time;
         var seconds = Math.Max(
             _settings.SessionTimeout.TotalSeconds,
             _member.Interval.TotalSeconds * SessionIntervalsMin
@@ -456,7 +448,7 @@ internal sealed class GroupMembership : IMembership
 
     private void ExpireSession()
     {
-        var time = _client.Options.TimeProvider;
+        var time = _client.Time;
         lock (_gate)
         {
             if (_isClosing || _member.Identity is null || _sessionEndsAt is not { } end)

@@ -28,7 +28,7 @@ internal sealed class GroupOffsets(
 
     private readonly ILogger _log = ConsumerLog.Of(client);
     private readonly SemaphoreSlim _commitLock = new(1);
-    private long _renewedAt = client.Options.TimeProvider.GetTimestamp();
+    private long _renewedAt = client.Time.GetTimestamp();
 
     internal string GroupId => settings.GroupId;
 
@@ -78,7 +78,7 @@ internal sealed class GroupOffsets(
 
         if (startAt is null)
             return started;
-        using var limit = new CancellationTokenSource(client.Calls.ProbeTimeout, client.Options.TimeProvider);
+        using var limit = new CancellationTokenSource(client.Calls.ProbeTimeout, client.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
         var lookups = started
             .Where(static p => p.Committed < 0)
@@ -138,7 +138,7 @@ internal sealed class GroupOffsets(
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            var time = client.Options.TimeProvider;
+            var time = client.Time;
             var unchanged =
                 membership.Identity == CommitIdentity.NoMember && !IsTransactional
                     ? partitions.Where(p => MayCommit(p) && p.Committed >= 0 && p.Committable == p.Committed).ToList()
@@ -174,11 +174,7 @@ internal sealed class GroupOffsets(
     /// </exception>
     internal async Task CommitExactlyAsync(Dictionary<OwnedPartition, long> offsets, CancellationToken ct)
     {
-        var retryDeadline = new RetryDeadline(
-            $"Committing offsets of group {settings.GroupId}",
-            client.Options.CallTimeout,
-            client.Options
-        );
+        var retryDeadline = client.NewCallDeadline($"Committing offsets of group {settings.GroupId}");
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
@@ -382,7 +378,7 @@ internal sealed class GroupOffsets(
             {
                 // Keep waiting: a transaction may outlast the call timeout, but it always ends.
                 ConsumerLog.WaitsForTransaction(_log, settings.GroupId);
-                await Task.Delay(client.Options.RetryBackoff, client.Options.TimeProvider, ct).ConfigureAwait(false);
+                await Task.Delay(client.Options.RetryBackoff, client.Time, ct).ConfigureAwait(false);
             }
         }
     }
@@ -403,11 +399,7 @@ internal sealed class GroupOffsets(
                     .Select(static t => new OffsetFetchRequest.Topic { Name = t.Key, PartitionIndexes = [.. t] }),
             ],
         };
-        retryDeadline ??= new RetryDeadline(
-            $"Looking up offsets of group {settings.GroupId}",
-            client.Options.CallTimeout,
-            client.Options
-        );
+        retryDeadline ??= client.NewCallDeadline($"Looking up offsets of group {settings.GroupId}");
         while (true)
         {
             Problem problem;

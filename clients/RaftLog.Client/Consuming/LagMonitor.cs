@@ -64,7 +64,7 @@ internal sealed class LagMonitor(ClientCore client, ConsumerFlow flow)
         Running[this] = true;
         try
         {
-            using var timer = new PeriodicTimer(RefreshInterval, client.Options.TimeProvider);
+            using var timer = new PeriodicTimer(RefreshInterval, client.Time);
             while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false))
             {
                 if (!LagGauge.Enabled)

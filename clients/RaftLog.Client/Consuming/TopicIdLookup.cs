@@ -24,11 +24,7 @@ internal static class TopicIdLookup
         CancellationToken ct
     )
     {
-        var deadline = new RetryDeadline(
-            "Looking up topic ids at the group coordinator",
-            client.Options.CallTimeout,
-            client.Options
-        );
+        var deadline = client.NewCallDeadline("Looking up topic ids at the group coordinator");
         while (true)
         {
             var ids = new Dictionary<string, Guid>();

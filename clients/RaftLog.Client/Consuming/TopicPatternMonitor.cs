@@ -24,7 +24,7 @@ internal sealed class TopicPatternMonitor(ClientCore client, GroupSettings setti
         CancellationToken ct
     )
     {
-        var (time, view) = (client.Options.TimeProvider, client.Metadata.View);
+        var (time, view) = (client.Time, client.Metadata.View);
 
         // A failed fetch reveals a deleted topic before the interval is over.
         var isDue =

@@ -70,7 +70,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             report,
             sends
         );
-        _time = client.Options.TimeProvider;
+        _time = client.Time;
         _sweepTicks = (long)(SweepInterval.TotalSeconds * _time.TimestampFrequency);
         var unseen = Math.Min(LeaderChangeDetector.Interval.TotalSeconds, client.Options.RequestTimeout.TotalSeconds);
         _graceTicks = (long)(unseen * _time.TimestampFrequency);

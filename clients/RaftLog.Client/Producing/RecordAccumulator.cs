@@ -46,7 +46,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     {
         (_client, _settings) = (client, settings);
         Sends = new PendingSends(lingers: settings.Linger > TimeSpan.Zero);
-        Report = new FlushReport(settings.FlushFailureRetention, client.Options.TimeProvider, ProducerLog.Of(client));
+        Report = new FlushReport(settings.FlushFailureRetention, client.Time, ProducerLog.Of(client));
         _builders = new BuilderPool(settings);
         _waiting = new AdmissionQueues(client, settings, this);
         _sender = new BatchSender(client, settings, connections, _builders, Report, Sends);
@@ -66,7 +66,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>True when every record has its result.</summary>
     internal bool IsEmpty => _topics.Values.SelectMany(static t => t.All).All(static queue => queue.IsEmpty);
 
-    private TimeProvider Time => _client.Options.TimeProvider;
+    private TimeProvider Time => _client.Time;
 
     /// <inheritdoc cref="BatchSender.SetTransaction"/>
     internal void SetTransaction(TransactionWork transaction) => _sender.SetTransaction(transaction);

@@ -63,9 +63,7 @@ internal static class OffsetLookup
             null,
             $"The topic has {topic.Partitions.Length} partitions, so partition {partition} does not exist."
         );
-        throw new RetryDeadline($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(
-            problem
-        );
+        throw client.NewCallDeadline($"Reading topic {topic.Name}").Failure(problem);
     }
 
     private static Task<Dictionary<int, long>> RequestAsync(

@@ -73,11 +73,7 @@ internal sealed class TopicFetcher(ClientCore client, ConnectionSet connections,
 
                 if (problem.Code == ErrorCode.UnknownTopicOrPartition && client.Metadata.View.IsMissing(topic))
                     problem = ClusterMetadata.NoSuchTopic(topic);
-                retryDeadline ??= new RetryDeadline(
-                    $"Reading topic {topic}",
-                    client.Options.CallTimeout,
-                    client.Options
-                );
+                retryDeadline ??= client.NewCallDeadline($"Reading topic {topic}");
                 if (!problem.MayBeTransient)
                     throw retryDeadline.Failure(problem);
                 await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
@@ -135,9 +131,9 @@ internal sealed class TopicFetcher(ClientCore client, ConnectionSet connections,
         var logEnds = await OffsetLookup.FindAsync(client, topic, Position.End, ct, beyondEnd).ConfigureAwait(false);
         if (Array.Find(_cursors, c => logEnds.TryGetValue(c.Partition, out var end) && c.Next > end) is not { } lost)
             return;
-        throw new RetryDeadline($"Reading topic {topic}", client.Options.CallTimeout, client.Options).Failure(
-            new Problem(ErrorCode.OffsetOutOfRange, null, Describe(lost, ErrorCode.OffsetOutOfRange))
-        );
+        throw client
+            .NewCallDeadline($"Reading topic {topic}")
+            .Failure(new Problem(ErrorCode.OffsetOutOfRange, null, Describe(lost, ErrorCode.OffsetOutOfRange)));
     }
 
     private void ThrowIfRecreated()

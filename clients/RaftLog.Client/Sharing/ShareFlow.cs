@@ -48,7 +48,7 @@ internal sealed class ShareFlow : IAsyncDisposable
         IProcessingMonitor? monitor = null
     )
     {
-        (Client, GroupId, _started) = (client, groupId, client.Options.TimeProvider.GetTimestamp());
+        (Client, GroupId, _started) = (client, groupId, client.Time.GetTimestamp());
         Log = client.Options.LoggerFactory.CreateLogger("RaftLog.Client.ShareConsumer");
         Health = new ShareHealth(client.Options, groupId, Log, monitor);
         _membership = new ShareMembership(this, [.. topics.Distinct()]);

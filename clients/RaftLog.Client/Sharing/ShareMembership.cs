@@ -47,8 +47,7 @@ internal sealed class ShareMembership(ShareFlow flow, List<string> topics)
                 pause = (backoff ??= new Backoff(_client.Options.RetryBackoff, _client.Options.RetryBackoffMax)).Next();
             }
 
-            await Task.Delay(pause, _client.Options.TimeProvider, closing)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, _client.Time, closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         // The second attempt finds a coordinator that has moved. If both fail, the member's session times out.

@@ -45,7 +45,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         _disposal = new Lazy<Task>(DisposeOnceAsync);
     }
 
-    private TimeProvider Time => _client.Options.TimeProvider;
+    private TimeProvider Time => _client.Time;
 
     /// <summary>Begins a transaction when the last one has ended.</summary>
     internal async Task<TransactionWork> BeginAsync(CancellationToken ct)
