@@ -18,11 +18,21 @@ internal static class Keys<TSection>
         string doc
     ) => new(name, new TrueOrFalse(), get, set, doc);
 
+    /// <summary>Declares an optional text. Errors name the expected value with the label.</summary>
+    internal static ValueKey<TSection, string?> TextKey(
+        string name,
+        string label,
+        Func<TSection, string?> get,
+        Action<TSection, string?> set,
+        string doc,
+        string? alias = null
+    ) => new(name, new OptionalText(new Text(label)), get, set, doc) { Alias = alias };
+
     /// <summary>Declares the path of an optional file.</summary>
     internal static ValueKey<TSection, string?> FileKey(
         string name,
         Func<TSection, string?> get,
         Action<TSection, string?> set,
         string doc
-    ) => new(name, new OptionalText(new Text("a file")), get, set, doc);
+    ) => TextKey(name, "a file", get, set, doc);
 }

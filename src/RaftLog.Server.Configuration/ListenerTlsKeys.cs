@@ -58,19 +58,17 @@ internal static class ListenerTlsKeys
                 (o, v) => o.Ca = v,
                 "The CAs that are trusted for client certificates, PEM. Required with `clientAuth`."
             ),
-            new ValueKey<ListenerTlsOptions, string?>(
+            TextKey(
                 "revoked",
-                new OptionalText(new Text("a file")),
+                "a file",
                 o => o.Revoked,
                 (o, v) => o.Revoked = v,
-                "Revoked client certificates, or CRLs, PEM. The file may be empty; a new entry also closes that client's open connections."
-            )
-            {
-                Alias = "withdrawn",
-            },
-            Key(
+                "Revoked client certificates, or CRLs, PEM. The file may be empty; a new entry also closes that client's open connections.",
+                alias: "withdrawn"
+            ),
+            TextKey(
                 "principalRules",
-                new OptionalText(new Text("a list of rules")),
+                "a list of rules",
                 o => o.PrincipalRules,
                 (o, v) => o.PrincipalRules = v,
                 "Maps a client certificate to a principal, in the syntax of Kafka's `ssl.principal.mapping.rules`. Null uses the whole subject: `User:CN=billing,O=Acme`."

@@ -18,9 +18,9 @@ internal static class NodeKeys
                 (o, v) => o.DataDir = v,
                 "The folder of logs and Raft state, relative to the working directory. `:memory:` keeps everything in memory: nothing touches a disk and nothing survives the process."
             ),
-            Key(
+            TextKey(
                 "rack",
-                new OptionalText(new Text("a rack name")),
+                "a rack name",
                 o => o.Rack,
                 (o, v) => o.Rack = v,
                 "The rack or zone of this broker. The replicas of a new partition are spread across racks, and consumers with the same `client.rack` fetch from this broker."

@@ -19,9 +19,9 @@ internal static class SchemaRegistryKeys
                 (o, v) => o.Port = v,
                 "The port, usually 8081; 0 picks a free one. Null disables the endpoint."
             ),
-            Key(
+            TextKey(
                 "listener",
-                new OptionalText(new Text("the name of a listener")),
+                "the name of a listener",
                 o => o.Listener,
                 (o, v) => o.Listener = v,
                 "The Kafka listener whose address, TLS settings and authentication the registry uses. Null selects the first listener."

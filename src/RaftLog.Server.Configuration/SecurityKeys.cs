@@ -12,21 +12,21 @@ internal static class SecurityKeys
                 "administrator",
                 o => o.Administrator,
                 "A bootstrap user for a cluster without users. A stored user of the same name replaces these credentials.",
-                Text<AdministratorOptions>(
+                Keys<AdministratorOptions>.TextKey(
                     "name",
                     "a name",
                     o => o.Name,
                     (o, v) => o.Name = v,
                     "The user name. Null for no such administrator."
                 ),
-                Text<AdministratorOptions>(
+                Keys<AdministratorOptions>.TextKey(
                     "password",
                     "a password",
                     o => o.Password,
                     (o, v) => o.Password = v,
                     "The password. Better kept in a file, or in the environment."
                 ),
-                Text<AdministratorOptions>(
+                Keys<AdministratorOptions>.TextKey(
                     "passwordFile",
                     "a file",
                     o => o.PasswordFile,
@@ -38,7 +38,7 @@ internal static class SecurityKeys
                 "audit",
                 o => o.Audit,
                 "A destination for audit events, in addition to the broker log.",
-                Text<AuditOptions>(
+                Keys<AuditOptions>.TextKey(
                     "topic",
                     "a topic",
                     o => o.Topic,
@@ -112,14 +112,14 @@ internal static class SecurityKeys
             "oauth",
             get,
             doc,
-            Text<ListenerOAuthOptions>(
+            Keys<ListenerOAuthOptions>.TextKey(
                 "issuer",
                 "an issuer",
                 o => o.Issuer,
                 (o, v) => o.Issuer = v,
                 "The required `iss` claim."
             ),
-            Text<ListenerOAuthOptions>(
+            Keys<ListenerOAuthOptions>.TextKey(
                 "audience",
                 "an audience",
                 o => o.Audience,
@@ -131,7 +131,7 @@ internal static class SecurityKeys
                 o => o.Audiences,
                 "Several audiences, beside or instead of `audience`. A token must name one of them."
             ),
-            Text<ListenerOAuthOptions>(
+            Keys<ListenerOAuthOptions>.TextKey(
                 "jwksFile",
                 "a file",
                 o => o.JwksFile,
@@ -139,7 +139,7 @@ internal static class SecurityKeys
                 "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds.",
                 alias: "keysFile"
             ),
-            Text<ListenerOAuthOptions>(
+            Keys<ListenerOAuthOptions>.TextKey(
                 "jwksUrl",
                 "an address",
                 o => o.JwksUrl,
@@ -162,13 +162,4 @@ internal static class SecurityKeys
                 "The tolerated clock skew between the issuer and the broker."
             )
         );
-
-    private static ValueKey<TOwner, string?> Text<TOwner>(
-        string name,
-        string label,
-        Func<TOwner, string?> get,
-        Action<TOwner, string?> set,
-        string doc,
-        string? alias = null
-    ) => new(name, new OptionalText(new Text(label)), get, set, doc) { Alias = alias };
 }

@@ -60,22 +60,16 @@ internal static class TieringKeys
 
     private static ConfigKey<TieringOptions>[] Credentials() =>
         [
-            Key(
-                "accessKey",
-                new OptionalText(new Text("an access key id")),
-                o => o.AccessKey,
-                (o, v) => o.AccessKey = v,
-                "The access key id."
-            ),
+            TextKey("accessKey", "an access key id", o => o.AccessKey, (o, v) => o.AccessKey = v, "The access key id."),
             FileKey(
                 "accessKeyFile",
                 o => o.AccessKeyFile,
                 (o, v) => o.AccessKeyFile = v,
                 "A file with the access key id. A change takes effect at once."
             ),
-            Key(
+            TextKey(
                 "secretKey",
-                new OptionalText(new Text("a secret key")),
+                "a secret key",
                 o => o.SecretKey,
                 (o, v) => o.SecretKey = v,
                 "The secret access key, or the Azure account key. Better kept in a file, or in the environment."
@@ -98,16 +92,16 @@ internal static class TieringKeys
                 (o, v) => o.AmbientCredentials = v,
                 "Use the environment's identity instead of a configured key. For S3: `AWS_*` variables, a web identity, the shared profile, or the role of the container or instance. For Azure: a workload identity or a managed identity."
             ),
-            Key(
+            TextKey(
                 "roleArn",
-                new OptionalText(new Text("a role's ARN")),
+                "a role's ARN",
                 o => o.RoleArn,
                 (o, v) => o.RoleArn = v,
                 "An AWS role to assume with the configured key or the ambient credentials."
             ),
-            Key(
+            TextKey(
                 "kmsKeyId",
-                new OptionalText(new Text("a KMS key's id, ARN or alias")),
+                "a KMS key's id, ARN or alias",
                 o => o.KmsKeyId,
                 (o, v) => o.KmsKeyId = v,
                 "The key for SSE-KMS. Null for the bucket's default encryption."
