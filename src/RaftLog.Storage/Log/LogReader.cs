@@ -418,14 +418,12 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             {
                 var step = reader.Next();
                 if (reader.IsUnsupported)
-                    throw new LogCorruptException(
-                        new LogCorruption(
-                            CorruptionKind.UnsupportedFormat,
-                            files.LogPath(segment),
-                            reader.Position,
-                            reader.NextIndex,
-                            reader.Problem
-                        )
+                    throw LogCorruptException.Of(
+                        CorruptionKind.UnsupportedFormat,
+                        files.LogPath(segment),
+                        reader.Position,
+                        reader.NextIndex,
+                        reader.Problem
                     );
                 if (step != ReadStep.Entry)
                     return true;

@@ -78,9 +78,7 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         if (_draft is not null)
             return;
         var header = SegmentHeader.TryRead(file, group, out _, out var problem)
-            ?? throw new LogCorruptException(
-                new LogCorruption(CorruptionKind.BadSegmentHeader, path, 0, source.FirstIndex, problem)
-            );
+            ?? throw LogCorruptException.Of(CorruptionKind.BadSegmentHeader, path, 0, source.FirstIndex, problem);
         _draft = new SegmentDraft(files, source, header, options.IndexIntervalBytes);
     }
 

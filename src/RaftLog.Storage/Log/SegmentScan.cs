@@ -78,14 +78,12 @@ internal static class SegmentScan
         {
             if (outcome == ReadStep.End)
                 return content;
-            throw new LogCorruptException(
-                new LogCorruption(
-                    CorruptionKind.BadEntry,
-                    files.LogPath(segment),
-                    reader.Position,
-                    reader.NextIndex,
-                    reader.Problem
-                )
+            throw LogCorruptException.Of(
+                CorruptionKind.BadEntry,
+                files.LogPath(segment),
+                reader.Position,
+                reader.NextIndex,
+                reader.Problem
             );
         }
     }
@@ -121,14 +119,12 @@ internal static class SegmentScan
                 if (outcome == ReadStep.End && (end is not { } next || reader.NextIndex >= next.Index))
                     return content;
                 if (reader.IsUnsupported)
-                    throw new LogCorruptException(
-                        new LogCorruption(
-                            CorruptionKind.UnsupportedFormat,
-                            files.LogPath(segment),
-                            reader.Position,
-                            reader.NextIndex,
-                            reader.Problem
-                        )
+                    throw LogCorruptException.Of(
+                        CorruptionKind.UnsupportedFormat,
+                        files.LogPath(segment),
+                        reader.Position,
+                        reader.NextIndex,
+                        reader.Problem
                     );
                 var until = end ?? reader.Following with { Position = segment.WrittenBytes };
                 var (corruption, nextIntact) = rangeFinder.Examine(segment, file, reader, known: null, until);

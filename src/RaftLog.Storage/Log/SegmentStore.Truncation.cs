@@ -30,14 +30,12 @@ internal sealed partial class SegmentStore
         );
         if (content.EndOffset != truncate.EndOffset || content.LastIndex >= truncate.From)
         {
-            throw new LogCorruptException(
-                new LogCorruption(
-                    CorruptionKind.BadEntry,
-                    files.LogPath(active),
-                    content.Bytes,
-                    truncate.From,
-                    $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"
-                )
+            throw LogCorruptException.Of(
+                CorruptionKind.BadEntry,
+                files.LogPath(active),
+                content.Bytes,
+                truncate.From,
+                $"the entries to keep end at offset {content.EndOffset}, not {truncate.EndOffset}"
             );
         }
 

@@ -38,14 +38,12 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
             if (kept.LastIndex + 1 >= from)
                 break;
             if (reader.IsUnsupported)
-                throw new LogCorruptException(
-                    new LogCorruption(
-                        CorruptionKind.UnsupportedFormat,
-                        files.LogPath(segment),
-                        reader.Position,
-                        reader.NextIndex,
-                        reader.Problem
-                    )
+                throw LogCorruptException.Of(
+                    CorruptionKind.UnsupportedFormat,
+                    files.LogPath(segment),
+                    reader.Position,
+                    reader.NextIndex,
+                    reader.Problem
                 );
             var (_, nextIntact) = _rangeFinder.Examine(
                 segment,
@@ -90,14 +88,12 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
         while (!isFound && search.MoveNext(syncedMin: LogIndex.Zero))
             isFound = search.Found.Index >= end.Index;
         if (isFound || search.HasUnreadable)
-            throw new LogCorruptException(
-                new LogCorruption(
-                    CorruptionKind.Diverged,
-                    files.LogPath(segment),
-                    start.Position,
-                    start.Index,
-                    $"a read error prevents removing the entries from index {end.Index}, which the leader has replaced"
-                )
+            throw LogCorruptException.Of(
+                CorruptionKind.Diverged,
+                files.LogPath(segment),
+                start.Position,
+                start.Index,
+                $"a read error prevents removing the entries from index {end.Index}, which the leader has replaced"
             );
     }
 }

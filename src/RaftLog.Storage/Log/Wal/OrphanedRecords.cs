@@ -117,9 +117,7 @@ internal sealed class OrphanedRecords(DataDirectory directory, StateJournal jour
         {
             var problem =
                 $"the segment is missing, although {path} has records for it; restore the segment, or delete that file to continue without those records";
-            throw new LogCorruptException(
-                new LogCorruption(CorruptionKind.Missing, missing, 0, new LogIndex(1), problem)
-            );
+            throw LogCorruptException.Of(CorruptionKind.Missing, missing, 0, new LogIndex(1), problem);
         }
 
         // The restored folder may have newer entries, for example from another replica.
