@@ -25,15 +25,19 @@ internal sealed class ReplicaOpener(
     private readonly ReplicationServices _shared = services.Replicas;
 
     internal Partition OpenPartition(
-        PublishedPartition view,
+        PublishedPartition published,
         IReadOnlyList<Member> voters,
         ReportedMembers? reported,
         LogPosition? electionFloor
     )
     {
         var marker = rollback.Latest;
-        var (partition, recovered) = Recover(view, voters, new(reported, electionFloor, rollback.MayHaveLostReplicas));
-        Invariant.Check(registry.FindPartition(view.Id) is null);
+        var (partition, recovered) = Recover(
+            published,
+            voters,
+            new(reported, electionFloor, rollback.MayHaveLostReplicas)
+        );
+        Invariant.Check(registry.FindPartition(published.Id) is null);
         registry.Set(partition);
         rollback.ApplyMissedMarker(partition.Replica, marker);
         partition.Replica.Start(IsInitialCandidate(recovered, voters));
@@ -109,19 +113,26 @@ internal sealed class ReplicaOpener(
     }
 
     private (Partition, RecoveredReplica) Recover(
-        PublishedPartition view,
+        PublishedPartition published,
         IReadOnlyList<Member> voters,
         RecoveryHints hints
     )
     {
-        var (state, options) = (new PartitionState(services.ProducerLimits), view.Settings.ToLogOptions());
-        var recovered = Recover(view.Id, ReplicaFolders.Of(view.Name, view.Id), voters, options, state, hints);
+        var (state, options) = (new PartitionState(services.ProducerLimits), published.Settings.ToLogOptions());
+        var recovered = Recover(
+            published.Id,
+            ReplicaFolders.Of(published.Name, published.Id),
+            voters,
+            options,
+            state,
+            hints
+        );
         var settings = ReplicaSettings.Of(
             _shared.Options,
             storage.Directory.NodeId,
             options.SyncMode == SyncMode.Memory
         );
-        return (new Partition(view, settings, services, recovered, state, voters), recovered);
+        return (new Partition(published, settings, services, recovered, state, voters), recovered);
     }
 
     private (StateMachineReplica, RecoveredReplica) Recover(

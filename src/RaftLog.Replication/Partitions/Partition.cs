@@ -49,7 +49,7 @@ public sealed class Partition : IReplicaListener
     private volatile int _producerCount;
 
     internal Partition(
-        PublishedPartition view,
+        PublishedPartition published,
         ReplicaSettings settings,
         PartitionServices services,
         RecoveredReplica recovered,
@@ -58,12 +58,12 @@ public sealed class Partition : IReplicaListener
     )
     {
         var shared = services.Replicas;
-        var replica = new RaftReplica(view.Id, settings, shared, recovered, state, this);
+        var replica = new RaftReplica(published.Id, settings, shared, recovered, state, this);
         var (node, log, pump, commands) = (replica.Node, replica.Log, replica.Pump, replica.Commands);
-        (Published, Replica, InitialVoters) = (view, replica, initialVoters);
+        (Published, Replica, InitialVoters) = (published, replica, initialVoters);
         (_services, _state, _log, _pump) = (services, state, log, pump);
 
-        _reporter = new(view.Id, node, log, pump, replica.Members, services.Reports);
+        _reporter = new(published.Id, node, log, pump, replica.Members, services.Reports);
         _reassignment = new(
             node,
             log,
@@ -75,40 +75,16 @@ public sealed class Partition : IReplicaListener
         _lags = new(services.Lags);
         _produces = CreateProduceQueue(settings.Raft);
 
-        var aborted = new AbortedScan(view, log.Store);
-        _reader = new(view, log, state, aborted, replica.Corruption, shared.Logger);
-        _anyRoleReader = new(view, log, state, aborted, replica.Corruption, shared.Logger)
+        var aborted = new AbortedScan(published, log.Store);
+        _reader = new(published, log, state, aborted, replica.Corruption, shared.Logger);
+        _anyRoleReader = new(published, log, state, aborted, replica.Corruption, shared.Logger)
         {
             FollowerConsumers = replica.Consumers,
         };
 
-        var compactor = new ReplicaCompactor(
-            view,
-            log,
-            pump,
-            replica,
-            replica.Compaction,
-            replica.Repair,
-            state,
-            state.Transactions,
-            aborted,
-            services.Cleaner
-        );
-        if (state.Compaction.IsUsed)
-            compactor.Load();
-        Compaction = new(
-            compactor,
-            log,
-            replica,
-            commands,
-            replica.Compaction,
-            state,
-            state.Compaction,
-            state.Producers,
-            services.Clock
-        );
+        Compaction = CreateCompaction(aborted);
 
-        _trims = new(view, log, pump, commands, state);
+        _trims = new(published, log, pump, commands, state);
         var tiered = new TieredLog(
             log,
             commands,
@@ -116,16 +92,16 @@ public sealed class Partition : IReplicaListener
             state,
             state.Remote,
             replica.Compaction,
-            compactor,
+            Compaction.Compactor,
             aborted,
             services.Clock
         );
-        Tiering = new(view, tiered, _trims, services.Remote, shared.Io, shared.Random, shared.Logger);
+        Tiering = new(published, tiered, _trims, services.Remote, shared.Io, shared.Random, shared.Logger);
         replica.Fetcher.ReadFromStore = Tiering.ReadEntriesAsync;
 
-        var shareReader = new ShareLogReader(view, _reader, Tiering, services.Shares);
-        Shares = new(view, log, pump, commands, replica.Reads, state.Shares.Table, shareReader, services.Shares);
-        _retention = new(view, log, state, Shares, services.Clock, shared.Logger);
+        var shareReader = new ShareLogReader(published, _reader, Tiering, services.Shares);
+        Shares = new(published, log, pump, commands, replica.Reads, state.Shares.Table, shareReader, services.Shares);
+        _retention = new(published, log, state, Shares, services.Clock, shared.Logger);
         Publish();
     }
 
@@ -534,6 +510,36 @@ public sealed class Partition : IReplicaListener
         {
             Timer = shared.Observer is { } observer ? new(shared.Time, observer) : null,
         };
+    }
+
+    private PartitionCompaction CreateCompaction(AbortedScan aborted)
+    {
+        var (tracker, orders) = (Replica.Compaction, _state.Compaction);
+        var compactor = new ReplicaCompactor(
+            Published,
+            _log,
+            _pump,
+            Replica,
+            tracker,
+            Replica.Repair,
+            _state,
+            _state.Transactions,
+            aborted,
+            _services.Cleaner
+        );
+        if (orders.IsUsed)
+            compactor.Load();
+        return new(
+            compactor,
+            _log,
+            Replica,
+            Replica.Commands,
+            tracker,
+            _state,
+            orders,
+            _state.Producers,
+            _services.Clock
+        );
     }
 
     private ReplicaInspection Inspect() =>
