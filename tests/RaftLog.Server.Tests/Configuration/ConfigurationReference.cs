@@ -2,8 +2,9 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using RaftLog.Server.Configuration;
 
-namespace RaftLog.Server.Configuration;
+namespace RaftLog.Server.Tests.Configuration;
 
 /// <summary>Generates the reference documentation and JSON schema from the key table.</summary>
 internal static class ConfigurationReference
