@@ -48,9 +48,12 @@ follow() {
 # Stands in for "ssh nodeN sudo systemctl restart raftlog-broker". It does not wait until the broker is ready.
 ssh() { local id=${1#node}; kill "${pids[id]}" && wait "${pids[id]}" && launch "$id" && restarted+=$id; }
 
+# Applies the page's commands for broker 2 to each broker in turn.
 restart_all() {
-  local restarted=
-  eval "$(sed -n '/^for id in/,/^done/p' "$manual/maintenance.md")"
+  local restarted='' id line
+  for id in 1 2 3; do
+    while read -r line; do eval "${line//2/$id}" </dev/null || return; done < <(block sh "$manual/maintenance.md")
+  done
   [ "$restarted" = 123 ] && soon gives 'all(.items[]; .safeToStop and (.maintenance | not))' cluster maintenance status
 }
 
@@ -66,7 +69,7 @@ check "acls.md" follow security/acls.md acl
 check "only the consumer's ACLs remain" soon gives '[.items[].principal] | unique == ["User:billing"]' acl list
 check "quotas.md" follow security/quotas.md quota
 check "upgrading.md" follow upgrading.md "cluster features"
-check "maintenance.md: the rolling restart" restart_all
+check "maintenance.md" restart_all
 
 # Broker 2 loses its disk, and broker 3 is never replaced.
 { kill -9 "${pids[@]}" && wait; } 2>/dev/null
