@@ -68,8 +68,8 @@ internal sealed class OperatorFaults(
     }
 
     /// <summary>
-    /// Stops all brokers, replaces each data directory by a copy, and starts them ("Backup" in
-    /// docs/operating/runbook.md).
+    /// Stops all brokers, replaces each data directory by a copy, and starts them ("Offline backup" in
+    /// docs/operating/backup.md).
     /// </summary>
     /// <param name="number">
     /// Chooses the variant: after reassignments, during reassignments, or while reassignments wait for a stopped
