@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -218,6 +219,9 @@ internal sealed class TestClusterMetadata : IClusterMetadata
         );
         Assert.Equal(ErrorCode.None, created.Single().Error);
     }
+
+    internal void BeginBackup() =>
+        Assert.True(Decide(static machine => BackupDecisions.Begin(machine.Image, "backup")));
 
     public bool IsReachable(NodeId broker) => true;
 

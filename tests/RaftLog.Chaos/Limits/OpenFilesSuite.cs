@@ -17,11 +17,18 @@ internal sealed class OpenFilesSuite(IReadOnlyList<string> broker, int partition
     internal async Task RunAsync()
     {
         using var cluster = new ChaosCluster(
-            ["prlimit", "--nofile=1024:1024", .. broker],
+            ["prlimit", "--nofile=256:1024", .. broker],
             brokers: 1,
             "logging.level=warn"
         );
         await cluster.StartAllAsync();
+        var limit = File.ReadLines($"/proc/{cluster.ProcessOf(0).Id}/limits")
+            .Single(static line => line.StartsWith("Max open files", StringComparison.Ordinal));
+        verdict.Check(
+            "the broker raises its soft limit to the hard limit",
+            limit.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [.., "1024", "1024", _],
+            limit
+        );
         using (var view = new ClusterView(cluster.Bootstrap, requestMsMax: 120_000))
             await view.CreateTopicAsync(Topic, partitions, replicas: 1);
         await CheckAsync(cluster, "in a new topic");

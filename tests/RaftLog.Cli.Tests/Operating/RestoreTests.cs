@@ -86,6 +86,26 @@ public class RestoreTests
         );
     }
 
+    /// <summary>A replicated bucket can receive a manifest before the object that it lists.</summary>
+    [Fact]
+    public async Task A_restore_uses_the_previous_manifest_if_only_the_last_upload_is_incomplete()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("produce orders --partition 0", "not replicated\n");
+            await BackupTests.BackUpAsync(scene);
+        });
+        store.Store.Objects.TryRemove(KeysWith(store, "not replicated").Single(), out _);
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+
+        var restored = await shell.DoAsync("cluster restore");
+
+        Assert.Contains("falls back to the manifest", restored.Out + restored.Error, StringComparison.Ordinal);
+        await shell.DoAsync(lost.Own("produce orders --partition 0"), "new\n");
+        Assert.Equal(FirstPartition + "new\n", (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+    }
+
     [Fact]
     public async Task A_corrupt_object_fails_the_check_of_a_restore_until_it_is_accepted_and_then_is_skipped()
     {

@@ -54,12 +54,30 @@ public sealed class NoLeaderCauseTests
         Assert.StartsWith("Broker 3 lost its log and is refilling", cause.Evidence[2], StringComparison.Ordinal);
     }
 
-    private static Cause Explain(string[] states)
+    /// <summary>Deleting the topic would also delete its backup.</summary>
+    [Theory]
+    [InlineData(true, "raftlog topic restore t --replace --accept t-0")]
+    [InlineData(false, "delete the topic and create it again.")]
+    public void The_advice_for_a_lost_only_replica_prefers_the_backup(bool hasBackup, string advice)
+    {
+        var cause = Explain(["D"], cluster =>
+        {
+            if (hasBackup)
+                cluster.BeginBackup();
+            cluster.Fence(1);
+            cluster.Register(1, disk: 2);
+        });
+
+        Assert.EndsWith(advice, cause.Advice, StringComparison.Ordinal);
+    }
+
+    private static Cause Explain(string[] states, Action<TestClusterMetadata>? afterCreation = null)
     {
         var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
         for (var broker = 2; broker <= states.Length; broker++)
             cluster.Register(broker);
         cluster.CreateOn("t", Enumerable.Range(1, states.Count(static state => state is not [_, 'w', ..])).ToArray());
+        afterCreation?.Invoke(cluster);
         var (image, topic) = (cluster.Image, cluster.Image.TopicsByName["t"]);
         var (group, voters) = (topic.GroupOf(0), topic.Partitions[0].Assignment);
         var watch = JsonSerializer.Deserialize(OlderWatchTests.Watch, ApiJson.Default.BrokerObservation)!;

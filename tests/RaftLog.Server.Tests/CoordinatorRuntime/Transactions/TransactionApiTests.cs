@@ -224,6 +224,19 @@ public sealed class TransactionApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_id_pattern_that_exceeds_the_work_budget_is_rejected()
+    {
+        ListTransactionsRequest expensive = new() { TransactionalIdPattern = "(.*[0-7](.?){20}){40}" };
+        await RawProducer.StartAsync(_cluster, isV2: true, "short");
+        Assert.Equal("", await ListAsync(expensive));
+
+        for (var i = 0; i < 4; i++)
+            await RawProducer.StartAsync(_cluster, isV2: true, new string('7', 30_000 + i));
+
+        Assert.Equal(nameof(ErrorCode.InvalidRegularExpression), await ListAsync(expensive));
+    }
+
+    [Fact]
     public async Task An_operator_can_abort_but_not_commit_in_a_partition_and_is_audited()
     {
         var producer = await RawProducer.StartAsync(_cluster, isV2: true);

@@ -1,0 +1,42 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Replication.Tiering;
+using RaftLog.Server.Cluster.Backup;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Server.Tests.Cluster;
+
+public sealed class MetadataBackupsTests
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(5, "kept | kept | deleted kept")]
+    [InlineData(25, "kept | kept")]
+    public async Task The_last_copy_with_a_deleted_topic_stays_as_long_as_its_objects(int hoursLater, string remaining)
+    {
+        var (time, cancel) = (new FakeTimeProvider(), TestContext.Current.CancellationToken);
+        var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
+        var store = new ObjectStoreClient(new MemoryObjectStore(), Hour, time, NullLogger.Instance, cancel);
+        var backups = new MetadataBackups(store, cluster.Configs, time);
+        cluster.CreateOn("kept", [1]);
+        var without = cluster.Image;
+        cluster.CreateOn("deleted", [1]);
+        MetadataImage[] images = [cluster.Image, cluster.Image, without, without, without];
+        foreach (var (index, image) in images.Index())
+        {
+            var copy = new BackedUpMetadata(image, backups.NowMs, new Dictionary<string, string>(), null);
+            await backups.WriteAsync("backup", new Term(1), new LogIndex(index), Guid.Empty, copy);
+        }
+
+        time.Advance(hoursLater * Hour);
+        await backups.DeleteOldAsync("backup", delay: Hour, deletedTopicDelay: 24 * Hour);
+
+        var newestFirst = await backups.ReadAllAsync("backup", []).ToListAsync(cancel);
+        var topics = newestFirst.Select(static copy => string.Join(' ', copy.Image.TopicsByName.Keys.Order()));
+        Assert.Equal(remaining, string.Join(" | ", topics));
+    }
+}
