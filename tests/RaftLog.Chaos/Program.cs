@@ -8,12 +8,13 @@ using RaftLog.Chaos.Operations;
 using RaftLog.Chaos.Power;
 using RaftLog.Chaos.Queues;
 using RaftLog.Chaos.Racks;
+using RaftLog.Chaos.Releases;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|downgrade";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|upgrade|downgrade|record-fixtures";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -278,6 +279,12 @@ try
             break;
         case "rotation":
             verdict.Skip(args[0], "the store is not installed; conda-forge has seaweedfs");
+            break;
+        case "upgrade":
+            await new UpgradeSuite(args[1], args[2], Number(3, FormatLevel.Tiering), verdict).RunAsync();
+            break;
+        case "record-fixtures":
+            await new FixtureRecorder(args[1], Number(2, 1), args[3], verdict).RunAsync();
             break;
         case "downgrade":
             await new DowngradeSuite(broker, args[2], args[3], verdict).RunAsync();

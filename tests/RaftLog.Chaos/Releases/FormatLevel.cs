@@ -1,0 +1,11 @@
+namespace RaftLog.Chaos.Releases;
+
+/// <summary>The format levels of the releases that added to <see cref="SampleData"/>.</summary>
+internal static class FormatLevel
+{
+    /// <summary>Transactions, compaction, witnesses, users, ACLs, quotas and the KIP-848 group protocol.</summary>
+    internal const int Transactions = 5;
+
+    /// <summary>Tiered storage, backups, the write-ahead log, share groups and the schema registry.</summary>
+    internal const int Tiering = 6;
+}

@@ -1,0 +1,49 @@
+using RaftLog.Chaos.Clusters;
+
+namespace RaftLog.Chaos.Releases;
+
+/// <summary>Broker processes of a release, with the settings that <see cref="SampleData"/> needs.</summary>
+internal sealed class ReleaseCluster : IDisposable
+{
+    private readonly List<int> _registryPorts;
+
+    internal ReleaseCluster(string broker, int formatLevel, int brokers)
+    {
+        Processes = new ChaosCluster([broker], brokers, "groups.offsets.topic.num.partitions=2")
+        {
+            BypassesMesh = true,
+        };
+        _registryPorts = FreePorts.Take(brokers);
+
+        // The working directory's broker.yaml has keys that an earlier release does not know.
+        var config = Path.Combine(Processes.Work, "empty.yaml");
+        File.WriteAllText(config, "");
+        for (var index = 0; index < brokers; index++)
+            Processes.SetCommand(index, [broker, "--config", config]);
+
+        Processes.OwnSettings = index =>
+        {
+            List<string> settings = [];
+            if (formatLevel >= FormatLevel.Transactions)
+                settings.AddRange("security.authorizer=observe", "transactions.transaction.state.log.num.partitions=2");
+            if (formatLevel >= FormatLevel.Tiering)
+            {
+                settings.AddRange(
+                    $"tiering.url=file://{Path.Combine(Processes.Work, "bucket")}",
+                    $"schemaRegistry.port={_registryPorts[index]}",
+                    "storage.walSize=256KiB",
+                    "topicDefaults.log.retention.check.interval.ms=1000"
+                );
+            }
+
+            return settings;
+        };
+    }
+
+    internal ChaosCluster Processes { get; }
+
+    internal ClusterAccess Connect() =>
+        new(Processes.Bootstrap, Processes.AdminOf(0), _registryPorts[0], TimeProvider.System);
+
+    public void Dispose() => Processes.Dispose();
+}
