@@ -89,7 +89,7 @@ public sealed record ReplicationOptions
     /// <summary>The initial options of <c>ReplicationHost.Cleaner</c>.</summary>
     public CleanerOptions Cleaner { get; init; } = new();
 
-    /// <summary>The interval between maintenance rounds (disk space, clock and checkpoints).</summary>
+    /// <summary>The interval between maintenance runs (disk space, clock and checkpoints).</summary>
     public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The limit on the read rate of the <see cref="Scrubber"/>; 0 disables it.</summary>
