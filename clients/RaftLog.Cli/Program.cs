@@ -3,4 +3,4 @@ using RaftLog.Server.Launcher;
 
 StandardStreams.ReserveClosedDescriptors();
 using var signals = new StopSignals(ignoresSighup: false);
-return await CliProgram.RunAsync(args, ProcessCliEnvironment.Create(), signals.Token);
+return await CliProgram.RunAsync(args, ProcessCliEnvironment.Create(BrokerProcess.RunAsync), signals.Token);

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using RaftLog.Server.Observability;
+using RaftLog.Admin;
 
 namespace RaftLog.Cli;
 
@@ -10,11 +10,11 @@ internal sealed class VersionVerb() : Verb("version", "Show the version of this 
     {
         var row = new Row
         {
-            { "version", BuildIdentity.Version },
-            { "commit", BuildIdentity.Commit },
+            { "version", ProductVersion.Version },
+            { "commit", ProductVersion.Commit },
             { "platform", RuntimeInformation.RuntimeIdentifier },
         };
-        run.Output.ItemWithMessage("Version", row, $"raftlog {BuildIdentity.Version} ({BuildIdentity.Commit})");
+        run.Output.ItemWithMessage("Version", row, $"raftlog {ProductVersion.Version} ({ProductVersion.Commit})");
         return Task.CompletedTask;
     }
 }

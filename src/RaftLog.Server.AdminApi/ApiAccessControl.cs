@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using RaftLog.Admin;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security.Authorization;
@@ -15,9 +16,6 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="access">Authenticates the caller.</param>
 internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access)
 {
-    /// <summary>Part of each error that no password can resolve. The CLI chooses its advice by this text.</summary>
-    internal const string PasswordsDisabled = "Password authentication is disabled";
-
     private bool IsOnLoopback => BrokerOptionsChecks.IsLoopback(options.Admin.Address);
 
     private bool AcceptsPasswords => IsOnLoopback || options.Admin.Tls.Certificate is not null;
@@ -47,10 +45,10 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
         {
             throw Forbidden(
                 allowsAnonymous
-                    ? $"{PasswordsDisabled} because this endpoint is unencrypted. Send the request without credentials, or set admin.tls."
+                    ? $"{AdminContract.PasswordsDisabled} because this endpoint is unencrypted. Send the request without credentials, or set admin.tls."
                 : options.Admin.AnonymousLoopback
-                    ? $"The API accepts only loopback connections (admin.anonymousLoopback). {PasswordsDisabled} without TLS."
-                : $"admin.insecure exposes only metrics and health. {PasswordsDisabled} without TLS. Set admin.tls so that users can authenticate, "
+                    ? $"The API accepts only loopback connections (admin.anonymousLoopback). {AdminContract.PasswordsDisabled} without TLS."
+                : $"admin.insecure exposes only metrics and health. {AdminContract.PasswordsDisabled} without TLS. Set admin.tls so that users can authenticate, "
                     + "admin.anonymousLoopback: true to admit clients on the broker's host, or admin.anonymous: true to let any client that reaches this endpoint read and write records."
             );
         }

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Logging;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi;
 
@@ -17,9 +18,6 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="logger">Logs unexpected exceptions.</param>
 internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger)
 {
-    /// <summary>The path of the OpenAPI document.</summary>
-    internal const string DocumentPath = "/openapi/v1.json";
-
     private volatile ApiServices? _services;
 
     /// <summary>Starts serving requests.</summary>
@@ -106,8 +104,8 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
     {
         var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
         var path = target is ['/', ..] ? target.Split('?', 2)[0] : context.Request.Path.ToUriComponent();
-        string[] segments = path.StartsWith(ApiRoutes.Prefix, StringComparison.Ordinal)
-            ? [.. path[ApiRoutes.Prefix.Length..].Split('/').Select(Uri.UnescapeDataString)]
+        string[] segments = path.StartsWith(AdminContract.ApiPrefix, StringComparison.Ordinal)
+            ? [.. path[AdminContract.ApiPrefix.Length..].Split('/').Select(Uri.UnescapeDataString)]
             : [];
         List<(ApiRoute, List<string>)> matches = [];
         foreach (var route in ApiRoutes.All)
@@ -124,7 +122,7 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
         if (allowedMethods.Count == 0)
             return ApiException.NotFound(
                 ErrorCode.InvalidRequest,
-                $"There is no route {path}. {DocumentPath} lists all routes."
+                $"There is no route {path}. {AdminContract.OpenApiPath} lists all routes."
             );
         context.Response.Headers.Allow = string.Join(", ", allowedMethods);
         return new ApiException(

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using RaftLog.Admin;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 
@@ -115,7 +116,7 @@ internal sealed class ApiRequest(
     internal void Created(string path) =>
         (http.Response.StatusCode, http.Response.Headers.Location) = (
             StatusCodes.Status201Created,
-            ApiRoutes.Prefix + path
+            AdminContract.ApiPrefix + path
         );
 
     /// <exception cref="ApiException">The body is not JSON of the expected type.</exception>
@@ -144,7 +145,7 @@ internal sealed class ApiRequest(
                 field.IsRequired ? $"{field.Name} (required)" : field.Name
             );
             throw ApiException.Invalid(
-                $"The body is invalid at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. Expected a UTF-8 JSON object with {string.Join(", ", fields)}; see {ApiEndpoint.DocumentPath} for the types."
+                $"The body is invalid at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. Expected a UTF-8 JSON object with {string.Join(", ", fields)}; see {AdminContract.OpenApiPath} for the types."
             );
         }
         catch (BadHttpRequestException e)

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Server.AdminApi;
 

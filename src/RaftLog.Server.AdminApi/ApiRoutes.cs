@@ -1,3 +1,4 @@
+using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.Management;
 using RaftLog.Server.AdminApi.Resources;
 
@@ -8,8 +9,6 @@ namespace RaftLog.Server.AdminApi;
 /// </summary>
 internal static class ApiRoutes
 {
-    internal const string Prefix = "/api/v1/";
-
     internal static IReadOnlyList<ApiRoute> All { get; } =
     [.. Build(ApiJson.Default), .. ManagementRoutes.Build(ApiJson.Default)];
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
+using RaftLog.Admin;
 
 namespace RaftLog.Server.AdminApi;
 
@@ -58,7 +59,7 @@ internal sealed class EmbeddedFiles(bool hasConsole, Func<IEnumerable<(string Pa
         var path = request.Path.Value ?? "";
         if (!HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
             return next(context);
-        if (!hasConsole && path != ApiEndpoint.DocumentPath)
+        if (!hasConsole && path != AdminContract.OpenApiPath)
             return next(context);
         if (path == "/")
         {

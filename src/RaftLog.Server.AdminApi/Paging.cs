@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Server.AdminApi;
 

@@ -1,5 +1,7 @@
 using System.Security;
 using RaftLog.Server.Configuration.DropIn;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 
 namespace RaftLog.Server.Configuration;
 
@@ -58,7 +60,7 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         try
         {
             var yaml = TextDecoder.DecodeKeepingInvalidBytes(File.ReadAllBytes(fileName));
-            InvalidUtf8Bytes.RejectOutsideComments(yaml);
+            RejectInvalidBytes(yaml);
             return Read(fileName, yaml);
         }
         catch (Exception e)
@@ -152,5 +154,35 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
             Origins = errors,
             HasKafkaVariables = kafka is not null,
         };
+    }
+
+    /// <summary>Rejects invalid bytes in YAML keys and values.</summary>
+    /// <exception cref="UnreadableTextException">
+    /// A key or value has an invalid byte. The exception gives the position and the fix.
+    /// </exception>
+    private static void RejectInvalidBytes(string yaml)
+    {
+        if (InvalidUtf8Bytes.IndexIn(yaml, 0) < 0)
+            return;
+        var parser = new Parser(new StringReader(yaml));
+        try
+        {
+            while (parser.MoveNext())
+            {
+                if (parser.Current is Scalar scalar && InvalidUtf8Bytes.IndexIn(scalar.Value, 0) >= 0)
+                    throw InvalidUtf8Bytes.ErrorAt(yaml, InvalidUtf8Bytes.IndexIn(yaml, (int)scalar.Start.Index));
+            }
+        }
+        catch (Exception e)
+            when (e
+                    is YamlException
+                        or InvalidOperationException
+                        or ArgumentException
+                        or IndexOutOfRangeException
+                        or OverflowException
+            )
+        {
+            // Invalid YAML is reported later, when the file is parsed.
+        }
     }
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Configuration;

@@ -1,5 +1,3 @@
-using RaftLog.Server.Observability;
-
 namespace RaftLog.Server.Configuration;
 
 /// <summary>

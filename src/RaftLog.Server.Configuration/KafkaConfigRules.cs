@@ -1,6 +1,5 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;
 

@@ -1,6 +1,3 @@
-using System.Globalization;
-using RaftLog.Server.Observability;
-
 namespace RaftLog.Server.Configuration;
 
 /// <summary>A section of Kafka's config names with their values, such as <c>topicDefaults</c>.</summary>
@@ -81,7 +78,7 @@ internal sealed class KafkaConfigsKey(
 
     private void BindConfig(BrokerOptions owner, string config, RawNode child, string path, ConfigErrors errors)
     {
-        var value = WithoutUnit(config, child.Text);
+        var value = Units.WithoutUnit(config, child.Text);
         if (ProblemWith(config, value) is { } problem)
             errors.Add(child.Origin, path, problem);
         else
@@ -106,20 +103,4 @@ internal sealed class KafkaConfigsKey(
         : rules.GroupNames.Contains(config) ? "groups"
         : rules.TransactionNames.Contains(config) ? "transactions"
         : null;
-
-    /// <summary>
-    /// Converts a size or duration with a unit to the plain number that Kafka expects. Other values are returned
-    /// unchanged.
-    /// </summary>
-    internal static string WithoutUnit(string config, string text)
-    {
-        if (config.EndsWith(".ms", StringComparison.Ordinal) && Units.TryParseMilliseconds(text, out var milliseconds))
-        {
-            return milliseconds.ToString(CultureInfo.InvariantCulture);
-        }
-
-        return config.EndsWith(".bytes", StringComparison.Ordinal) && Units.TryParseSize(text, out var bytes)
-            ? bytes.ToString(CultureInfo.InvariantCulture)
-            : text;
-    }
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Numerics;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Configuration;
 

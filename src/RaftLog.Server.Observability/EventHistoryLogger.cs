@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 
 namespace RaftLog.Server.Observability;

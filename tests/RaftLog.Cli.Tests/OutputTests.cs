@@ -111,7 +111,11 @@ public class OutputTests
     private static string Print(OutputFormat format, Row[] rows, CliException? failure = null)
     {
         var output = new MemoryStream();
-        var cliEnvironment = ProcessCliEnvironment.Create() with { Out = output, Error = TextWriter.Null };
+        var cliEnvironment = ProcessCliEnvironment.Create(static (_, _) => Task.FromResult(0)) with
+        {
+            Out = output,
+            Error = TextWriter.Null,
+        };
         using var printer = new Printer(cliEnvironment, format, new Terminal(cliEnvironment));
         printer.List("Things", rows, "None.");
         printer.End(failure);

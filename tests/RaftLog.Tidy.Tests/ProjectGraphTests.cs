@@ -7,6 +7,7 @@ public class ProjectGraphTests
 {
     private static readonly string[] ServerLibraries =
     [
+        "Admin",
         "Options",
         "Coordination",
         "Replication",
@@ -35,6 +36,7 @@ public class ProjectGraphTests
         ["PeerProtocol"] = ["Raft", "Net", "Records", "Primitives"],
         ["Replication"] = ["Raft", "Storage", "PeerProtocol", "Records", "Primitives"],
         ["Coordination"] = ["Raft", "Protocol", "Records", "Primitives", "Protocol.Generator"],
+        ["Admin"] = ["Coordination"],
         ["Client"] = ["Protocol", "Records", "Primitives"],
         ["Schemas"] = ["Records"],
         ["Client.SchemaRegistry"] = ["Client"],
@@ -44,7 +46,7 @@ public class ProjectGraphTests
         ["Client.Hosting"] = ["Client"],
         ["Broker.Hosting"] = ["Client", "Server"],
         ["Aspire.Hosting"] = ["Client", "Testing"],
-        ["Cli"] = ["Client", "Client.SchemaRegistry", "Server.Launcher"],
+        ["Cli"] = ["Admin", "Client", "Client.SchemaRegistry", "Server.Launcher"],
         ["Testing"] = ["Client", "Broker.Hosting"],
         ["Server.Observability"] = [.. ServerLibraries],
         ["Server.Security"] = ["Server.Observability", .. ServerLibraries],

@@ -1,4 +1,4 @@
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli.Backups;
 

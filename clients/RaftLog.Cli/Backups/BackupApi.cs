@@ -1,8 +1,7 @@
 using System.Text.Json.Serialization.Metadata;
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Cluster.Backup;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Backups;
 
@@ -147,7 +146,7 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
                 Run,
                 "backup/restores",
                 ApiJson.Default.RestoreProgress,
-                BackupCalls.Timeout
+                AdminContract.BackupTimeout
             );
             var waiting = progress.Waiting.Where(each => (topic ?? each.Topic) == each.Topic).ToList();
             if (waiting.Count == 0)
@@ -211,5 +210,5 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
         TBody body,
         JsonTypeInfo<TBody> bodyType,
         JsonTypeInfo<TResponse> responseType
-    ) => AdminApiCall.PostAsync(Run, Url, path, body, bodyType, responseType, BackupCalls.Timeout);
+    ) => AdminApiCall.PostAsync(Run, Url, path, body, bodyType, responseType, AdminContract.BackupTimeout);
 }

@@ -1,7 +1,5 @@
+using RaftLog.Admin.Models;
 using RaftLog.Cli.Topics;
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli.Backups;
 

@@ -1,7 +1,6 @@
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Cluster.Backup;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Backups;
 
@@ -87,7 +86,7 @@ internal sealed class VerifyBackup : Verb
     }
 
     private static Task<BackupDetail> ReadAsync(Invocation run, string id) =>
-        AdminApiCall.GetAsync(run, $"backups/{id}", ApiJson.Default.BackupDetail, BackupCalls.Timeout);
+        AdminApiCall.GetAsync(run, $"backups/{id}", ApiJson.Default.BackupDetail, AdminContract.BackupTimeout);
 
     private static IEnumerable<BackupProblem> ProblemsOf(BackupDetail backup) =>
         backup.Partitions.SelectMany(

@@ -1,3 +1,4 @@
+using RaftLog.Admin;
 using RaftLog.Server;
 using RaftLog.Server.Observability;
 
@@ -159,7 +160,7 @@ internal sealed class Dev : Verb
                 ? [servers]
                 :
                 [
-                    $"RaftLog {BuildIdentity.Version} is ready: {summary}",
+                    $"RaftLog {ProductVersion.Version} is ready: {summary}",
                     "",
                     $"  Kafka    {servers}",
                     $"  Console  {console}",

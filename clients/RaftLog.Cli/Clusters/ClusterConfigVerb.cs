@@ -1,5 +1,5 @@
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Status;
-using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Clusters;
 

@@ -1,8 +1,8 @@
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Planning;
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Status;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Status;
-using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Cli.Clusters;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
 using RaftLog.Cli.Status;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Clusters;
 

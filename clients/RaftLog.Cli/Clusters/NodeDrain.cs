@@ -1,5 +1,5 @@
+using RaftLog.Admin;
 using RaftLog.Coordination.Configs;
-using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Cli.Clusters;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using RaftLog.Server.Cluster.Balancing;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Clusters;
 

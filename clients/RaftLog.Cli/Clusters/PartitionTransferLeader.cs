@@ -1,4 +1,4 @@
-using RaftLog.Server.Cluster.Balancing;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Clusters;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using RaftLog.Admin.Planning;
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Status;
-using RaftLog.Server.AdminApi.Status;
-using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Cli.Clusters;
 

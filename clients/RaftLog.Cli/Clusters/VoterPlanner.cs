@@ -1,4 +1,4 @@
-using RaftLog.Server.AdminApi.Health;
+using RaftLog.Admin.Health;
 
 namespace RaftLog.Cli.Clusters;
 

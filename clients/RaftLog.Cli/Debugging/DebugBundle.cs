@@ -1,6 +1,6 @@
 using System.Globalization;
+using RaftLog.Admin;
 using RaftLog.Cli.Clusters;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli.Debugging;
 
@@ -66,7 +66,7 @@ internal sealed class DebugBundle : Verb
                     new Row
                     {
                         { "taken", now },
-                        { "version", BuildIdentity.Version },
+                        { "version", ProductVersion.Version },
                         { "files", Cell.List(bundle.Files) },
                         { "gaps", missing },
                     }

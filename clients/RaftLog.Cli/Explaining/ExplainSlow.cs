@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli.Explaining;
 

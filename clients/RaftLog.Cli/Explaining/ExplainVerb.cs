@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli.Explaining;
 

@@ -1,5 +1,4 @@
 using RaftLog.Records;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli;
 

@@ -1,14 +1,13 @@
 using System.Collections;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli;
 
 /// <summary>Creates the <c>CliEnvironment</c> of the real process.</summary>
 internal static class ProcessCliEnvironment
 {
-    internal static CliEnvironment Create()
+    internal static CliEnvironment Create(Func<string[], CancellationToken, Task<int>> runBroker)
     {
         // Results are UTF-8, which is not the Windows console's default.
         if (OperatingSystem.IsWindows() && !Console.IsOutputRedirected)
@@ -24,7 +23,7 @@ internal static class ProcessCliEnvironment
                 .ToDictionary(static v => (string)v.Key, static v => (string?)v.Value ?? ""),
             WorkingDirectory = Environment.CurrentDirectory,
             ReadHidden = ReadHidden,
-            RunBroker = BrokerProcess.RunAsync,
+            RunBroker = runBroker,
             IsStdinTerminal = !Console.IsInputRedirected,
             IsStdoutTerminal = !Console.IsOutputRedirected,
             IsStderrTerminal = !Console.IsErrorRedirected,

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using RaftLog.Server;
 
 namespace RaftLog.Cli;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli;
 

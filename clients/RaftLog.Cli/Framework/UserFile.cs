@@ -1,5 +1,3 @@
-using RaftLog.Server.Configuration;
-
 namespace RaftLog.Cli;
 
 /// <summary>

@@ -1,7 +1,6 @@
 using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli;
 

@@ -1,5 +1,3 @@
-using RaftLog.Server.AdminApi.Health;
-
 namespace RaftLog.Cli.Groups;
 
 /// <summary><c>raftlog group delete</c></summary>

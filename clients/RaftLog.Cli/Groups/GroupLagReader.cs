@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Framework;
 using RaftLog.Cli.Status;
 using RaftLog.Cli.Topics;
-using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Groups;
 

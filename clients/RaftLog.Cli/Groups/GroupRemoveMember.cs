@@ -1,5 +1,3 @@
-using RaftLog.Server.AdminApi.Health;
-
 namespace RaftLog.Cli.Groups;
 
 /// <summary><c>raftlog group remove-member</c></summary>

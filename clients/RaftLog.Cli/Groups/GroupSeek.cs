@@ -1,6 +1,5 @@
 using RaftLog.Cli.Topics;
 using RaftLog.Client.Reading;
-using Phrases = RaftLog.Server.AdminApi.Health.Phrases;
 
 namespace RaftLog.Cli.Groups;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using RaftLog.Admin.Models;
 using RaftLog.Cli.Groups;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Monitoring;
 

@@ -1,11 +1,10 @@
 using System.Diagnostics;
+using RaftLog.Admin.Models;
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Framework;
 using RaftLog.Cli.Groups;
 using RaftLog.Cli.Status;
 using RaftLog.Cli.Topics;
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Monitoring;
 

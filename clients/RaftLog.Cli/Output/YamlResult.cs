@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using RaftLog.Server;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 

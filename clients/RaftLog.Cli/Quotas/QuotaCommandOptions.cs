@@ -1,5 +1,4 @@
 using System.Globalization;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli.Quotas;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using RaftLog.Admin;
 using RaftLog.Client.SchemaRegistry;
-using RaftLog.Server.KafkaApi.Handlers.Admin;
 
 namespace RaftLog.Cli.Schemas;
 
@@ -144,7 +144,7 @@ internal sealed class Registry : IDisposable
                 )
             )
             {
-                if ((await configs).TryGetValue(DescribeConfigsHandler.RegistryUrlConfig, out var url))
+                if ((await configs).TryGetValue(AdminContract.RegistryUrlConfig, out var url))
                     return url.Value;
             }
 

@@ -1,6 +1,6 @@
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Framework;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Status;
 

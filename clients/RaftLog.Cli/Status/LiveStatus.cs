@@ -1,10 +1,10 @@
 using System.Text.Json;
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
+using RaftLog.Admin.Status;
 using RaftLog.Client.Admin;
 using RaftLog.Client.Connections;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Status;
 

@@ -1,5 +1,3 @@
-using RaftLog.Server.Configuration;
-
 namespace RaftLog.Cli.Topics;
 
 /// <summary>
@@ -14,7 +12,7 @@ internal static class TopicConfigs
     internal static KeyValuePair<string, string> Parse(string text)
     {
         var (name, value) = Values.ParsePair(text);
-        return new(name, KafkaConfigsKey.WithoutUnit(name, value));
+        return new(name, Units.WithoutUnit(name, value));
     }
 
     /// <exception cref="CliException">A config is given twice.</exception>

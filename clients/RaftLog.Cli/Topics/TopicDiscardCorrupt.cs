@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli.Topics;
 
@@ -97,7 +95,7 @@ internal sealed class TopicDiscardCorrupt : Verb
                     $"{path}/discard",
                     discard,
                     ApiJson.Default.CorruptRangeDiscard,
-                    CorruptionCalls.DiscardTimeout
+                    AdminContract.DiscardTimeout
                 );
             }
             catch (CliException e) when (e.Code is not null)

@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Status;
 using RaftLog.Client.Consuming;
-using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Cli.Topics;
 

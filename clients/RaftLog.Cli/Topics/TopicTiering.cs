@@ -1,4 +1,4 @@
-using RaftLog.Server.AdminApi;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli.Topics;
 

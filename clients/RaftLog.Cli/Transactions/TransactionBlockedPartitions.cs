@@ -1,5 +1,4 @@
 using RaftLog.Client.Reading;
-using Phrases = RaftLog.Server.AdminApi.Health.Phrases;
 
 namespace RaftLog.Cli.Transactions;
 

@@ -1,5 +1,3 @@
-using RaftLog.Server.AdminApi.Health;
-
 namespace RaftLog.Cli.Users;
 
 /// <summary><c>raftlog user remove</c></summary>

@@ -1,7 +1,7 @@
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 using RaftLog.Server.Cluster;
-using static RaftLog.Server.AdminApi.Health.Phrases;
-using static RaftLog.Server.DisplayFormat;
+using static RaftLog.Admin.Text.DisplayFormat;
+using static RaftLog.Admin.Text.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explain;
 

@@ -1,7 +1,7 @@
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
-using static RaftLog.Server.AdminApi.Health.Phrases;
-using static RaftLog.Server.DisplayFormat;
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
+using static RaftLog.Admin.Text.DisplayFormat;
+using static RaftLog.Admin.Text.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explain;
 

@@ -1,10 +1,10 @@
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
-using static RaftLog.Server.AdminApi.Health.Phrases;
-using static RaftLog.Server.DisplayFormat;
+using static RaftLog.Admin.Text.DisplayFormat;
+using static RaftLog.Admin.Text.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explain;
 

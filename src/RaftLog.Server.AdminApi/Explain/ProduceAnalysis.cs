@@ -1,11 +1,11 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Taps;
-using static RaftLog.Server.AdminApi.Health.Phrases;
-using static RaftLog.Server.DisplayFormat;
+using static RaftLog.Admin.Text.DisplayFormat;
+using static RaftLog.Admin.Text.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explain;
 

@@ -1,8 +1,8 @@
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
-using static RaftLog.Server.AdminApi.Health.Phrases;
+using static RaftLog.Admin.Text.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explain;
 

@@ -1,8 +1,8 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Configs;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
-using static RaftLog.Server.AdminApi.Health.Phrases;
-using static RaftLog.Server.DisplayFormat;
+using static RaftLog.Admin.Text.DisplayFormat;
+using static RaftLog.Admin.Text.Phrases;
 
 namespace RaftLog.Server.AdminApi.Explain;
 

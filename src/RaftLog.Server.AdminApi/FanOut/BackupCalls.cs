@@ -1,11 +1,12 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Network;
@@ -19,8 +20,6 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// </summary>
 internal sealed class BackupCalls : IBackupPeers
 {
-    internal static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
-
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ClusterBackup? _backup;
@@ -135,7 +134,7 @@ internal sealed class BackupCalls : IBackupPeers
 
     /// <exception cref="ApiException">The broker does not respond, or the step failed.</exception>
     internal Task<BackupStepResult> CallAsync(NodeId broker, BackupStep step, CancellationToken cancellationToken) =>
-        SendAsync(broker, step, Timeout, cancellationToken);
+        SendAsync(broker, step, AdminContract.BackupTimeout, cancellationToken);
 
     private async Task<BackupStepResult> SendAsync(
         NodeId broker,
@@ -152,18 +151,18 @@ internal sealed class BackupCalls : IBackupPeers
             );
         var response = await _peerCall.SendAsync(
             broker,
-            JsonSerializer.SerializeToUtf8Bytes(step, ApiJson.Default.BackupStep),
+            JsonSerializer.SerializeToUtf8Bytes(step, PeerJson.Default.BackupStep),
             timeout,
             cancellationToken
         );
-        var result = JsonSerializer.Deserialize(response.Span, ApiJson.Default.BackupStepResult)
+        var result = JsonSerializer.Deserialize(response.Span, PeerJson.Default.BackupStepResult)
             ?? throw new InvalidDataException("The response is null.");
         return result.Failure is var (status, code, message) ? throw new ApiException(status, code, message) : result;
     }
 
     private async Task<ReadOnlyMemory<byte>> RespondAsync(ReadOnlyMemory<byte> call)
     {
-        var step = JsonSerializer.Deserialize(call.Span, ApiJson.Default.BackupStep)
+        var step = JsonSerializer.Deserialize(call.Span, PeerJson.Default.BackupStep)
             ?? throw new InvalidDataException("The request is null.");
         BackupStepResult result;
         try
@@ -175,7 +174,7 @@ internal sealed class BackupCalls : IBackupPeers
             result = new BackupStepResult(Failure: new(e.Status, e.Code, e.Message));
         }
 
-        return JsonSerializer.SerializeToUtf8Bytes(result, ApiJson.Default.BackupStepResult);
+        return JsonSerializer.SerializeToUtf8Bytes(result, PeerJson.Default.BackupStepResult);
     }
 
     private async Task<BackupStepResult> HandleAsync(ClusterBackup backup, BackupStep step)
@@ -209,9 +208,58 @@ internal sealed class BackupCalls : IBackupPeers
         BackupStepResult ResultOf(RestoreReport? report) =>
             new(
                 Revision: _cluster.Image.Backup?.Revision.Number ?? 0,
-                Restore: RestoreReceipt.Of(report, _cluster.Image.Brokers.Count)
+                Restore: ReceiptOf(report, _cluster.Image.Brokers.Count)
             );
     }
+
+    internal static BackupDetail DetailOf(BackupSurvey survey) =>
+        new(
+            survey.Id,
+            survey.Metadata.TimeMs,
+            survey.Metadata.Image.Users.Count,
+            survey.Metadata.Image.Acls.Count,
+            Array.ConvertAll(survey.Partitions, static point => new BackupPartition(
+                point.Topic.Name,
+                point.Topic.Id.ToKafkaString(),
+                point.Index,
+                point.Topic.ReplicationFactor,
+                point.Backup?.TimeMs,
+                point.Backup?.StartOffset.Value ?? 0,
+                point.Backup?.EndOffset.Value ?? 0,
+                point.Backup?.PendingRecords ?? 0,
+                point.Backup?.Bytes ?? 0,
+                point.Problems
+            )),
+            survey.Problems
+        );
+
+    private static RestoreReceipt ReceiptOf(RestoreReport? report, int brokers) =>
+        report is null
+            ? new(IsApplied: false, brokers, Contents: null)
+            : new(
+                IsApplied: false,
+                brokers,
+                DetailOf(report.Survey),
+                [
+                    .. report.Unaccepted.Select(static each => new BackupProblem(
+                        each.Topic.Name,
+                        each.Index,
+                        string.Join(' ', each.Problems)
+                    )),
+                ],
+                report.KeptDefaults,
+                [
+                    .. report.Rewinds.Select(static each => new RestoreRewind(
+                        each.Group,
+                        each.Topic,
+                        each.Partition,
+                        each.From,
+                        each.To,
+                        each.Reason
+                    )),
+                ],
+                report.Warnings
+            );
 }
 
 /// <summary>

@@ -1,6 +1,6 @@
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
+using RaftLog.Admin.Status;
 using RaftLog.Server.AdminApi.Sampling;
-using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 

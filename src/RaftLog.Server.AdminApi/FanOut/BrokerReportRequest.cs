@@ -1,6 +1,5 @@
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.Sampling;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 

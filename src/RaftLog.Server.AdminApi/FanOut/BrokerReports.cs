@@ -1,8 +1,8 @@
 using System.Text.Json;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Security;
 
@@ -53,7 +53,7 @@ internal sealed class BrokerReports
                 Principal = client.Principal,
                 Address = client.Address.Address.ToString(),
             },
-            ApiJson.Default.BrokerReportRequest
+            PeerJson.Default.BrokerReportRequest
         );
         var responses = await Task.WhenAll(
             brokers.Select(broker => RequestReportAsync(broker, bytes, query.Watch?.Duration, cancellationToken))
@@ -81,7 +81,8 @@ internal sealed class BrokerReports
                 ReportTimeout + watch.GetValueOrDefault(),
                 cancellationToken
             );
-            return JsonSerializer.Deserialize(response.Span, ApiJson.Default.BrokerReport) ?? throw new JsonException();
+            return JsonSerializer.Deserialize(response.Span, PeerJson.Default.BrokerReport)
+                ?? throw new JsonException();
         }
         catch (ApiException e)
         {
@@ -98,8 +99,8 @@ internal sealed class BrokerReports
 
     private async Task<ReadOnlyMemory<byte>> HandleAsync(ReadOnlyMemory<byte> call)
     {
-        var query = JsonSerializer.Deserialize(call.Span, ApiJson.Default.BrokerReportRequest)
+        var query = JsonSerializer.Deserialize(call.Span, PeerJson.Default.BrokerReportRequest)
             ?? throw new InvalidDataException("The request is null.");
-        return JsonSerializer.SerializeToUtf8Bytes(await _reporter.ReportAsync(query), ApiJson.Default.BrokerReport);
+        return JsonSerializer.SerializeToUtf8Bytes(await _reporter.ReportAsync(query), PeerJson.Default.BrokerReport);
     }
 }

@@ -1,10 +1,11 @@
 using System.Text.Json;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas.Repair;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
 
@@ -16,11 +17,6 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// </summary>
 internal sealed class CorruptionCalls
 {
-    /// <summary>
-    /// The timeout for discarding corrupt ranges. It is long because the leader rewrites whole segments.
-    /// </summary>
-    internal static readonly TimeSpan DiscardTimeout = TimeSpan.FromMinutes(2);
-
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
     private readonly IPartitionLookup _partitions;
@@ -46,14 +42,14 @@ internal sealed class CorruptionCalls
         CancellationToken cancellationToken
     )
     {
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.CorruptionRequest);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(request, PeerJson.Default.CorruptionRequest);
         var response = await _peerCall.SendAsync(
             leader,
             bytes,
-            request.Discard is { DryRun: false } ? DiscardTimeout : ListTimeout,
+            request.Discard is { DryRun: false } ? AdminContract.DiscardTimeout : ListTimeout,
             cancellationToken
         );
-        return JsonSerializer.Deserialize(response.Span, ApiJson.Default.CorruptionResponse)
+        return JsonSerializer.Deserialize(response.Span, PeerJson.Default.CorruptionResponse)
             ?? throw new InvalidDataException("The response is null.");
     }
 
@@ -89,9 +85,9 @@ internal sealed class CorruptionCalls
 
     private async Task<ReadOnlyMemory<byte>> RespondAsync(ReadOnlyMemory<byte> call)
     {
-        var request = JsonSerializer.Deserialize(call.Span, ApiJson.Default.CorruptionRequest)
+        var request = JsonSerializer.Deserialize(call.Span, PeerJson.Default.CorruptionRequest)
             ?? throw new InvalidDataException("The request is null.");
-        return JsonSerializer.SerializeToUtf8Bytes(await HandleAsync(request), ApiJson.Default.CorruptionResponse);
+        return JsonSerializer.SerializeToUtf8Bytes(await HandleAsync(request), PeerJson.Default.CorruptionResponse);
     }
 
     private async Task<CorruptionResponse> HandleAsync(CorruptionRequest request)

@@ -1,8 +1,6 @@
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Primitives;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Cluster.Health;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 

@@ -1,8 +1,8 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Server.AdminApi.FanOut;

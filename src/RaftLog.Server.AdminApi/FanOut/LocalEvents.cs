@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Admin.Models;
 using RaftLog.Primitives;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Observability;

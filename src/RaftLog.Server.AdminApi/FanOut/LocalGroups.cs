@@ -1,7 +1,8 @@
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;

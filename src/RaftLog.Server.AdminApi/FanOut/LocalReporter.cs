@@ -1,5 +1,5 @@
 using System.Net;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Health;

@@ -1,8 +1,8 @@
 using System.Net;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
 

@@ -1,7 +1,7 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Resources;
 
 namespace RaftLog.Server.AdminApi.Management;

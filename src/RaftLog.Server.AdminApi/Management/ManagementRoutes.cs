@@ -1,3 +1,5 @@
+using RaftLog.Admin.Models;
+
 namespace RaftLog.Server.AdminApi.Management;
 
 /// <summary>The rows of <see cref="ApiRoutes"/> for the handlers in this folder.</summary>

@@ -1,6 +1,6 @@
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.KafkaApi.Handlers.Admin;
 
 namespace RaftLog.Server.AdminApi.Management;

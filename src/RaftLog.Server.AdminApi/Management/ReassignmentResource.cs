@@ -1,9 +1,10 @@
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
 
 namespace RaftLog.Server.AdminApi.Management;

@@ -1,10 +1,10 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi.Management;

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
 

@@ -1,9 +1,9 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
 
@@ -134,7 +134,7 @@ internal static class BackupResource
     private static Task<BackupDetail> GetAsync(ApiRequest request) =>
         Authorize(request)
             .RunAsync(async backup =>
-                BackupDetail.Of(
+                BackupCalls.DetailOf(
                     await BackupSurvey.ReadAsync(
                         backup,
                         request.Services.Cluster.Configs,
@@ -215,7 +215,7 @@ internal static class BackupResource
                 verdict?.Id ?? image.Backup?.Id,
                 topics[true].Sum(static topic => topic.Partitions.Length),
                 [.. topics[false].Select(static topic => topic.Name)],
-                BackupProblem.Of(verdict?.Incomplete ?? [], image),
+                ProblemsOf(verdict?.Incomplete ?? [], image),
                 order?.CheckId.ToString()
             );
         });
@@ -240,11 +240,7 @@ internal static class BackupResource
                 )
         );
         var state = result.Detach ?? throw new InvalidDataException("The response lacks the state.");
-        return new DetachReceipt(
-            state.Sources,
-            state.Copying,
-            BackupProblem.Of(state.Incomplete, request.Services.Image)
-        );
+        return new DetachReceipt(state.Sources, state.Copying, ProblemsOf(state.Incomplete, request.Services.Image));
     }
 
     private static TopicImage RequireTopic(ApiRequest request, string? name) =>
@@ -281,4 +277,21 @@ internal static class BackupResource
                 );
                 return new VerifyReceipt(bytes, next?.Value, problems);
             });
+
+    internal static List<BackupProblem> ProblemsOf(IEnumerable<PartitionUpload> uploads, MetadataImage image) =>
+        [
+            .. from upload in uploads
+            let topic = image.TopicsById.GetValueOrDefault(upload.Partition.Topic)
+            where topic is not null
+            select new BackupProblem(
+                topic.Name,
+                upload.Partition.Partition,
+                upload.Problem ?? "",
+                upload.IsRunning,
+                [
+                    .. upload.Lost?.Select(each => new LostOffsets(each.Partition.Partition, each.Start, each.End - 1))
+                        ?? [],
+                ]
+            ),
+        ];
 }

@@ -1,7 +1,7 @@
+using RaftLog.Admin.Models;
+using RaftLog.Admin.Status;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Status;
-using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

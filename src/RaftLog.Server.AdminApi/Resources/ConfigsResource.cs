@@ -1,9 +1,9 @@
 using System.Globalization;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi.Resources;

@@ -1,10 +1,9 @@
 using Microsoft.AspNetCore.Http;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Security.Authorization;
 

@@ -1,9 +1,9 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

@@ -1,6 +1,5 @@
+using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

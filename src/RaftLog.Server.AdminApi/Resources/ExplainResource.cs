@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Explain;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 

@@ -1,7 +1,8 @@
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Server.AdminApi.Resources;

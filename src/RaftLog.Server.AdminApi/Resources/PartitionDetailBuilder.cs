@@ -1,5 +1,6 @@
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.AdminApi.Status;
 

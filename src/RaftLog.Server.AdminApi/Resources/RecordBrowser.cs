@@ -1,7 +1,7 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

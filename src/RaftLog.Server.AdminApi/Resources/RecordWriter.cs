@@ -1,9 +1,9 @@
 using System.Text;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

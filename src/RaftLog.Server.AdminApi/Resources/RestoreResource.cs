@@ -1,10 +1,10 @@
 using Microsoft.AspNetCore.Http;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
 
@@ -148,6 +148,6 @@ internal static class RestoreResource
                             "A majority of the replicas has to be created first.",
                             IsRunning: true
                         );
-                return new RestoreProgress(BackupProblem.Of(waiting, image));
+                return new RestoreProgress(BackupResource.ProblemsOf(waiting, image));
             });
 }

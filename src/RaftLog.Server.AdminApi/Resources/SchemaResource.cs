@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.SchemaRegistry;
 
 namespace RaftLog.Server.AdminApi.Resources;

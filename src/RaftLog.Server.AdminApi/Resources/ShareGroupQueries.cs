@@ -1,8 +1,9 @@
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

@@ -1,10 +1,11 @@
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Security.Authorization;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Records;
 using RaftLog.Schemas;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using RaftLog.Admin.Models;
 using RaftLog.Schemas;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

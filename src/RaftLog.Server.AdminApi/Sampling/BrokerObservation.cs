@@ -1,5 +1,5 @@
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.KafkaApi.Requests;

@@ -1,8 +1,8 @@
+using RaftLog.Admin.Models;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.CoordinatorRuntime.Groups;

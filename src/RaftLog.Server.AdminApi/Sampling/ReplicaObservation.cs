@@ -1,4 +1,4 @@
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Taps;
 

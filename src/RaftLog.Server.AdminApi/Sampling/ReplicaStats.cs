@@ -1,7 +1,7 @@
+using RaftLog.Admin.Models;
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Sampling;
 
@@ -35,7 +35,7 @@ internal sealed record ReplicaStats(
             status.LastStableOffset.Value,
             status.LogEndOffset.Value,
             partition.SizeInBytes,
-            TieringDetail.Of(partition)
+            TieringOf(partition)
         );
     }
 
@@ -52,4 +52,18 @@ internal sealed record ReplicaStats(
             _ when partition.IsRefilling => ReplicaCondition.Refilling,
             _ => partition.Corruption is null ? null : ReplicaCondition.Damaged,
         };
+
+    /// <summary>Returns null for a partition that has no objects and is not uploaded.</summary>
+    internal static TieringDetail? TieringOf(Partition partition) =>
+        partition.Tiering.Status is var status
+        && (partition.Settings.Tiering.Uploads || status.TieredEndOffset is not null)
+            ? new(
+                status.RemoteBytes,
+                status.LocalStartOffset.Value,
+                status.TieredEndOffset?.Value,
+                (long?)status.UploadLag?.TotalMilliseconds,
+                status.IsOverdue,
+                status.Problem
+            )
+            : null;
 }

@@ -1,6 +1,6 @@
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.AdminApi.Status;
 

@@ -1,9 +1,8 @@
+using RaftLog.Admin.Models;
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.Status;

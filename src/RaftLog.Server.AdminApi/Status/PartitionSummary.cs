@@ -1,7 +1,7 @@
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.AdminApi.Status;

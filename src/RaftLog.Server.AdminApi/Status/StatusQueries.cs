@@ -1,10 +1,10 @@
 using System.Text.Json;
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authorization;
 

@@ -1,3 +1,4 @@
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;

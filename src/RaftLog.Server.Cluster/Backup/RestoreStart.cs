@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;

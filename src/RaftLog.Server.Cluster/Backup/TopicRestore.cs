@@ -1,3 +1,4 @@
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Admin.Planning;
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Protocol;

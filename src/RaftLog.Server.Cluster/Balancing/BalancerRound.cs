@@ -1,3 +1,5 @@
+using RaftLog.Admin.Planning;
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 

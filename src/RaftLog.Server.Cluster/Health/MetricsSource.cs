@@ -1,8 +1,8 @@
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
-using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Observability;
 

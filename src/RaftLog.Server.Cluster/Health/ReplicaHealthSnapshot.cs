@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Admin;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;

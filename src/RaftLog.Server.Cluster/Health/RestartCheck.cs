@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using RaftLog.Admin;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using RaftLog.Coordination.Configs;
-using RaftLog.Server.Cluster.Balancing;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
@@ -62,7 +61,7 @@ internal static class EffectiveBrokerConfigs
             pairs[BrokerConfigs.MaxConnectionsPerIp] = Text(perIp);
         if (options.Security.Authorizer != AuthorizerKind.None)
             pairs[BrokerConfigs.AuthorizerClassName] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-        foreach (var (name, value) in BalancerSettings.StaticConfigsOf(options.Cluster.Balancer))
+        foreach (var (name, value) in BalancerConfigsOf(options.Cluster.Balancer))
             pairs[name] = value;
         if (options.Tiering.Url is not null)
             pairs.TryAdd(TopicConfigs.RemoteStorageEnable, "true");
@@ -101,4 +100,17 @@ internal static class EffectiveBrokerConfigs
         };
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Returns the options that differ from their defaults, as static broker configs.</summary>
+    private static IEnumerable<KeyValuePair<string, string>> BalancerConfigsOf(BalancerOptions options) =>
+        new Dictionary<string, string>
+        {
+            [OperationsConfigs.BalancerEnable] = options.Enabled ? "true" : "false",
+            [OperationsConfigs.BalancerDownTimeoutMs] = ((long)options.BrokerDownTimeout.TotalMilliseconds).ToString(
+                CultureInfo.InvariantCulture
+            ),
+            [OperationsConfigs.BalancerMaxReassignments] = options.ReassignmentsMax.ToString(
+                CultureInfo.InvariantCulture
+            ),
+        }.Where(static config => config.Value != BrokerConfigs.Registry.Find(config.Key)?.Default);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using RaftLog.Admin;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Shares;

@@ -1,6 +1,5 @@
 using RaftLog.Cli.Tests.Operating;
 using RaftLog.Primitives;
-using RaftLog.Server.AdminApi.Health;
 
 namespace RaftLog.Cli.Tests.Explaining;
 

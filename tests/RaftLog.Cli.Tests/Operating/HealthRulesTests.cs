@@ -1,7 +1,7 @@
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
 using RaftLog.Cli.Clusters;
 using RaftLog.Primitives;
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Tests.Operating;
 

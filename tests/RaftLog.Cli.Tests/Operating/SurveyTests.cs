@@ -1,6 +1,6 @@
+using RaftLog.Admin.Planning;
 using RaftLog.Cli.Clusters;
 using RaftLog.Primitives;
-using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Cli.Tests.Operating;
 

@@ -3,8 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;

@@ -1,5 +1,5 @@
 using System.Net;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Admin.Models;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.Configuration;
 using RaftLog.Server.Tests.Security.Tls;

@@ -1,6 +1,5 @@
 using System.Net;
-using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Observability;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -1,5 +1,5 @@
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.Integration;
 using RaftLog.TestKit.Brokers;
 

@@ -1,9 +1,8 @@
 using System.Text.Json;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

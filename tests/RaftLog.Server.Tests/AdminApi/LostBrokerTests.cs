@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Time.Testing;
+using RaftLog.Admin.Models;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;

@@ -1,9 +1,8 @@
 using System.Net;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.Management;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Tests.Security.Authorization;
 using RaftLog.TestKit.Brokers;

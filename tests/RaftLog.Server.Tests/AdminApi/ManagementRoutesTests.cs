@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
 namespace RaftLog.Server.Tests.AdminApi;

@@ -1,10 +1,10 @@
 using System.Text.Json;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
-using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.Explain;
-using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 
@@ -80,7 +80,7 @@ public sealed class NoLeaderCauseTests
         afterCreation?.Invoke(cluster);
         var (image, topic) = (cluster.Image, cluster.Image.TopicsByName["t"]);
         var (group, voters) = (topic.GroupOf(0), topic.Partitions[0].Assignment);
-        var watch = JsonSerializer.Deserialize(OlderWatchTests.Watch, ApiJson.Default.BrokerObservation)!;
+        var watch = JsonSerializer.Deserialize(OlderWatchTests.Watch, PeerJson.Default.BrokerObservation)!;
         SortedDictionary<int, BrokerObservation> watches = [];
         foreach (var (voter, state) in voters.Zip(states).Where(static each => each.Second != "D"))
         {

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.Explain;
+using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Sampling;
 
 namespace RaftLog.Server.Tests.AdminApi;
@@ -31,7 +31,7 @@ public sealed class OlderWatchTests
     [Fact]
     public void A_rejected_certificate_is_evidence_as_text_and_the_cause_only_by_its_field()
     {
-        var older = JsonSerializer.Deserialize(Watch, ApiJson.Default.BrokerObservation)!;
+        var older = JsonSerializer.Deserialize(Watch, PeerJson.Default.BrokerObservation)!;
         var newer = older with { Links = [older.Links[0] with { IsCertificateRefused = true }] };
 
         Assert.Null(older.MemberChanges);
@@ -46,7 +46,7 @@ public sealed class OlderWatchTests
     {
         var snapshot = new DiagnosticSnapshot(
             MetadataImage.Empty,
-            JsonSerializer.Deserialize(Question, ApiJson.Default.ObservationRequest)!,
+            JsonSerializer.Deserialize(Question, PeerJson.Default.ObservationRequest)!,
             new() { [1] = watch }
         )
         {

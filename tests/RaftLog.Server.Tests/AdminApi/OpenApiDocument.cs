@@ -4,8 +4,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using System.Xml.Linq;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
@@ -24,7 +25,7 @@ internal sealed class OpenApiDocument
     private readonly SortedDictionary<string, JsonNode?> _schemas = new(StringComparer.Ordinal);
 
     private readonly Dictionary<string, XElement> _comments = XDocument
-        .Load(Path.ChangeExtension(typeof(ApiRoutes).Assembly.Location, "xml"))
+        .Load(Path.ChangeExtension(typeof(ApiJson).Assembly.Location, "xml"))
         .Descendants("member")
         .DistinctBy(static member => (string?)member.Attribute("name"))
         .ToDictionary(static member => (string?)member.Attribute("name") ?? "");
@@ -33,9 +34,8 @@ internal sealed class OpenApiDocument
     {
         var paths = new JsonObject();
         foreach (var route in ApiRoutes.All)
-            (paths[ApiRoutes.Prefix + route.Path] ??= new JsonObject())[route.Method.ToLowerInvariant()] = OperationOf(
-                route
-            );
+            (paths[AdminContract.ApiPrefix + route.Path] ??= new JsonObject())[route.Method.ToLowerInvariant()] =
+                OperationOf(route);
         var problem = Body("The error and how to fix it.", typeof(ProblemAnswer), "application/problem+json");
         var document = new JsonObject
         {

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using RaftLog.Admin;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.Tests.Configuration;
 
@@ -23,7 +24,7 @@ public sealed partial class OpenApiTests(SharedCluster cluster)
         );
 
         Assert.True(
-            expected == (await cluster.Api.SendAsync(ApiEndpoint.DocumentPath)).Text,
+            expected == (await cluster.Api.SendAsync(AdminContract.OpenApiPath)).Text,
             "Run this test with RAFTLOG_REWRITE=1, and build again."
         );
     }

@@ -1,6 +1,6 @@
 using System.Text;
+using RaftLog.Admin.Models;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
 namespace RaftLog.Server.Tests.AdminApi;

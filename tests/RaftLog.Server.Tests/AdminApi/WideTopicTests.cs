@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using RaftLog.Admin.Models;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Resources;
 
 namespace RaftLog.Server.Tests.AdminApi;

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using RaftLog.Admin.Planning;
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;

@@ -1,3 +1,4 @@
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Cluster.Balancing;

@@ -1,5 +1,5 @@
+using RaftLog.Admin.Planning;
 using RaftLog.Primitives;
-using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Server.Tests.Cluster;
 

@@ -1,6 +1,7 @@
+using RaftLog.Admin.Planning;
+using RaftLog.Admin.Status;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Server.Cluster.Balancing;
 
 namespace RaftLog.Server.Tests.Cluster;
 

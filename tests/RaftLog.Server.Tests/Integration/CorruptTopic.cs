@@ -1,8 +1,8 @@
 using System.Text;
+using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.AdminApi;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;

@@ -1,6 +1,6 @@
 using CsCheck;
+using RaftLog.Admin.Text;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests.Observability;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RaftLog.Admin.Text;
 
 namespace RaftLog.Server.Tests.Observability;
 

@@ -1,5 +1,4 @@
-using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.Cluster.Health;
+using RaftLog.Admin;
 
 namespace RaftLog.Cli.Clusters.Maintenance;
 

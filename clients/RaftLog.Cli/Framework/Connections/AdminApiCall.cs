@@ -1,7 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using RaftLog.Server.AdminApi;
+using RaftLog.Admin;
+using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli;
 
@@ -64,7 +65,7 @@ internal static class AdminApiCall
     {
         using var endpoint = await run.Connection.OpenAdminAsync(url);
         var (status, body) = await endpoint.SendAsync(
-            ApiRoutes.Prefix[1..] + path,
+            AdminContract.ApiPrefix[1..] + path,
             JsonSerializer.Serialize(change, typeInfo),
             extraTimeout,
             run.Token
@@ -119,7 +120,11 @@ internal static class AdminApiCall
                     && await GuessedEndpoint.FindMismatchAsync(run, endpoint, expectedClusterId) is { } mismatch
                 )
                     throw mismatch;
-                var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, extraTimeout, run.Token);
+                var (status, body) = await endpoint.GetAsync(
+                    AdminContract.ApiPrefix[1..] + path,
+                    extraTimeout,
+                    run.Token
+                );
                 var response = Read(endpoint.Url, status, body, typeInfo);
                 if (settings.IsAdminUrlGuessed && expectedClusterId is null)
                     run.Terminal.WriteInfo(

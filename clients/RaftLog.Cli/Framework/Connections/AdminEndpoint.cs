@@ -3,8 +3,8 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using RaftLog.Admin;
 using RaftLog.Client.Connections.Security;
-using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli;
 
@@ -157,7 +157,7 @@ internal sealed class AdminEndpoint : IDisposable
         var isRemotePlaintext = Url.Scheme == Uri.UriSchemeHttp && !Url.IsLoopback;
         return
             status == HttpStatusCode.Forbidden
-            && (isRemotePlaintext || body.Contains(ApiAccessControl.PasswordsDisabled, StringComparison.Ordinal))
+            && (isRemotePlaintext || body.Contains(AdminContract.PasswordsDisabled, StringComparison.Ordinal))
             ? "Set admin.tls on the broker, and use an https --admin-url. Or set admin.anonymousLoopback, and run the command without credentials on the broker's host or in its container."
             : $"Use --sasl-user with a user who is authorized to {(isChange ? "make this change" : "describe the cluster")}. The password is sent only over HTTPS or to localhost.";
     }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
+using RaftLog.Admin;
 using RaftLog.Cli.Framework;
-using RaftLog.Server.AdminApi;
 
 namespace RaftLog.Cli;
 
@@ -39,7 +39,7 @@ internal static class GuessedEndpoint
     )
     {
         endpoint.WithholdsPassword = true;
-        var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + "overview", run.Token);
+        var (status, body) = await endpoint.GetAsync(AdminContract.ApiPrefix[1..] + "overview", run.Token);
         if (status != HttpStatusCode.OK || ParseClusterId(body) is not { } found)
             return null;
         if (found == expectedClusterId)

@@ -1,6 +1,6 @@
 using System.Globalization;
+using RaftLog.Admin;
 using RaftLog.Records;
-using RaftLog.Server.CoordinatorRuntime.Shares;
 using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
 namespace RaftLog.Cli.Queues.Redrive;

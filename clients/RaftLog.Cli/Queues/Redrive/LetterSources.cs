@@ -1,5 +1,5 @@
+using RaftLog.Admin;
 using RaftLog.Client.Reading;
-using RaftLog.Server.CoordinatorRuntime.Shares;
 using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
 namespace RaftLog.Cli.Queues.Redrive;

@@ -1,3 +1,4 @@
+using RaftLog.Admin;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
@@ -22,9 +23,6 @@ internal sealed class DescribeConfigsHandler(
 {
     /// <summary>Bounds the response, because every group id has configs, even if no such group exists.</summary>
     private const int GroupsMax = 1000;
-
-    /// <summary>The read-only broker config by which tools find the schema registry.</summary>
-    internal const string RegistryUrlConfig = "raftlog.schema.registry.url";
 
     private readonly ConfigDescriber _describer = new(cluster.Configs);
 
@@ -90,13 +88,13 @@ internal sealed class DescribeConfigsHandler(
                     ResourceType: (sbyte)ConfigResourceType.Broker,
                     ResourceName: not ""
                 }
-            || (requested.ConfigurationKeys is [_, ..] names && !names.Contains(RegistryUrlConfig))
+            || (requested.ConfigurationKeys is [_, ..] names && !names.Contains(AdminContract.RegistryUrlConfig))
         )
             return;
         row.Configs.Add(
             new()
             {
-                Name = RegistryUrlConfig,
+                Name = AdminContract.RegistryUrlConfig,
                 Value = registryUrl,
                 ReadOnly = true,
                 ConfigSource = (sbyte)ConfigSource.StaticBroker,

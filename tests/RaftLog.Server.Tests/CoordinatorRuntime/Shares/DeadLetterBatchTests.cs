@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Admin;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Shares;

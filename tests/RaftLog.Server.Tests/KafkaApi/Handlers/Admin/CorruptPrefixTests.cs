@@ -1,8 +1,8 @@
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Tests.Integration;
 using RaftLog.TestKit.Brokers;

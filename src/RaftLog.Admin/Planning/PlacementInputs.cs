@@ -1,0 +1,39 @@
+using RaftLog.Primitives;
+
+namespace RaftLog.Admin.Planning;
+
+/// <summary>A broker, as <see cref="Placement"/> sees it.</summary>
+internal sealed record PlacementBroker(int Id, string? Rack = null)
+{
+    /// <summary>
+    /// False if the broker keeps its replicas, but takes no part in balancing and gets no new replicas.
+    /// </summary>
+    internal bool IsEligible { get; init; } = true;
+
+    /// <summary>True if the broker is down. It is then not eligible, and the first to lose a surplus replica.</summary>
+    internal bool IsDown { get; init; }
+
+    /// <summary>The disk space that replicas use or could still use.</summary>
+    internal long CapacityBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The number of replicas that the broker has memory for.</summary>
+    internal int ReplicasMax { get; init; } = int.MaxValue;
+}
+
+/// <summary>A partition, as <see cref="Placement"/> sees it.</summary>
+/// <param name="Name">The partition.</param>
+/// <param name="Replicas">The replicas, or the target of an ongoing reassignment; the preferred leader first.</param>
+internal sealed record PlacementPartition(TopicPartition Name, IReadOnlyList<int> Replicas)
+{
+    /// <summary>The broker of the witness; null if the partition has none, or the cluster does not report it.</summary>
+    internal int? Witness { get; init; }
+
+    /// <summary>The size of one replica.</summary>
+    internal long Bytes { get; init; }
+
+    /// <summary>False if the partition counts towards its brokers' load, but must not be changed.</summary>
+    internal bool IsMovable { get; init; } = true;
+
+    /// <summary>A broker that must not get a replica of this partition.</summary>
+    internal int? Avoid { get; init; }
+}

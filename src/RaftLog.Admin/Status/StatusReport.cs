@@ -1,0 +1,79 @@
+using System.Text.Json.Serialization;
+using RaftLog.Admin.Health;
+using RaftLog.Admin.Models;
+using RaftLog.Coordination.Metadata;
+
+namespace RaftLog.Admin.Status;
+
+/// <summary>
+/// The CLI's query for a <see cref="StatusReport"/>. Both are JSON that crosses releases: add only fields with
+/// defaults, here and in the types that they contain.
+/// </summary>
+/// <param name="Topic">The only topic to report; null for all topics.</param>
+/// <param name="Brokers">True to report the brokers, which requires Describe on the cluster.</param>
+/// <param name="RestartCheck">True to also run the restart check on the reported brokers.</param>
+internal sealed record StatusQuery(string? Topic = null, bool Brokers = false, bool RestartCheck = false);
+
+/// <summary>The live state of a cluster, as sent to the CLI.</summary>
+/// <param name="Controller">The controller, or null if the responding broker has none.</param>
+/// <param name="HasMetadataQuorum">True if enough voters are reachable to elect a controller.</param>
+/// <param name="Voters">The metadata voters; empty unless the brokers are reported.</param>
+/// <param name="StaleNotice">The warning to show if the metadata is stale.</param>
+/// <param name="Brokers">The brokers, if requested.</param>
+/// <param name="Topics">The partitions of each topic that the client may describe, in order.</param>
+internal sealed record StatusReport(
+    int? Controller,
+    bool HasMetadataQuorum,
+    IReadOnlyList<int> Voters,
+    string? StaleNotice,
+    IReadOnlyList<BrokerEvidence> Brokers,
+    IReadOnlyDictionary<string, List<PartitionStatusReport>> Topics
+)
+{
+    /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
+    public IReadOnlyDictionary<int, IReadOnlyList<string>>? RestartBlockers { get; init; }
+
+    /// <summary>The state of the balancer, if the brokers are reported and the controller responded.</summary>
+    public BalancerStatus? Balancer { get; init; }
+
+    /// <summary>The balancer's configs, if the brokers are reported.</summary>
+    public BalancerSettings? BalancerSettings { get; init; }
+
+    /// <summary>The brokers that are excluded from balancing, if the brokers are reported.</summary>
+    public IReadOnlyList<int>? Excluded { get; init; }
+
+    /// <summary>The groups that the loss of a rack would stop, if the brokers are reported.</summary>
+    public IReadOnlyList<RackRisk>? RackRisks { get; init; }
+
+    /// <summary>The format level, if the brokers are reported and all of them support a higher level.</summary>
+    public HeldFormatLevel? HeldFormatLevel { get; init; }
+}
+
+/// <summary>The live state of a partition, as sent to the CLI.</summary>
+internal sealed record PartitionStatusReport(
+    PartitionCondition State,
+    int? Leader,
+    IReadOnlyList<int> InSync,
+    bool IsStale
+)
+{
+    /// <summary>
+    /// The broker of the witness, or of the target's witness during a reassignment. Null if there is no witness, or
+    /// the controller would ignore a planned witness.
+    /// </summary>
+    public int? Witness { get; init; }
+
+    /// <summary>True during any reassignment, including one that changes only the witness.</summary>
+    public bool IsMoving { get; init; }
+}
+
+/// <summary>Source-generated JSON serialization for status queries.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true
+)]
+[JsonSerializable(typeof(StatusQuery))]
+[JsonSerializable(typeof(StatusReport))]
+internal sealed partial class StatusJson : JsonSerializerContext;
