@@ -46,10 +46,9 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
         search is null || name.Contains(search, StringComparison.OrdinalIgnoreCase);
 
     /// <exception cref="ApiException">The page token is invalid for this list.</exception>
-    internal static Paging Of(ApiRequest request, string sort)
+    internal static Paging Of(string sort, int limit, string? pageToken)
     {
-        var limit = (int)request.Integer(Size).GetValueOrDefault();
-        if (ReadToken(request, sort) is not { } token)
+        if (ReadToken(pageToken, sort) is not { } token)
             return new Paging(sort, limit, null);
         return
             token.Split(' ', 2) is [var rank, var name]
@@ -62,11 +61,11 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
     internal static string WriteToken(string order, string content) =>
         Base64Url.EncodeToString(Encoding.UTF8.GetBytes($"{order} {content}"));
 
-    /// <summary>Returns the content of the request's page token, or null if there is none.</summary>
+    /// <summary>Returns the content of a page token, or null if there is none.</summary>
     /// <exception cref="ApiException">The token is malformed or belongs to another sort order.</exception>
-    internal static string? ReadToken(ApiRequest request, string order)
+    internal static string? ReadToken(string? token, string order)
     {
-        if (request.Text(Token) is not { } token)
+        if (token is null)
             return null;
         return
             Base64Url.IsValid(token)

@@ -3,6 +3,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
@@ -64,10 +65,7 @@ internal sealed class DiagnosticSnapshot(
 
     internal static async Task<DiagnosticSnapshot> CollectAsync(ApiRequest request, ObservationRequest query)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
-            request,
-            new BrokerReportRequest(Watch: query)
-        );
+        var (reports, missing) = await request.GatherAsync(new BrokerReportRequest(Watch: query));
         SortedDictionary<int, BrokerObservation> observations = [];
         foreach (var report in reports)
         {

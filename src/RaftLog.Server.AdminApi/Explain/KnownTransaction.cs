@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Explain;
 
@@ -35,11 +36,9 @@ internal sealed record KnownTransaction(
 
     private static async Task<List<KnownTransaction>> FindAsync(ApiRequest request, NodeId broker, List<long> producers)
     {
-        var calls = request.Services.Calls;
         try
         {
-            var listed = await calls.QueryAsync<ListTransactionsResponse>(
-                request,
+            var listed = await request.QueryAsync<ListTransactionsResponse>(
                 broker,
                 new ListTransactionsRequest { ProducerIdFilters = producers },
                 version: 0
@@ -50,7 +49,7 @@ internal sealed record KnownTransaction(
             {
                 TransactionalIds = listed.TransactionStates.ConvertAll(static row => row.TransactionalId),
             };
-            var described = await calls.QueryAsync<DescribeTransactionsResponse>(request, broker, query, version: 0);
+            var described = await request.QueryAsync<DescribeTransactionsResponse>(broker, query, version: 0);
             var nowMs = request.Services.NowMs;
             return described
                 .TransactionStates.FindAll(static row => row.ErrorCode == ErrorCode.None)

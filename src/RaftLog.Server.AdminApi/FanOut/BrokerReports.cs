@@ -33,13 +33,8 @@ internal sealed class BrokerReports
         _peerCall.Register(calls);
     }
 
-    /// <returns>The reports in broker id order, and the brokers that returned none.</returns>
-    internal Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(
-        ApiRequest request,
-        BrokerReportRequest query
-    ) => GatherAsync(request.Caller.Client, request.Image.Brokers.Values, query, request.Aborted);
-
     /// <summary>Queries the given brokers on behalf of <paramref name="client"/>.</summary>
+    /// <returns>The reports in broker id order, and the brokers that returned none.</returns>
     internal async Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(
         ClientIdentity client,
         IEnumerable<BrokerImage> brokers,

@@ -50,13 +50,14 @@ internal sealed class ClientCalls
     /// <summary>Sends a read-only request.</summary>
     /// <exception cref="ApiException">The broker does not respond.</exception>
     internal Task<TResponse> QueryAsync<TResponse>(
-        ApiRequest apiRequest,
+        Caller caller,
         NodeId broker,
         IWireMessage request,
-        short version
+        short version,
+        CancellationToken aborted
     )
         where TResponse : class, IKafkaMessage<TResponse> =>
-        CallAsync<TResponse>(apiRequest.Caller, broker, request, version, ReadTimeout, apiRequest.Aborted);
+        CallAsync<TResponse>(caller, broker, request, version, ReadTimeout, aborted);
 
     /// <summary>
     /// Sends a mutating request and records its outcome in the audit log, even if the caller has disconnected.
@@ -87,18 +88,19 @@ internal sealed class ClientCalls
     /// </summary>
     /// <exception cref="ApiException">The broker does not respond. It may have applied the change.</exception>
     internal Task<TResponse> ChangeAsync<TResponse>(
-        ApiRequest apiRequest,
+        Caller caller,
         NodeId broker,
         IWireMessage request,
         short version,
-        string resource
+        string resource,
+        CancellationToken aborted
     )
         where TResponse : class, IKafkaMessage<TResponse> =>
         AuditedChanges.IsAudited(request)
-            ? CallAuditedAsync<TResponse>(apiRequest.Caller, broker, request, version, (resource, ""), response =>
+            ? CallAuditedAsync<TResponse>(caller, broker, request, version, (resource, ""), response =>
                 AuditedChanges.Of(request, response)
             )
-            : QueryAsync<TResponse>(apiRequest, broker, request, version);
+            : QueryAsync<TResponse>(caller, broker, request, version, aborted);
 
     private async Task<TResponse> CallAuditedAsync<TResponse>(
         Caller caller,

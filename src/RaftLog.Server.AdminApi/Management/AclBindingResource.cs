@@ -3,6 +3,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
 

@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Management;
 
@@ -23,13 +24,7 @@ internal static class Changes
                 "Nothing was changed, because there is no controller",
                 "an election is in progress, or a majority of the brokers is unreachable. Check the cluster's health, then retry."
             );
-        return request.Services.Calls.ChangeAsync<TResponse>(
-            request,
-            request.Services.Cluster.SelfId,
-            change,
-            version,
-            resource
-        );
+        return request.ChangeAsync<TResponse>(request.Services.Cluster.SelfId, change, version, resource);
     }
 
     /// <summary>Converts a handler's result to a response.</summary>

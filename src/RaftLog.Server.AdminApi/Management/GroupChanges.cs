@@ -2,6 +2,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Resources;
 
 namespace RaftLog.Server.AdminApi.Management;
@@ -62,13 +63,7 @@ internal static class GroupChanges
 
     private static Task<TResponse> SendAsync<TResponse>(ApiRequest request, IWireMessage change, short version)
         where TResponse : class, IKafkaMessage<TResponse> =>
-        request.Services.Calls.ChangeAsync<TResponse>(
-            request,
-            DescribedGroup.CoordinatorOf(request),
-            change,
-            version,
-            $"group {request.Name}"
-        );
+        request.ChangeAsync<TResponse>(DescribedGroup.CoordinatorOf(request), change, version, $"group {request.Name}");
 
     private static string? MessageOf(ErrorCode error) =>
         error switch

@@ -1,8 +1,9 @@
 using RaftLog.Admin.Models;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Management;
 
-/// <summary>The rows of <see cref="ApiRoutes"/> for the handlers in this folder.</summary>
+/// <summary>The routes of the handlers in this folder.</summary>
 internal static class ManagementRoutes
 {
     private const string Reassignment = "topics/{topic}/partitions/{partition}/reassignment";

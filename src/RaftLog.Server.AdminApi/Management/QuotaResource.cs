@@ -1,6 +1,7 @@
 using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.KafkaApi.Handlers.Admin;
 
 namespace RaftLog.Server.AdminApi.Management;

@@ -5,6 +5,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Sampling;
 
 namespace RaftLog.Server.AdminApi.Management;
@@ -34,8 +35,7 @@ internal static class ReassignmentResource
         );
         if (page.Items.Count == 0)
             return new([], page.Total, null, page.Missing);
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
-            request,
+        var (reports, missing) = await request.GatherAsync(
             new BrokerReportRequest(Topics: [.. page.Items.Select(static each => each.Topic.Id).Distinct()])
         );
         var replicas = reports

@@ -5,6 +5,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi.Management;

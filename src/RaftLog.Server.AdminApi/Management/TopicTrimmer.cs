@@ -5,6 +5,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Server.AdminApi.Management;
@@ -132,8 +133,7 @@ internal static class TopicTrimmer
         };
         try
         {
-            var response = await request.Services.Calls.ChangeAsync<DeleteRecordsResponse>(
-                request,
+            var response = await request.ChangeAsync<DeleteRecordsResponse>(
                 leader,
                 change,
                 version: 2,

@@ -4,7 +4,7 @@ using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Management;
 
@@ -21,7 +21,7 @@ internal static class TransactionResource
     /// <summary>Lists open transactions first. A coordinator describes at most one page of ids.</summary>
     internal static async Task<Page<TransactionSummary>> ListAsync(ApiRequest request)
     {
-        var paging = Paging.Of(request, Paging.ByName);
+        var paging = request.PagingBy(Paging.ByName);
         List<NodeId> leaders = request.Image.TryGetTopic(TopicNames.TransactionState, out var topic)
             ? [.. topic.Partitions.Select(partition => CoordinatorOf(request, topic, partition))]
             : [];
@@ -102,12 +102,7 @@ internal static class TransactionResource
         try
         {
             var query = new ListTransactionsRequest { StateFilters = request.Text(State) is { } state ? [state] : [] };
-            var listed = await request.Services.Calls.QueryAsync<ListTransactionsResponse>(
-                request,
-                coordinator,
-                query,
-                version: 0
-            );
+            var listed = await request.QueryAsync<ListTransactionsResponse>(coordinator, query, version: 0);
             if (listed.ErrorCode != ErrorCode.None)
                 throw ApiException.Of(listed.ErrorCode, failure);
             var search = request.Text(Paging.Search);
@@ -137,8 +132,7 @@ internal static class TransactionResource
         NodeId coordinator,
         List<string> ids
     ) =>
-        request.Services.Calls.QueryAsync<DescribeTransactionsResponse>(
-            request,
+        request.QueryAsync<DescribeTransactionsResponse>(
             coordinator,
             new DescribeTransactionsRequest { TransactionalIds = ids },
             version: 0

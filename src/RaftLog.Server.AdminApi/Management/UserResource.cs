@@ -5,6 +5,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
 

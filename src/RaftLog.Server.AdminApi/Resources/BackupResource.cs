@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
 

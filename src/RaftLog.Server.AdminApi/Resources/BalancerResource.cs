@@ -1,6 +1,7 @@
 using RaftLog.Admin.Models;
 using RaftLog.Admin.Status;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Server.AdminApi.Resources;

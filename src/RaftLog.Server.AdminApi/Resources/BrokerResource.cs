@@ -1,6 +1,7 @@
 using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -47,10 +48,7 @@ internal static class BrokerResource
 
     internal static async Task<DiskList> ListDisksAsync(ApiRequest request)
     {
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
-            request,
-            new BrokerReportRequest(Vitals: true)
-        );
+        var (reports, missing) = await request.GatherAsync(new BrokerReportRequest(Vitals: true));
         return new DiskList([.. reports.Select(static report => report.Vitals?.Disk).OfType<DiskUse>()], missing);
     }
 }

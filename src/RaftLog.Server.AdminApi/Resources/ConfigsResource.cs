@@ -4,6 +4,7 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -55,9 +56,7 @@ internal static class ConfigsResource
             ],
             IncludeDocumentation = true,
         };
-        var result = (
-            await request.Services.Calls.QueryAsync<DescribeConfigsResponse>(request, broker, kafkaRequest, version: 4)
-        ).Results[0];
+        var result = (await request.QueryAsync<DescribeConfigsResponse>(broker, kafkaRequest, version: 4)).Results[0];
         if (result.ErrorCode != ErrorCode.None)
             throw ApiException.Of(result.ErrorCode, "The configs cannot be read", result.ErrorMessage);
         return new ConfigList([

@@ -4,6 +4,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Security.Authorization;
 

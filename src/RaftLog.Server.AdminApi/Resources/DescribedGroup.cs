@@ -3,7 +3,7 @@ using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -38,12 +38,7 @@ internal sealed record DescribedGroup(
             ?? throw NotFound(request);
 
         var kafkaRequest = new OffsetFetchRequest { GroupId = request.Name, Topics = null };
-        var response = await request.Services.Calls.QueryAsync<OffsetFetchResponse>(
-            request,
-            coordinator,
-            kafkaRequest,
-            version: 7
-        );
+        var response = await request.QueryAsync<OffsetFetchResponse>(coordinator, kafkaRequest, version: 7);
         if (response.ErrorCode != ErrorCode.None)
             throw Failed(request, response.ErrorCode);
         foreach (var topic in response.Topics)
@@ -69,8 +64,7 @@ internal sealed record DescribedGroup(
 
     private static async Task<DescribedGroup?> DescribeClassicAsync(ApiRequest request, NodeId coordinator)
     {
-        var response = await request.Services.Calls.QueryAsync<DescribeGroupsResponse>(
-            request,
+        var response = await request.QueryAsync<DescribeGroupsResponse>(
             coordinator,
             new DescribeGroupsRequest { Groups = [request.Name] },
             version: 6
@@ -108,12 +102,7 @@ internal sealed record DescribedGroup(
     {
         var kafkaRequest = new ConsumerGroupDescribeRequest { GroupIds = [request.Name] };
         var group = (
-            await request.Services.Calls.QueryAsync<ConsumerGroupDescribeResponse>(
-                request,
-                coordinator,
-                kafkaRequest,
-                version: 1
-            )
+            await request.QueryAsync<ConsumerGroupDescribeResponse>(coordinator, kafkaRequest, version: 1)
         ).Groups[0];
         if (!Exists(request, group.ErrorCode))
             return null;

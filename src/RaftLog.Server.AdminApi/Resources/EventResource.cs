@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -24,12 +25,9 @@ internal static class EventResource
             request.Text(Search),
             request.EnumValue<BrokerEventKind>(Kind),
             request.EnumValue<Severity>(Level) ?? Severity.Info,
-            Paging.Of(request, "-time")
+            request.PagingBy("-time")
         );
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
-            request,
-            new BrokerReportRequest(Events: query)
-        );
+        var (reports, missing) = await request.GatherAsync(new BrokerReportRequest(Events: query));
         var brokerPages = reports.Select(static report => report.Events).OfType<Page<ClusterEvent>>().ToList();
         return query.Paging.PageOf(
             brokerPages.SelectMany(static brokerPage => brokerPage.Items),

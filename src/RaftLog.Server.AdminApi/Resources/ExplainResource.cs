@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Explain;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 

@@ -3,6 +3,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -30,12 +31,9 @@ internal static class GroupResource
             request.Text(Paging.Search),
             request.Text(State),
             request.Text(Topic),
-            Paging.Of(request, request.Text(Sort)!)
+            request.PagingBy(request.Text(Sort)!)
         );
-        var (reports, missing) = await request.Services.Reports.GatherAsync(
-            request,
-            new BrokerReportRequest(Groups: query)
-        );
+        var (reports, missing) = await request.GatherAsync(new BrokerReportRequest(Groups: query));
         var brokerPages = reports.Select(static report => report.Groups).OfType<PartialGroupPage>().ToList();
         if (!request.Image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets))
             missing.AddRange(MetadataLists.StalenessOf(request));

@@ -2,6 +2,7 @@ using RaftLog.Admin.Health;
 using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;

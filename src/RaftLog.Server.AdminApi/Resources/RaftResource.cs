@@ -1,6 +1,7 @@
 using RaftLog.Admin;
 using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Status;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -21,7 +22,7 @@ internal static class RaftResource
     internal static async Task<RaftOverview> GetAsync(ApiRequest request)
     {
         // request.Text(Sort) is not null: the Sort parameter has a default.
-        var paging = Paging.Of(request, request.Text(Sort)!);
+        var paging = request.PagingBy(request.Text(Sort)!);
         var (search, onlyUnhealthy) = (request.Text(Paging.Search)?.Replace('/', '-'), request.Flag(UnhealthyOnly));
         var cluster = await LiveClusterState.CollectAsync(request, new BrokerReportRequest());
         var partitions = cluster
@@ -40,7 +41,7 @@ internal static class RaftResource
             Vitals: true,
             Topics: [.. partitions.Select(static each => each.Topic.Id).Distinct()]
         );
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, query);
+        var (reports, missing) = await request.GatherAsync(query);
         missing = [.. cluster.Missing.UnionBy(missing, static gap => gap.Broker)];
         var details = new PartitionDetailBuilder(cluster, reports);
         var page = paging.PageOf(

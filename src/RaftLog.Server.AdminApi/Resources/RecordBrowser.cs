@@ -1,7 +1,7 @@
 using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -34,7 +34,7 @@ internal sealed class RecordBrowser
     {
         _topic = request.Topic(request.Name, ApiKey.Fetch, AclOperation.Read);
         (_request, _query, _decoder) = (request, RecordQuery.Of(request), TypedRecordDecoder.For(request));
-        var token = Paging.ReadToken(request, _query.Order);
+        var token = Paging.ReadToken(request.Text(Paging.Token), _query.Order);
         (_progress, _isFirstPage) = (ScanProgress.Parse(token, _topic.Partitions.Length), token is null);
         _isWide = _query.Partition is null && _topic.Partitions.Length > ScanProgress.PositionsMax;
     }

@@ -2,7 +2,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -116,8 +116,7 @@ internal sealed class RecordCursor(
                 },
             ],
         };
-        var response = await request.Services.Calls.QueryAsync<FetchResponse>(
-            request,
+        var response = await request.QueryAsync<FetchResponse>(
             Leaders.Require(request, topic, partition),
             fetchRequest,
             version: 12

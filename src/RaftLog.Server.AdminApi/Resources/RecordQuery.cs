@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

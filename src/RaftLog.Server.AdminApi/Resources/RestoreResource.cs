@@ -5,6 +5,7 @@ using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin.Models;
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.SchemaRegistry;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -87,8 +88,8 @@ internal static class SchemaResource
             .Where(name => Paging.MatchesSearch(search, name))
             .ToList()
             ?? [];
-        var page = Paging
-            .Of(request, request.Text(Sort) ?? Paging.ByName)
+        var page = request
+            .PagingBy(request.Text(Sort) ?? Paging.ByName)
             .PageOf(names, static name => new(0, name), names.Count, []);
         List<SubjectDetail> subjects = [];
         foreach (var chunk in page.Items.Chunk(16))

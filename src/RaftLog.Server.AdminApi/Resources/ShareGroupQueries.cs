@@ -4,6 +4,7 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -18,8 +19,7 @@ internal static class ShareGroupQueries
         // An older coordinator does not know the API.
         if (request.Image.FormatLevel < ClusterFeatures.SharesLevel)
             return null;
-        var response = await request.Services.Calls.QueryAsync<ShareGroupDescribeResponse>(
-            request,
+        var response = await request.QueryAsync<ShareGroupDescribeResponse>(
             coordinator,
             new ShareGroupDescribeRequest { GroupIds = [request.Name] },
             version: 1
@@ -144,14 +144,7 @@ internal static class ShareGroupQueries
             IncludeDetails = true,
             Groups = [.. ids.Select(static id => new DescribeShareGroupOffsetsRequest.Group { GroupId = id })],
         };
-        return (
-            await request.Services.Calls.QueryAsync<DescribeShareGroupOffsetsResponse>(
-                request,
-                coordinator,
-                query,
-                version: 1
-            )
-        ).Groups;
+        return (await request.QueryAsync<DescribeShareGroupOffsetsResponse>(coordinator, query, version: 1)).Groups;
     }
 
     private static GroupMember MemberOf(ShareGroupDescribeResponse.Member member) =>

@@ -6,6 +6,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Security.Authorization;
 
@@ -27,7 +28,7 @@ internal static class TopicResource
     internal static async Task<Page<TopicSummary>> ListAsync(ApiRequest request)
     {
         // request.Text(Sort) is not null: the Sort parameter has a default.
-        var paging = Paging.Of(request, request.Text(Sort)!);
+        var paging = request.PagingBy(request.Text(Sort)!);
         var (search, withInternal) = (request.Text(Paging.Search), request.Flag(Internal));
         var topics = request
             .Image.TopicsByName.Values.Where(topic =>
@@ -94,7 +95,7 @@ internal static class TopicResource
         // The local handler forwards the request to the controller.
         var (calls, self) = (request.Services.Calls, request.Services.Cluster.SelfId);
         var createResponse = topic.DryRun
-            ? await calls.QueryAsync<CreateTopicsResponse>(request, self, createRequest, version: 7)
+            ? await request.QueryAsync<CreateTopicsResponse>(self, createRequest, version: 7)
             : await calls.ChangeAsync<CreateTopicsResponse>(
                 request.Caller,
                 self,

@@ -4,6 +4,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Records;
 using RaftLog.Schemas;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using RaftLog.Admin.Models;
 using RaftLog.Schemas;
+using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
 

@@ -2,6 +2,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Admin.Status;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Security;
 

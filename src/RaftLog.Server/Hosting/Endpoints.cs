@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
 using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.KafkaApi.Connections;
 
 namespace RaftLog.Server.Hosting;

@@ -12,6 +12,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
 using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;

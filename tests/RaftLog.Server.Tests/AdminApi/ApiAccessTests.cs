@@ -8,6 +8,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security.Authorization;
 using RaftLog.Server.Tests.Configuration;

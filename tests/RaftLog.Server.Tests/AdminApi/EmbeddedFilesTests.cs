@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Serving;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

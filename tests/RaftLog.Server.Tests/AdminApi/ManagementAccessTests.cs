@@ -3,6 +3,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.Management;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Tests.Security.Authorization;
 using RaftLog.TestKit.Brokers;

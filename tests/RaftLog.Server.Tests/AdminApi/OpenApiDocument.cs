@@ -7,6 +7,8 @@ using System.Xml.Linq;
 using RaftLog.Admin;
 using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Requests;
+using RaftLog.Server.AdminApi.Serving;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

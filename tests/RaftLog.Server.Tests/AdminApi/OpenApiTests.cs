@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using RaftLog.Admin;
-using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.Tests.Configuration;
 
 namespace RaftLog.Server.Tests.AdminApi;

@@ -1,5 +1,6 @@
 using System.Net;
-using RaftLog.Server.AdminApi;
+using RaftLog.Server.AdminApi.Requests;
+using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.Tests.KafkaApi.Handlers;
 
 namespace RaftLog.Server.Tests.AdminApi;

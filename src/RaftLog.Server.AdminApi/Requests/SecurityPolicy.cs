@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
 
-namespace RaftLog.Server.AdminApi.Management;
+namespace RaftLog.Server.AdminApi.Requests;
 
 /// <summary>The broker's security settings, as the routes that change the cluster need them.</summary>
 internal sealed class SecurityPolicy(BrokerOptions options)

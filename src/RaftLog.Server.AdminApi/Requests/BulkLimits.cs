@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Requests;
 
 /// <summary>Bounds the memory of the admin requests that have a body or return records.</summary>
 /// <param name="bytesMax">The maximum bytes that one request reads from its body or from a topic.</param>

@@ -5,10 +5,13 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using RaftLog.Admin;
+using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.FanOut;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Requests;
 
 /// <summary>An admin API request that has passed the access check and been routed.</summary>
 /// <param name="http">The request.</param>
@@ -85,6 +88,24 @@ internal sealed class ApiRequest(
 
     internal TEnum? EnumValue<TEnum>(ApiParameter parameter)
         where TEnum : struct, Enum => Text(parameter) is { } text ? Enum.Parse<TEnum>(text, ignoreCase: true) : null;
+
+    /// <exception cref="ApiException">The page token is invalid for this list.</exception>
+    internal Paging PagingBy(string sort) =>
+        Paging.Of(sort, (int)Integer(Paging.Size).GetValueOrDefault(), Text(Paging.Token));
+
+    /// <summary>Asks every broker for a report.</summary>
+    internal Task<(List<BrokerReport> Reports, List<Gap> Missing)> GatherAsync(BrokerReportRequest query) =>
+        services.Reports.GatherAsync(caller.Client, Image.Brokers.Values, query, Aborted);
+
+    /// <summary>Sends a read-only Kafka request as the caller.</summary>
+    internal Task<TResponse> QueryAsync<TResponse>(NodeId broker, IWireMessage query, short version)
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        services.Calls.QueryAsync<TResponse>(caller, broker, query, version, Aborted);
+
+    /// <summary>Sends an audited Kafka request as the caller.</summary>
+    internal Task<TResponse> ChangeAsync<TResponse>(NodeId broker, IWireMessage change, short version, string resource)
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        services.Calls.ChangeAsync<TResponse>(caller, broker, change, version, resource, Aborted);
 
     /// <summary>
     /// Finds a topic. Authorization is checked first, so unauthorized callers cannot learn whether the topic exists.

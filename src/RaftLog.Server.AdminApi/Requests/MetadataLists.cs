@@ -1,6 +1,6 @@
 using RaftLog.Admin.Models;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Requests;
 
 /// <summary>Pages the lists that come from this broker's metadata, and so remain available in an outage.</summary>
 internal static class MetadataLists
@@ -11,8 +11,8 @@ internal static class MetadataLists
     internal static Page<T> PageOf<T>(ApiRequest request, IEnumerable<T> items, Func<T, string> keyOf)
     {
         var all = items.ToList();
-        return Paging
-            .Of(request, Paging.ByName)
+        return request
+            .PagingBy(Paging.ByName)
             .PageOf(all, item => new(0, keyOf(item)), all.Count, StalenessOf(request));
     }
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Serving;
 
 /// <summary>
 /// Serves the embedded console files and OpenAPI document. They are loaded when the first file is requested.

@@ -1,12 +1,11 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Management;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.SchemaRegistry;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Requests;
 
 /// <summary>The dependencies of the admin API's handlers.</summary>
 internal sealed record ApiServices

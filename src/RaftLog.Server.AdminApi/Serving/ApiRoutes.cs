@@ -1,8 +1,9 @@
 using RaftLog.Admin.Models;
 using RaftLog.Server.AdminApi.Management;
+using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Resources;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Serving;
 
 /// <summary>
 /// The route table, used for dispatch, parameter validation and the OpenAPI document. It is built on the first request.

@@ -7,8 +7,9 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Admin;
 using RaftLog.Admin.Models;
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Requests;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Serving;
 
 /// <summary>
 /// Serves <c>/api/v1</c>: authenticates and routes each request, and writes the response or error. It runs ahead of

@@ -5,7 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Health;
 
-namespace RaftLog.Server.AdminApi.FanOut;
+namespace RaftLog.Server.AdminApi.Requests;
 
 /// <summary>Finds partition leaders and queries them for offsets.</summary>
 internal static class Leaders
@@ -51,7 +51,9 @@ internal static class Leaders
         List<(Gap, ApiException)> failures = [];
         var calls = partitions
             .GroupBy(partition => Of(request, topic.GroupOf(partition)))
-            .Select(led => (Leader: led.Key, Rows: QueryLeaderAsync(led.Key, [.. led])))
+            .Select(led =>
+                (Leader: led.Key, Rows: QueryLeaderAsync(request, led.Key, topic, [.. led], timestamp, onlyStable))
+            )
             .ToList();
         foreach (var (leader, rows) in calls)
         {
@@ -81,44 +83,6 @@ internal static class Leaders
 
         void Fail(NodeId leader, ApiException problem) =>
             failures.Add((new Gap(leader.IsNone ? null : leader.Value, problem.Message), problem));
-
-        async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> QueryLeaderAsync(
-            NodeId leader,
-            List<int> led
-        )
-        {
-            if (leader.IsNone)
-                throw NoLeader(
-                    ReplicaHealthSnapshot.FormatNames(led.ConvertAll(partition => $"{topic.Name}-{partition}"))
-                );
-            var query = new ListOffsetsRequest
-            {
-                ReplicaId = -1,
-                IsolationLevel = (sbyte)(onlyStable ? 1 : 0),
-                Topics =
-                [
-                    new()
-                    {
-                        Name = topic.Name,
-                        Partitions =
-                        [
-                            .. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition
-                            {
-                                PartitionIndex = partition,
-                                Timestamp = timestamp,
-                            }),
-                        ],
-                    },
-                ],
-            };
-            var response = await request.Services.Calls.QueryAsync<ListOffsetsResponse>(
-                request,
-                leader,
-                query,
-                version: 7
-            );
-            return response.Topics.SelectMany(static each => each.Partitions);
-        }
     }
 
     /// <summary>Like <see cref="ListOffsetsAsync"/>, for a caller that needs the offset of every partition.</summary>
@@ -140,4 +104,39 @@ internal static class Leaders
             $"There is no leader for {partitions}",
             "an election is in progress, or a majority of the replicas is unavailable."
         );
+
+    private static async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> QueryLeaderAsync(
+        ApiRequest request,
+        NodeId leader,
+        TopicImage topic,
+        List<int> led,
+        long timestamp,
+        bool onlyStable
+    )
+    {
+        if (leader.IsNone)
+            throw NoLeader(ReplicaHealthSnapshot.FormatNames(led.ConvertAll(partition => $"{topic.Name}-{partition}")));
+        var query = new ListOffsetsRequest
+        {
+            ReplicaId = -1,
+            IsolationLevel = (sbyte)(onlyStable ? 1 : 0),
+            Topics =
+            [
+                new()
+                {
+                    Name = topic.Name,
+                    Partitions =
+                    [
+                        .. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition
+                        {
+                            PartitionIndex = partition,
+                            Timestamp = timestamp,
+                        }),
+                    ],
+                },
+            ],
+        };
+        var response = await request.QueryAsync<ListOffsetsResponse>(leader, query, version: 7);
+        return response.Topics.SelectMany(static each => each.Partitions);
+    }
 }

@@ -2,9 +2,9 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin.Models;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Requests;
 
-/// <summary>One row of <see cref="ApiRoutes"/>.</summary>
+/// <summary>A route, as used for dispatch, parameter validation and the OpenAPI document.</summary>
 /// <param name="Path">The path relative to <c>/api/v1/</c>. Segments may be parameters: <c>topics/{topic}</c>.</param>
 /// <param name="Operation">The OpenAPI operation id.</param>
 /// <param name="Summary">The OpenAPI summary.</param>

@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
-namespace RaftLog.Server.AdminApi;
+namespace RaftLog.Server.AdminApi.Serving;
 
 /// <summary>Writes fully buffered HTTP responses.</summary>
 internal static class HttpResponseWriter
