@@ -27,9 +27,32 @@ internal static class AclBindingResource
         "Only ACLs for this resource type."
     );
 
-    internal static ApiParameter[] Parameters => [Search, Principal, ResourceType, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "acls",
+                "listAcls",
+                "Lists ACLs",
+                json.AclPage,
+                ListAsync,
+                Search,
+                Principal,
+                ResourceType,
+                Paging.Size,
+                Paging.Token
+            ),
+            ApiRoute.Post("acls", "createAcls", "Creates ACLs", json.AclBatch, json.ChangeReceipt, CreateAsync),
+            ApiRoute.Post(
+                "acls/delete",
+                "deleteAcls",
+                "Deletes exactly the given ACLs",
+                json.AclBatch,
+                json.ChangeReceipt,
+                DeleteAsync
+            ),
+        ];
 
-    internal static Task<AclPage> ListAsync(ApiRequest request)
+    private static Task<AclPage> ListAsync(ApiRequest request)
     {
         request.Caller.RequireOnCluster(ApiKey.DescribeAcls, AclOperation.Describe);
         var (search, principal) = (request.Text(Search), request.Text(Principal));
@@ -55,7 +78,7 @@ internal static class AclBindingResource
         );
     }
 
-    internal static async Task<ChangeReceipt> CreateAsync(ApiRequest request, AclBatch batch)
+    private static async Task<ChangeReceipt> CreateAsync(ApiRequest request, AclBatch batch)
     {
         AuthorizeAndValidate(request, ApiKey.CreateAcls, batch);
 
@@ -81,7 +104,7 @@ internal static class AclBindingResource
         );
     }
 
-    internal static async Task<ChangeReceipt> DeleteAsync(ApiRequest request, AclBatch batch)
+    private static async Task<ChangeReceipt> DeleteAsync(ApiRequest request, AclBatch batch)
     {
         AuthorizeAndValidate(request, ApiKey.DeleteAcls, batch);
         var change = new DeleteAclsRequest { Filters = [.. batch.Acls.Select(FilterOf)] };

@@ -10,7 +10,18 @@ namespace RaftLog.Server.AdminApi.Management;
 /// <summary>Deletes consumer and share groups, and their offsets in one topic.</summary>
 internal static class GroupChanges
 {
-    internal static async Task<ChangeReceipt> DeleteAsync(ApiRequest request)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Delete("groups/{group}", "deleteGroup", "Deletes an empty group", DeleteAsync),
+            ApiRoute.Delete(
+                "groups/{group}/offsets/{topic}",
+                "deleteOffsets",
+                "Deletes a group's offsets in one topic",
+                DeleteOffsetsAsync
+            ),
+        ];
+
+    private static async Task<ChangeReceipt> DeleteAsync(ApiRequest request)
     {
         request.Caller.Require(ApiKey.DeleteGroups, AclOperation.Delete, AclResource.Group, request.Name);
         var response = await SendAsync<DeleteGroupsResponse>(
@@ -22,7 +33,7 @@ internal static class GroupChanges
         return Changes.ReceiptOf(error, $"Group '{request.Name}' cannot be deleted", MessageOf(error));
     }
 
-    internal static async Task<ChangeReceipt> DeleteOffsetsAsync(ApiRequest request)
+    private static async Task<ChangeReceipt> DeleteOffsetsAsync(ApiRequest request)
     {
         request.Caller.Require(ApiKey.OffsetDelete, AclOperation.Delete, AclResource.Group, request.Name);
         var topic = request.Topic(request.SecondName, ApiKey.OffsetDelete, AclOperation.Read);

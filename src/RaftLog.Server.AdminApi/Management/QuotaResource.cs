@@ -9,9 +9,29 @@ namespace RaftLog.Server.AdminApi.Management;
 /// <summary>Handles the <c>quotas</c> routes.</summary>
 internal static class QuotaResource
 {
-    internal static ApiParameter[] Parameters => [Paging.Search, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "quotas",
+                "listQuotas",
+                "Lists client quotas",
+                json.PageEntityQuotas,
+                ListAsync,
+                Paging.Search,
+                Paging.Size,
+                Paging.Token
+            ),
+            ApiRoute.Post(
+                "quotas",
+                "alterQuotas",
+                "Sets or removes an entity's quotas",
+                json.QuotaUpdate,
+                json.ChangeReceipt,
+                AlterAsync
+            ),
+        ];
 
-    internal static Task<Page<EntityQuotas>> ListAsync(ApiRequest request)
+    private static Task<Page<EntityQuotas>> ListAsync(ApiRequest request)
     {
         request.Caller.RequireOnCluster(ApiKey.DescribeClientQuotas, AclOperation.DescribeConfigs);
         var search = request.Text(Paging.Search);
@@ -30,7 +50,7 @@ internal static class QuotaResource
         );
     }
 
-    internal static async Task<ChangeReceipt> AlterAsync(ApiRequest request, QuotaUpdate update)
+    private static async Task<ChangeReceipt> AlterAsync(ApiRequest request, QuotaUpdate update)
     {
         request.Caller.RequireOnCluster(ApiKey.AlterClientQuotas, AclOperation.AlterConfigs);
         Changes.RejectNulls(update.Entity, "entity");

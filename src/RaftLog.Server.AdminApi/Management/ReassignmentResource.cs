@@ -13,9 +13,32 @@ namespace RaftLog.Server.AdminApi.Management;
 /// <summary>Lists, starts and cancels partition reassignments.</summary>
 internal static class ReassignmentResource
 {
-    internal static ApiParameter[] Parameters => [Paging.Search, Paging.Size, Paging.Token];
+    private const string Path = "topics/{topic}/partitions/{partition}/reassignment";
 
-    internal static async Task<Page<OngoingReassignment>> ListAsync(ApiRequest request)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "reassignments",
+                "listReassignments",
+                "Lists partition reassignments with their progress",
+                json.PageOngoingReassignment,
+                ListAsync,
+                Paging.Search,
+                Paging.Size,
+                Paging.Token
+            ),
+            ApiRoute.Post(
+                Path,
+                "reassignPartition",
+                "Starts a partition reassignment",
+                json.NewReassignment,
+                json.ChangeReceipt,
+                StartAsync
+            ),
+            ApiRoute.Delete(Path, "cancelReassignment", "Cancels a partition reassignment", CancelAsync),
+        ];
+
+    private static async Task<Page<OngoingReassignment>> ListAsync(ApiRequest request)
     {
         var search = request.Text(Paging.Search);
         var ongoing = request
@@ -50,10 +73,10 @@ internal static class ReassignmentResource
         return new([.. items], page.Total, page.NextPageToken, [.. page.Missing, .. missing]);
     }
 
-    internal static Task<ChangeReceipt> StartAsync(ApiRequest request, NewReassignment target) =>
+    private static Task<ChangeReceipt> StartAsync(ApiRequest request, NewReassignment target) =>
         AlterAsync(request, target, "The partition cannot be reassigned");
 
-    internal static Task<ChangeReceipt> CancelAsync(ApiRequest request) =>
+    private static Task<ChangeReceipt> CancelAsync(ApiRequest request) =>
         AlterAsync(request, target: null, "The reassignment cannot be cancelled");
 
     private static OngoingReassignment Describe(

@@ -16,12 +16,41 @@ internal static class TopicChanges
     private const sbyte SetOperation = 0;
     private const sbyte DeleteOperation = 1;
 
-    internal static readonly ApiParameter TopicId = new(
+    private static readonly ApiParameter TopicId = new(
         "topicId",
         "The expected topic id. The request fails if the topic was recreated."
     );
 
-    internal static async Task<ChangeReceipt> AlterConfigsAsync(ApiRequest request, ConfigUpdate update)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Post(
+                "topics/{topic}/configs",
+                "alterTopicConfigs",
+                "Sets or resets a topic's configs",
+                json.ConfigUpdate,
+                json.ChangeReceipt,
+                AlterConfigsAsync
+            ),
+            ApiRoute.Post(
+                "topics/{topic}/partitions",
+                "addPartitions",
+                "Increases a topic's partition count",
+                json.PartitionIncrease,
+                json.ChangeReceipt,
+                AddPartitionsAsync
+            ),
+            ApiRoute.Post(
+                "topics/{topic}/trim",
+                "trimTopic",
+                "Permanently deletes a topic's oldest records, or previews the deletion",
+                json.RecordDeletion,
+                json.TrimEffect,
+                TopicTrimmer.TrimAsync
+            ),
+            ApiRoute.Delete("topics/{topic}", "deleteTopic", "Permanently deletes a topic", DeleteAsync, TopicId),
+        ];
+
+    private static async Task<ChangeReceipt> AlterConfigsAsync(ApiRequest request, ConfigUpdate update)
     {
         var topic = request.Topic(request.Name, ApiKey.IncrementalAlterConfigs, AclOperation.AlterConfigs);
         Changes.Validate(update.Set, update.Delete);
@@ -52,7 +81,7 @@ internal static class TopicChanges
         return Changes.ReceiptOf(result.ErrorCode, "The configs cannot be changed", result.ErrorMessage, update.DryRun);
     }
 
-    internal static async Task<ChangeReceipt> AddPartitionsAsync(ApiRequest request, PartitionIncrease increase)
+    private static async Task<ChangeReceipt> AddPartitionsAsync(ApiRequest request, PartitionIncrease increase)
     {
         var topic = request.Topic(request.Name, ApiKey.CreatePartitions, AclOperation.Alter);
         var change = new CreatePartitionsRequest
@@ -79,7 +108,7 @@ internal static class TopicChanges
         return Changes.ReceiptOf(result.ErrorCode, "Partitions cannot be added", result.ErrorMessage, increase.DryRun);
     }
 
-    internal static async Task<ChangeReceipt> DeleteAsync(ApiRequest request)
+    private static async Task<ChangeReceipt> DeleteAsync(ApiRequest request)
     {
         // As in Kafka, Delete on the cluster covers every topic.
         if (!request.Caller.IsAuthorized(AclOperation.Delete, AclResource.Cluster, IAuthorizer.ClusterName))

@@ -16,10 +16,31 @@ internal static class TransactionResource
         AllowedValues = Enum.GetNames<TransactionStatus>(),
     };
 
-    internal static ApiParameter[] Parameters => [Paging.Search, State, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "transactions",
+                "listTransactions",
+                "Lists transactional ids, open transactions first",
+                json.PageTransactionSummary,
+                ListAsync,
+                Paging.Search,
+                State,
+                Paging.Size,
+                Paging.Token
+            ),
+            ApiRoute.Post(
+                "transactions/{transactionalId}/abort",
+                "abortTransaction",
+                "Aborts an ongoing transaction, and fences its producer",
+                json.TransactionAbort,
+                json.ChangeReceipt,
+                AbortAsync
+            ),
+        ];
 
     /// <summary>Lists open transactions first. A coordinator describes at most one page of ids.</summary>
-    internal static async Task<Page<TransactionSummary>> ListAsync(ApiRequest request)
+    private static async Task<Page<TransactionSummary>> ListAsync(ApiRequest request)
     {
         var paging = request.PagingBy(Paging.ByName);
         List<NodeId> leaders = request.Image.TryGetTopic(TopicNames.TransactionState, out var topic)
@@ -49,7 +70,7 @@ internal static class TransactionResource
     }
 
     /// <summary>Fences the producer with InitProducerId, which makes the coordinator abort the transaction.</summary>
-    internal static async Task<ChangeReceipt> AbortAsync(ApiRequest request, TransactionAbort abort)
+    private static async Task<ChangeReceipt> AbortAsync(ApiRequest request, TransactionAbort abort)
     {
         var id = request.Name;
         request.Caller.Require(ApiKey.InitProducerId, AclOperation.Write, AclResource.TransactionalId, id);

@@ -20,9 +20,31 @@ internal static class UserResource
 
     private const int PasswordCharsMax = 1024;
 
-    internal static ApiParameter[] Parameters => [Paging.Search, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "users",
+                "listUsers",
+                "Lists SCRAM users",
+                json.PageScramUser,
+                ListAsync,
+                Paging.Search,
+                Paging.Size,
+                Paging.Token
+            ),
+            ApiRoute.Post("users", "createUser", "Creates a user", json.NewUser, json.ChangeReceipt, CreateAsync),
+            ApiRoute.Post(
+                "users/{user}/password",
+                "setPassword",
+                "Changes a user's password",
+                json.NewPassword,
+                json.ChangeReceipt,
+                SetPasswordAsync
+            ),
+            ApiRoute.Delete("users/{user}", "deleteUser", "Deletes a user's credentials", DeleteAsync),
+        ];
 
-    internal static Task<Page<ScramUser>> ListAsync(ApiRequest request)
+    private static Task<Page<ScramUser>> ListAsync(ApiRequest request)
     {
         request.Caller.RequireOnCluster(ApiKey.DescribeUserScramCredentials, AclOperation.Describe);
         var search = request.Text(Paging.Search);
@@ -30,7 +52,7 @@ internal static class UserResource
         return Task.FromResult(MetadataLists.PageOf(request, users, static user => user.Name));
     }
 
-    internal static Task<ChangeReceipt> CreateAsync(ApiRequest request, NewUser user)
+    private static Task<ChangeReceipt> CreateAsync(ApiRequest request, NewUser user)
     {
         request.Caller.RequireOnCluster(ApiKey.AlterUserScramCredentials, AclOperation.Alter);
         if (user.Name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal))
@@ -48,7 +70,7 @@ internal static class UserResource
     }
 
     /// <summary>Replaces every credential in one request, so the old password stays valid for no mechanism.</summary>
-    internal static Task<ChangeReceipt> SetPasswordAsync(ApiRequest request, NewPassword change)
+    private static Task<ChangeReceipt> SetPasswordAsync(ApiRequest request, NewPassword change)
     {
         var user = FindForChange(request);
         var rows = user.Credentials.Select(row =>
@@ -57,7 +79,7 @@ internal static class UserResource
         return AlterAsync(request, user.Name, new() { Upsertions = [.. rows] }, "The password cannot be changed");
     }
 
-    internal static Task<ChangeReceipt> DeleteAsync(ApiRequest request)
+    private static Task<ChangeReceipt> DeleteAsync(ApiRequest request)
     {
         var user = FindForChange(request);
         var change = new AlterUserScramCredentialsRequest();

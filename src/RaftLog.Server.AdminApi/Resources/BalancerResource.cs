@@ -9,7 +9,18 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>balancer</c> route.</summary>
 internal static class BalancerResource
 {
-    internal static async Task<BalancerDetail> GetAsync(ApiRequest request)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "balancer",
+                "getBalancer",
+                "Gets the balancer's state and settings",
+                json.BalancerDetail,
+                GetAsync
+            ),
+        ];
+
+    private static async Task<BalancerDetail> GetAsync(ApiRequest request)
     {
         var cluster = await LiveClusterState.CollectAsync(request, new BrokerReportRequest(Vitals: true));
         var settings = BalancerSettings.Of(request.Services.Cluster.Configs, request.Image);

@@ -9,7 +9,29 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>brokers</c> and <c>disks</c> routes.</summary>
 internal static class BrokerResource
 {
-    internal static async Task<BrokerList> ListAsync(ApiRequest request)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get("brokers", "listBrokers", "Lists the brokers", json.BrokerList, ListAsync),
+            ApiRoute.Get(
+                "brokers/{broker}/configs",
+                "listBrokerConfigs",
+                "Lists a broker's configs and their sources",
+                json.ConfigList,
+                ConfigsResource.OfBrokerAsync
+            ) with
+            {
+                HasETag = true,
+            },
+            ApiRoute.Get(
+                "disks",
+                "listDisks",
+                "Lists each broker's disk usage and largest replicas",
+                json.DiskList,
+                ListDisksAsync
+            ),
+        ];
+
+    private static async Task<BrokerList> ListAsync(ApiRequest request)
     {
         var cluster = await LiveClusterState.CollectAsync(request, new BrokerReportRequest(Vitals: true));
         var partitions = cluster.PartitionsOf(request.Image.TopicsByName.Values);
@@ -46,7 +68,7 @@ internal static class BrokerResource
         return new BrokerList(brokers, cluster.Missing);
     }
 
-    internal static async Task<DiskList> ListDisksAsync(ApiRequest request)
+    private static async Task<DiskList> ListDisksAsync(ApiRequest request)
     {
         var (reports, missing) = await request.GatherAsync(new BrokerReportRequest(Vitals: true));
         return new DiskList([.. reports.Select(static report => report.Vitals?.Disk).OfType<DiskUse>()], missing);

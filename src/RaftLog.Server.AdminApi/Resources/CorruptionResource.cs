@@ -13,7 +13,26 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>topics/{topic}/partitions/{partition}/corrupt-ranges</c> routes.</summary>
 internal static class CorruptionResource
 {
-    internal static async Task<CorruptRangeList> ListAsync(ApiRequest request)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "topics/{topic}/partitions/{partition}/corrupt-ranges",
+                "listCorruptRanges",
+                "Lists the corrupt ranges that a partition's leader has found",
+                json.CorruptRangeList,
+                ListAsync
+            ),
+            ApiRoute.Post(
+                "topics/{topic}/partitions/{partition}/corrupt-ranges/discard",
+                "discardCorruptRanges",
+                "Permanently discards corrupt ranges of which no replica has an intact copy",
+                json.CorruptRangeDiscard,
+                json.DiscardReceipt,
+                DiscardAsync
+            ),
+        ];
+
+    private static async Task<CorruptRangeList> ListAsync(ApiRequest request)
     {
         var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
         var (partition, leader) = Locate(request, topic);
@@ -30,7 +49,7 @@ internal static class CorruptionResource
             );
     }
 
-    internal static async Task<DiscardReceipt> DiscardAsync(ApiRequest request, CorruptRangeDiscard discard)
+    private static async Task<DiscardReceipt> DiscardAsync(ApiRequest request, CorruptRangeDiscard discard)
     {
         var topic = request.Topic(request.Name, ApiKey.DeleteRecords, AclOperation.Delete);
 

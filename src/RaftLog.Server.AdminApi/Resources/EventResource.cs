@@ -17,9 +17,23 @@ internal static class EventResource
     );
     private static readonly ApiParameter Level = ApiParameter.OneOf<Severity>("level", "The minimum severity.");
 
-    internal static ApiParameter[] Parameters => [Search, Kind, Level, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "events",
+                "listEvents",
+                "Lists recent events, newest first",
+                json.PageClusterEvent,
+                ListAsync,
+                Search,
+                Kind,
+                Level,
+                Paging.Size,
+                Paging.Token
+            ),
+        ];
 
-    internal static async Task<Page<ClusterEvent>> ListAsync(ApiRequest request)
+    private static async Task<Page<ClusterEvent>> ListAsync(ApiRequest request)
     {
         var query = new EventListQuery(
             request.Text(Search),

@@ -14,7 +14,7 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// </summary>
 internal static class ExplainResource
 {
-    internal static readonly ApiParameter SampleDuration = ApiParameter.Integer(
+    private static readonly ApiParameter SampleDuration = ApiParameter.Integer(
         "watchMs",
         "The sampling duration in milliseconds. The request takes at least this long.",
         100,
@@ -26,18 +26,47 @@ internal static class ExplainResource
     /// The observation window for a group. Defaults to twice the consumer's default commit interval of 5 s, so that
     /// rates do not depend on commit timing.
     /// </summary>
-    internal static readonly ApiParameter GroupSampleDuration = SampleDuration with
+    private static readonly ApiParameter GroupSampleDuration = SampleDuration with
     {
         Default = "10000",
         Description = "The sampling duration in milliseconds. It should exceed the consumers' commit interval.",
     };
 
-    internal static readonly ApiParameter Topic = new("topic", "Only produce requests for this topic.");
+    private static readonly ApiParameter Topic = new("topic", "Only produce requests for this topic.");
 
     /// <summary>The maximum number of partitions observed per group, largest lag first.</summary>
     private const int PositionsMax = 500;
 
-    internal static async Task<Explanation<ReplicaLook>> OfPartitionAsync(ApiRequest request)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "explain/partitions/{topic}/{partition}",
+                "explainPartition",
+                "Explains why a partition has no leader, rejects produce requests, or has a stalled reassignment",
+                json.ExplanationReplicaLook,
+                OfPartitionAsync,
+                SampleDuration
+            ),
+            ApiRoute.Get(
+                "explain/groups/{group}",
+                "explainGroup",
+                "Explains why a consumer group lags",
+                json.ExplanationPositionTrend,
+                OfGroupAsync,
+                GroupSampleDuration
+            ),
+            ApiRoute.Get(
+                "explain/slow",
+                "explainSlow",
+                "Explains produce latency",
+                json.ExplanationProduceTime,
+                OfProducesAsync,
+                SampleDuration,
+                Topic
+            ),
+        ];
+
+    private static async Task<Explanation<ReplicaLook>> OfPartitionAsync(ApiRequest request)
     {
         var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
         var id = new PartitionId(topic.Id, ApiRequest.PartitionOf(topic, request.Partition));
@@ -53,7 +82,7 @@ internal static class ExplainResource
         return snapshot.ToExplanation(partition.Summarize, PartitionCauses.Of(partition), partition.DescribeReplicas());
     }
 
-    internal static async Task<Explanation<PositionTrend>> OfGroupAsync(ApiRequest request)
+    private static async Task<Explanation<PositionTrend>> OfGroupAsync(ApiRequest request)
     {
         var (duration, time) = (DurationOf(request, GroupSampleDuration), request.Services.Time);
         var coordinatorPartition = request.Services.Groups.TryLocate(request.Name, out var group)
@@ -108,7 +137,7 @@ internal static class ExplainResource
         );
     }
 
-    internal static async Task<Explanation<ProduceTime>> OfProducesAsync(ApiRequest request)
+    private static async Task<Explanation<ProduceTime>> OfProducesAsync(ApiRequest request)
     {
         var topic = request.Text(Topic) is { } name
             ? request.Topic(name, ApiKey.Metadata, AclOperation.Describe)

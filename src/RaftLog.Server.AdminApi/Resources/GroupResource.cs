@@ -22,9 +22,39 @@ internal static class GroupResource
         "Only groups that have committed offsets for this topic."
     );
 
-    internal static ApiParameter[] Parameters => [Paging.Search, State, Topic, Sort, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "groups",
+                "listGroups",
+                "Lists consumer groups with their lag",
+                json.PageGroupSummary,
+                ListAsync,
+                Paging.Search,
+                State,
+                Topic,
+                Sort,
+                Paging.Size,
+                Paging.Token
+            ),
+            ApiRoute.Get(
+                "groups/{group}",
+                "getGroup",
+                "Gets a group's members, offsets and lag",
+                json.GroupDetail,
+                GetAsync
+            ),
+            ApiRoute.Post(
+                "groups/{group}/offsets",
+                "moveOffsets",
+                "Resets a group's offsets, or previews the reset",
+                json.OffsetMove,
+                json.MoveEffect,
+                OffsetResetter.ResetAsync
+            ),
+        ];
 
-    internal static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
+    private static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
     {
         // request.Text(Sort) is not null: the Sort parameter has a default.
         var query = new GroupListQuery(

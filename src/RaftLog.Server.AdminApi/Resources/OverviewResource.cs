@@ -15,7 +15,18 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// </summary>
 internal static class OverviewResource
 {
-    internal static async Task<Overview> GetAsync(ApiRequest request)
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "overview",
+                "getOverview",
+                "Gets cluster health, problems, counts and traffic counters",
+                json.Overview,
+                GetAsync
+            ),
+        ];
+
+    private static async Task<Overview> GetAsync(ApiRequest request)
     {
         var (image, cluster) = (request.Image, request.Services.Cluster);
         var live = await LiveClusterState.CollectAsync(request, new BrokerReportRequest(Vitals: true));

@@ -17,9 +17,23 @@ internal static class RaftResource
         "Only partitions that are not healthy."
     );
 
-    internal static ApiParameter[] Parameters => [Paging.Search, UnhealthyOnly, Sort, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "raft",
+                "getRaft",
+                "Gets Raft terms, leaders and follower lag",
+                json.RaftOverview,
+                GetAsync,
+                Paging.Search,
+                UnhealthyOnly,
+                Sort,
+                Paging.Size,
+                Paging.Token
+            ),
+        ];
 
-    internal static async Task<RaftOverview> GetAsync(ApiRequest request)
+    private static async Task<RaftOverview> GetAsync(ApiRequest request)
     {
         // request.Text(Sort) is not null: the Sort parameter has a default.
         var paging = request.PagingBy(request.Text(Sort)!);

@@ -23,9 +23,70 @@ internal static class TopicResource
         "Whether to include internal topics."
     );
 
-    internal static ApiParameter[] Parameters => [Paging.Search, Internal, Sort, Paging.Size, Paging.Token];
+    internal static ApiRoute[] Routes(ApiJson json) =>
+        [
+            ApiRoute.Get(
+                "topics",
+                "listTopics",
+                "Lists topics with their sizes",
+                json.PageTopicSummary,
+                ListAsync,
+                Paging.Search,
+                Internal,
+                Sort,
+                Paging.Size,
+                Paging.Token
+            ),
+            ApiRoute.Post(
+                "topics",
+                "createTopic",
+                "Creates a topic",
+                json.TopicCreation,
+                json.TopicReceipt,
+                CreateAsync
+            ) with
+            {
+                Creates = true,
+            },
+            ApiRoute.Get(
+                "topics/{topic}",
+                "getTopic",
+                "Gets a topic's partitions, leaders, replicas and offsets",
+                json.TopicDetail,
+                GetAsync
+            ),
+            ApiRoute.Get(
+                "topics/{topic}/configs",
+                "listTopicConfigs",
+                "Lists a topic's configs and their sources",
+                json.ConfigList,
+                ConfigsResource.OfTopicAsync
+            ) with
+            {
+                HasETag = true,
+            },
+            ApiRoute.Get(
+                "topics/{topic}/records",
+                "listRecords",
+                "Reads or searches records",
+                json.RecordPage,
+                RecordBrowser.ListAsync,
+                RecordQuery.Parameters
+            ) with
+            {
+                IsBulk = true,
+            },
+            ApiRoute.Post(
+                "topics/{topic}/records",
+                "produceRecord",
+                "Produces a record, with acks=all",
+                json.NewRecord,
+                json.RecordReceipt,
+                RecordWriter.ProduceAsync
+            ),
+        ];
 
-    internal static async Task<Page<TopicSummary>> ListAsync(ApiRequest request)
+    private static async Task<Page<TopicSummary>> ListAsync(ApiRequest request)
     {
         // request.Text(Sort) is not null: the Sort parameter has a default.
         var paging = request.PagingBy(request.Text(Sort)!);
@@ -55,7 +116,7 @@ internal static class TopicResource
         return page with { Items = [.. page.Items.Select(summary => WithCleanupPolicy(request, summary))] };
     }
 
-    internal static async Task<TopicDetail> GetAsync(ApiRequest request)
+    private static async Task<TopicDetail> GetAsync(ApiRequest request)
     {
         var topic = request.Topic(request.Name, ApiKey.Metadata, AclOperation.Describe);
         var (partitionsOf, missing) = await CollectDetailsAsync(request, [topic]);
@@ -68,7 +129,7 @@ internal static class TopicResource
         );
     }
 
-    internal static async Task<TopicReceipt> CreateAsync(ApiRequest request, TopicCreation topic)
+    private static async Task<TopicReceipt> CreateAsync(ApiRequest request, TopicCreation topic)
     {
         if (!request.Caller.IsAuthorized(AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName))
             request.Caller.Require(ApiKey.CreateTopics, AclOperation.Create, AclResource.Topic, topic.Name);
