@@ -3,6 +3,8 @@ using RaftLog.Cli.Backups;
 using RaftLog.Cli.Benchmarks;
 using RaftLog.Cli.Brokers;
 using RaftLog.Cli.Clusters;
+using RaftLog.Cli.Clusters.Balancing;
+using RaftLog.Cli.Clusters.Maintenance;
 using RaftLog.Cli.Completion;
 using RaftLog.Cli.Debugging;
 using RaftLog.Cli.Explaining;
@@ -29,52 +31,8 @@ internal sealed class CommandTree : CliRootCommand
         )
     {
         Add(new Dev());
-        Add(
-            new Command("broker", "Run a broker, or inspect its configuration and data directory.")
-            {
-                new BrokerRun(),
-                new Command("config", "Validate or show the configuration from broker.yaml and environment variables.")
-                {
-                    new ConfigCheck(),
-                    new ConfigShow(),
-                },
-                new Command("storage", "Inspect a data directory (read-only).")
-                {
-                    new StorageVerify(),
-                    new StorageDump(),
-                },
-                new Command("metadata", "Recover the cluster metadata after losing a majority of the voters.")
-                {
-                    new MetadataInspect(),
-                    new MetadataRecover(),
-                },
-            }
-        );
-        Add(
-            new Command("topic", "Create, describe, alter and delete topics.")
-            {
-                new TopicList(),
-                new TopicCreate(),
-                new TopicDescribe(),
-                new Command("config", "Show and change the configs of a topic.")
-                {
-                    new TopicConfigGet(),
-                    new TopicConfigSet(),
-                    new TopicConfigUnset(),
-                },
-                new TopicPartitions(),
-                new TopicTrim(),
-                new TopicTiering(),
-                new RestoreTopic(),
-                new SkipLostObjects(),
-                new TopicDiscardCorrupt(),
-                new TopicCopy(),
-                new TopicDelete(),
-                // rpk has these two verbs under topic.
-                new Produce { Hidden = true },
-                new Consume { Hidden = true },
-            }
-        );
+        Add(Broker());
+        Add(Topic());
         Add(
             new Command("partition", "Reassign a partition, or change its leader.")
             {
@@ -85,89 +43,205 @@ internal sealed class CommandTree : CliRootCommand
         );
         Add(new Produce());
         Add(new Consume());
-        Add(new SchemaCommand());
-        Add(
-            new Command("group", "Inspect consumer groups and their lag, and reset offsets.")
-            {
-                new GroupList(),
-                new GroupDescribe(),
-                new GroupLag(),
-                new GroupSeek(),
-                new GroupDelete(),
-                new GroupRemoveMember(),
-                new Command("config", "Show and change the configs of a group.")
-                {
-                    new GroupConfigGet(),
-                    GroupConfigChange.Set(),
-                    GroupConfigChange.Unset(),
-                },
-            }
-        );
-        Add(
-            new Command("queue", "Set up and inspect work queues (share groups), and send dead letters back.")
-            {
-                new QueueList(),
-                new QueueCreate(),
-                new QueueDescribe(),
-                new QueueRedrive(),
-            }
-        );
-        Add(new ClusterCommand());
+        Add(Schema());
+        Add(Group());
+        Add(Queue());
+        Add(Cluster());
         Add(new Top());
-        Add(
-            new Command("explain", "Diagnose a stalled partition, a lagging group or slow produce requests.")
-            {
-                new ExplainPartition(),
-                new ExplainGroup(),
-                new ExplainSlow(),
-            }
-        );
-        Add(
-            new Command("txn", "Find and abort transactions that block read_committed consumers.")
-            {
-                new TxnList(),
-                new TxnDescribe(),
-                new TxnAbort(),
-            }
-        );
-        Add(
-            new Command("user", "Manage SCRAM users.")
-            {
-                new UserList(),
-                new UserAdd(),
-                new UserPasswd(),
-                new UserRemove(),
-            }
-        );
+        Add(Explain());
+        Add(Txn());
+        Add(User());
         Add(new Command("acl", "Manage ACLs.") { new AclList(), new AclAdd(), new AclRemove() });
         Add(new Command("quota", "Manage client quotas.") { new QuotaList(), new QuotaSet(), new QuotaUnset() });
-        Add(
-            new Command("bench", "Measure throughput and latency.")
-            {
-                new BenchProduce(),
-                new BenchConsume(),
-                new BenchRoundtrip(),
-            }
-        );
-        Add(
-            new Command("debug", "Test connectivity and collect diagnostics.")
-            {
-                new DebugPing(),
-                new DebugApiVersions(),
-                new DebugBundle(),
-            }
-        );
-        Add(
-            new Command("profile", "Manage named connection profiles.")
-            {
-                new ProfileList(),
-                new ProfileAdd(),
-                new ProfileUse(),
-                new ProfileShow(),
-                new ProfileRemove(),
-            }
-        );
+        Add(Bench());
+        Add(Debug());
+        Add(Profile());
         Add(CompletionVerb.ForAllShells());
         Add(new VersionVerb());
     }
+
+    private static Command Broker() =>
+        new("broker", "Run a broker, or inspect its configuration and data directory.")
+        {
+            new BrokerRun(),
+            new Command("config", "Validate or show the configuration from broker.yaml and environment variables.")
+            {
+                new ConfigCheck(),
+                new ConfigShow(),
+            },
+            new Command("storage", "Inspect a data directory (read-only).") { new StorageVerify(), new StorageDump() },
+            new Command("metadata", "Recover the cluster metadata after losing a majority of the voters.")
+            {
+                new MetadataInspect(),
+                new MetadataRecover(),
+            },
+        };
+
+    private static Command Topic() =>
+        new("topic", "Create, describe, alter and delete topics.")
+        {
+            new TopicList(),
+            new TopicCreate(),
+            new TopicDescribe(),
+            new Command("config", "Show and change the configs of a topic.")
+            {
+                new TopicConfigGet(),
+                new TopicConfigSet(),
+                new TopicConfigUnset(),
+            },
+            new TopicPartitions(),
+            new TopicTrim(),
+            new TopicTiering(),
+            new RestoreTopic(),
+            new SkipLostObjects(),
+            new TopicDiscardCorrupt(),
+            new TopicCopy(),
+            new TopicDelete(),
+            // rpk has these two verbs under topic.
+            new Produce { Hidden = true },
+            new Consume { Hidden = true },
+        };
+
+    private static Command Schema() =>
+        new("schema", "Register, check, delete and import the schemas of a schema registry.")
+        {
+            new SchemaList(),
+            new SchemaGet(),
+            new SchemaRegister(),
+            new SchemaCheck(),
+            new SchemaConfig(),
+            new SchemaDelete(),
+            new SchemaImport(),
+        };
+
+    private static Command Group() =>
+        new("group", "Inspect consumer groups and their lag, and reset offsets.")
+        {
+            new GroupList(),
+            new GroupDescribe(),
+            new GroupLag(),
+            new GroupSeek(),
+            new GroupDelete(),
+            new GroupRemoveMember(),
+            new Command("config", "Show and change the configs of a group.")
+            {
+                new GroupConfigGet(),
+                GroupConfigChange.Set(),
+                GroupConfigChange.Unset(),
+            },
+        };
+
+    private static Command Queue() =>
+        new("queue", "Set up and inspect work queues (share groups), and send dead letters back.")
+        {
+            new QueueList(),
+            new QueueCreate(),
+            new QueueDescribe(),
+            new QueueRedrive(),
+        };
+
+    private static Command Cluster() =>
+        new("cluster", "Inspect the cluster, and manage brokers and replica placement.")
+        {
+            new ClusterStatus { Aliases = { "info" } },
+            new ClusterHealth(),
+            new ClusterNodes(),
+            new ClusterRaft(),
+            new Command("config", "Show and change broker configs at run time.")
+            {
+                new ClusterConfigGet(),
+                new ClusterConfigSet(),
+                new ClusterConfigUnset(),
+            },
+            new Command("node", "Drain or remove a broker, or make it a metadata voter.")
+            {
+                new NodeDrain(),
+                new NodeRemove(),
+                new NodePromote(),
+            },
+            new ClusterRestartCheck(),
+            new Command("maintenance", "Prepare a broker for a restart or other planned work (RaftLog only).")
+            {
+                new MaintenanceEnable(),
+                new MaintenanceDisable(),
+                new MaintenanceStatus(),
+            },
+            new ClusterRebalance(),
+            new Command("balancer", "Control continuous balancing (RaftLog only).")
+            {
+                new BalancerShow(),
+                new BalancerSwitch(enables: true),
+                new BalancerSwitch(enables: false),
+                new BalancerExclusion(excludes: true),
+                new BalancerExclusion(excludes: false),
+            },
+            Reassignments(),
+            new BackUp(),
+            new ListBackups(),
+            new VerifyBackup(),
+            new RestoreBackup(),
+            new DetachBackup(),
+            new Command("features", "List or upgrade cluster-wide feature levels.")
+            {
+                new FeaturesList(),
+                new FeaturesUpgrade(),
+            },
+        };
+
+    private static Command Reassignments()
+    {
+        var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.")
+        {
+            new ReassignmentsList(),
+            new ReassignmentsThrottle(),
+            new ReassignmentsCancel(),
+        };
+        reassignments.Aliases.Add("moves");
+        return reassignments;
+    }
+
+    private static Command Explain() =>
+        new("explain", "Diagnose a stalled partition, a lagging group or slow produce requests.")
+        {
+            new ExplainPartition(),
+            new ExplainGroup(),
+            new ExplainSlow(),
+        };
+
+    private static Command Txn() =>
+        new("txn", "Find and abort transactions that block read_committed consumers.")
+        {
+            new TxnList(),
+            new TxnDescribe(),
+            new TxnAbort(),
+        };
+
+    private static Command User() =>
+        new("user", "Manage SCRAM users.") { new UserList(), new UserAdd(), new UserPasswd(), new UserRemove() };
+
+    private static Command Bench() =>
+        new("bench", "Measure throughput and latency.")
+        {
+            new BenchProduce(),
+            new BenchConsume(),
+            new BenchRoundtrip(),
+        };
+
+    private static Command Debug() =>
+        new("debug", "Test connectivity and collect diagnostics.")
+        {
+            new DebugPing(),
+            new DebugApiVersions(),
+            new DebugBundle(),
+        };
+
+    private static Command Profile() =>
+        new("profile", "Manage named connection profiles.")
+        {
+            new ProfileList(),
+            new ProfileAdd(),
+            new ProfileUse(),
+            new ProfileShow(),
+            new ProfileRemove(),
+        };
 }

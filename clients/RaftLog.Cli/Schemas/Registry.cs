@@ -167,4 +167,7 @@ internal sealed class Registry : IDisposable
             await others.CancelAsync();
         }
     }
+
+    internal static Argument<string> SubjectArgument() =>
+        Values.NameArgument("subject", "The subject. A topic's subjects are TOPIC-key and TOPIC-value.");
 }

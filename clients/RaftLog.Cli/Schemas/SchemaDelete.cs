@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Schemas;
 /// <summary><c>raftlog schema delete</c></summary>
 internal sealed class SchemaDelete : Verb
 {
-    private readonly Argument<string> _subject = SchemaCommand.SubjectArgument();
+    private readonly Argument<string> _subject = Registry.SubjectArgument();
     private readonly Option<int?> _version = Values.Number("--version", "Delete only this version.", 1, int.MaxValue);
     private readonly Option<bool> _permanent = new("--permanent")
     {

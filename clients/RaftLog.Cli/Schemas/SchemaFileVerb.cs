@@ -6,7 +6,7 @@ namespace RaftLog.Cli.Schemas;
 /// <summary>A verb that sends a schema file for a subject.</summary>
 internal abstract partial class SchemaFileVerb : Verb
 {
-    private readonly Argument<string> _subject = SchemaCommand.SubjectArgument();
+    private readonly Argument<string> _subject = Registry.SubjectArgument();
     private readonly Argument<string> _file = Values.NameArgument("file", "The schema file.");
     private readonly Option<SchemaFormat> _type = Values.Choice<SchemaFormat>(
         "--type",

@@ -9,7 +9,7 @@ namespace RaftLog.Cli.Schemas;
 /// <summary><c>raftlog schema get</c></summary>
 internal sealed class SchemaGet : Verb
 {
-    private readonly Argument<string> _subject = SchemaCommand.SubjectArgument();
+    private readonly Argument<string> _subject = Registry.SubjectArgument();
     private readonly Option<int?> _version = Values.Number(
         "--version",
         "The version. Default: the latest.",
