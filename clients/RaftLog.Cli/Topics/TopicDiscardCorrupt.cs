@@ -82,32 +82,40 @@ internal sealed class TopicDiscardCorrupt : Verb
         await run.ConfirmAndApplyAtAsync(
             url.ToString(),
             Kind,
-            new Change($"permanently discard {what}", $"Discarded {what}.", row, DiscardAsync)
+            new Change($"permanently discard {what}", $"Discarded {what}.", row, () =>
+                DiscardAsync(run, url, path, new(topic, index), discard)
+            )
         );
+    }
 
-        async Task DiscardAsync()
+    private static async Task DiscardAsync(
+        Invocation run,
+        Uri url,
+        string path,
+        TopicPartition name,
+        CorruptRangeDiscard discard
+    )
+    {
+        try
         {
-            try
+            await AdminApiCall.PostAsync(
+                run,
+                url,
+                $"{path}/discard",
+                discard,
+                ApiJson.Default.CorruptRangeDiscard,
+                AdminContract.DiscardTimeout
+            );
+        }
+        catch (CliException e) when (e.Code is not null)
+        {
+            var exitCode = e.Code == ErrorCode.KafkaStorageError.ProtocolName() ? ExitCode.Failed : e.ExitCode;
+            var advice =
+                $"To see the ranges that remain: raftlog topic discard-corrupt {name.Topic} --partition {name.Partition} --dry-run";
+            throw new CliException(exitCode, $"Discarding the corrupt ranges of {name} failed.", e.Reason, advice)
             {
-                await AdminApiCall.PostAsync(
-                    run,
-                    url,
-                    $"{path}/discard",
-                    discard,
-                    ApiJson.Default.CorruptRangeDiscard,
-                    AdminContract.DiscardTimeout
-                );
-            }
-            catch (CliException e) when (e.Code is not null)
-            {
-                var exitCode = e.Code == ErrorCode.KafkaStorageError.ProtocolName() ? ExitCode.Failed : e.ExitCode;
-                var advice =
-                    $"To see the ranges that remain: raftlog topic discard-corrupt {topic} --partition {index} --dry-run";
-                throw new CliException(exitCode, $"Discarding the corrupt ranges of {name} failed.", e.Reason, advice)
-                {
-                    Code = e.Code,
-                };
-            }
+                Code = e.Code,
+            };
         }
     }
 

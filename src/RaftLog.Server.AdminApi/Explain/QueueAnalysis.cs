@@ -20,7 +20,7 @@ internal sealed class QueueAnalysis(
     internal Explanation<PositionTrend> Explain() =>
         snapshot.ToExplanation(
             _ => Summarize(),
-            [.. OfPartitions(), .. OfDelivery().OfType<Cause>()],
+            [.. OfPartitions(), .. OfStalls().Concat(OfFailures()).OfType<Cause>()],
             after.Positions.Select(each => new PositionTrend(
                 each.Topic,
                 each.Partition,
@@ -64,7 +64,7 @@ internal sealed class QueueAnalysis(
         }
     }
 
-    private IEnumerable<Cause?> OfDelivery()
+    private IEnumerable<Cause?> OfStalls()
     {
         var failure = after
             .Positions.Select(static each => each.Queue?.DeadLetterFailure)
@@ -101,6 +101,10 @@ internal sealed class QueueAnalysis(
             "In flight",
             "Check that the workers acknowledge their records. If they do, raise share.partition.max.record.locks."
         );
+    }
+
+    private IEnumerable<Cause?> OfFailures()
+    {
         yield return Find(
             Severity.Warning,
             "locksExpiring",

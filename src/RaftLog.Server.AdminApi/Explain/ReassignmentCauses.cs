@@ -67,7 +67,7 @@ internal static class ReassignmentCauses
         (int Broker, ReplicaObservation Replica, LeaderObservation Led) leader
     )
     {
-        var (snapshot, subject) = (partition.Snapshot, $"The reassignment of {partition.Name} to broker {broker}");
+        var subject = $"The reassignment of {partition.Name} to broker {broker}";
         var state = partition.StateOf(broker);
         if (
             state
@@ -88,7 +88,17 @@ internal static class ReassignmentCauses
             );
         }
 
-        var own = partition.ReplicaOn(broker);
+        return OfCatchUp(partition, broker, leader, subject);
+    }
+
+    private static Cause OfCatchUp(
+        PartitionAnalysis partition,
+        int broker,
+        (int Broker, ReplicaObservation Replica, LeaderObservation Led) leader,
+        string subject
+    )
+    {
+        var (snapshot, own) = (partition.Snapshot, partition.ReplicaOn(broker));
         var (has, whole) = (own?.Figures.Bytes ?? 0, leader.Replica.Figures.Bytes);
         var lag = Math.Max(0, leader.Replica.Figures.End - (own?.Figures.End ?? 0));
         var written = leader.Replica.Growth / snapshot.Duration.TotalSeconds;

@@ -28,11 +28,7 @@ internal static class TransactionCause
         if (known is null)
         {
             evidence.Add("No transaction coordinator reported this transaction to your user.");
-            return new Cause(
-                Severity.Warning,
-                Code,
-                message,
-                evidence,
+            return Blocked(
                 "Retry as a user with Describe on all transactional ids. If no coordinator reports it then, it is a hanging transaction.",
                 $"raftlog txn list --topic {ShellArgument(topic)}"
             );
@@ -41,11 +37,7 @@ internal static class TransactionCause
         if (known.State is nameof(TransactionStatus.PrepareCommit) or nameof(TransactionStatus.PrepareAbort))
         {
             evidence.Add($"The outcome is decided ({known.State}), but the transaction marker is not written yet.");
-            return new Cause(
-                Severity.Warning,
-                Code,
-                message,
-                evidence,
+            return Blocked(
                 "The transaction completes automatically once all its partitions are writable.",
                 $"raftlog txn describe {ShellArgument(known.Id)}"
             );
@@ -59,11 +51,7 @@ internal static class TransactionCause
             evidence.Add(
                 $"The coordinator has no open transaction for this partition: the state of the transactional id is {known.State}."
             );
-            return new Cause(
-                Severity.Warning,
-                Code,
-                message,
-                evidence,
+            return Blocked(
                 "Unless it has just completed, this is a hanging transaction.",
                 $"raftlog txn list --topic {ShellArgument(topic)}"
             );
@@ -76,18 +64,18 @@ internal static class TransactionCause
 
         // Stream processors keep a transaction open between checkpoints, and lose its records if it is aborted.
         var isUsual = known.Age < known.Timeout / 2 && open.Silence < ProducerIdleMax;
-        return new Cause(
-            isUsual ? Severity.Info : Severity.Warning,
-            Code,
-            message,
-            evidence,
+        return Blocked(
             (
                 isUsual
                     ? "The producer may still be active. Commit more often to reduce the consumers' delay."
                     : "Check whether the producer is running. Starting a producer with the same transactional.id aborts the transaction."
             )
                 + $" Only if the producer is permanently gone, abort the transaction, which discards its records: raftlog txn abort {ShellArgument(known.Id)}",
-            $"raftlog txn describe {ShellArgument(known.Id)}"
+            $"raftlog txn describe {ShellArgument(known.Id)}",
+            isUsual ? Severity.Info : Severity.Warning
         );
+
+        Cause Blocked(string advice, string command, Severity severity = Severity.Warning) =>
+            new(severity, Code, message, evidence, advice, command);
     }
 }
