@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RaftLog.Admin.Planning;
 using RaftLog.Admin.Status;
 using RaftLog.Cli.Framework;
 using RaftLog.Cli.Status;
@@ -65,7 +66,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client, Statu
 
     private async Task<List<PartitionLag>> LagOfAsync(
         GroupDescription group,
-        Dictionary<TopicPartition, GroupPosition?> offsets
+        Dictionary<TopicPartition, GroupOffset?> offsets
     )
     {
         var owners = group

@@ -1,3 +1,5 @@
+using RaftLog.Admin.Planning;
+
 namespace RaftLog.Cli.Groups;
 
 /// <summary>
@@ -6,22 +8,20 @@ namespace RaftLog.Cli.Groups;
 internal sealed class GroupPositions(AdminClient admin, GroupDescription group, CancellationToken ct)
 {
     /// <summary>Returns null for an offline partition, because its leader holds a share group's state.</summary>
-    internal async Task<Dictionary<TopicPartition, GroupPosition?>> ListAsync() =>
+    internal async Task<Dictionary<TopicPartition, GroupOffset?>> ListAsync() =>
         group.IsShareGroup
             ? (await admin.Shares.ListAvailableOffsetsAsync(group.GroupId, ct)).ToDictionary(
                 static p => p.Key,
-                static p => p.Value is { } share ? new GroupPosition(share.StartOffset, share.Lag) : null
+                static p => p.Value is { } share ? new GroupOffset(share.StartOffset, share.Lag) : null
             )
             : (await admin.ListGroupOffsetsAsync(group.GroupId, ct)).ToDictionary(
                 static p => p.Key,
-                static GroupPosition? (p) => new GroupPosition(p.Value)
+                static GroupOffset? (p) => new GroupOffset(p.Value)
             );
 
     /// <summary>Returns the positions that a change needs, so that it fails before it has changed any.</summary>
     /// <exception cref="CliException">A selected partition is offline.</exception>
-    internal async Task<Dictionary<TopicPartition, GroupPosition>> RequireAsync(
-        Func<TopicPartition, bool> isSelected
-    ) =>
+    internal async Task<Dictionary<TopicPartition, GroupOffset>> RequireAsync(Func<TopicPartition, bool> isSelected) =>
         (await ListAsync())
             .Where(p => isSelected(p.Key))
             .ToDictionary(

@@ -1,5 +1,6 @@
+using RaftLog.Admin.Planning;
+using RaftLog.Cli.Framework;
 using RaftLog.Cli.Topics;
-using RaftLog.Client.Reading;
 
 namespace RaftLog.Cli.Groups;
 
@@ -75,7 +76,6 @@ internal sealed class GroupSeek : Verb
                 "Set initial offsets with --topic and --to."
             );
 
-        await AddEndsAsync(run, admin, resets);
         var bound = resets.Exists(static reset => reset.IsUpperBound) ? "up to " : "";
         var (skipped, repeated) = (
             resets.Sum(static reset => reset.Skipped),
@@ -87,7 +87,7 @@ internal sealed class GroupSeek : Verb
             { "group", group },
             { "skipped", skipped },
             { "repeated", repeated },
-            { "partitions", Cell.Table(resets.Select(static reset => reset.ToRow())) },
+            { "partitions", Cell.Table(resets.Select(RowOf)) },
         };
         await run.ConfirmAndApplyAsync(
             "GroupSeek",
@@ -100,17 +100,16 @@ internal sealed class GroupSeek : Verb
         );
     }
 
-    private static async Task AddEndsAsync(Invocation run, AdminClient admin, List<OffsetReset> resets)
-    {
-        var shared = resets.Index().Where(static reset => reset.Item.From?.Unfinished is not null).ToList();
-        foreach (var topic in shared.GroupBy(static reset => reset.Item.Name.Topic))
+    private static Row RowOf(OffsetReset reset) =>
+        new()
         {
-            List<int> partitions = [.. topic.Select(static reset => reset.Item.Name.Partition)];
-            var ends = await OffsetLookup.FindAsync(admin.Client, topic.Key, Position.End, run.Token, partitions);
-            foreach (var (index, reset) in topic)
-                resets[index] = reset with { End = ends[reset.Name.Partition] };
-        }
-    }
+            { "topic", reset.Name.Topic },
+            { "partition", reset.Name.Partition },
+            { "from", reset.From?.Offset },
+            { "to", reset.To },
+            { "skipped", reset.Skipped },
+            { "repeated", reset.Repeated },
+        };
 
     private bool IsSelectedTopic(Invocation run, TopicPartition partition) =>
         !run.Has(_topics) || run.Get(_topics).Contains(partition.Topic);
@@ -148,16 +147,32 @@ internal sealed class GroupSeek : Verb
         Invocation run,
         AdminClient admin,
         string source,
-        Dictionary<TopicPartition, GroupPosition> committed
+        Dictionary<TopicPartition, GroupOffset> committed
     )
     {
         var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(source, run.Token), run.Token);
-        var resets = (await positions.RequireAsync(partition => IsSelectedTopic(run, partition)))
+        var offsets = (await positions.RequireAsync(partition => IsSelectedTopic(run, partition)))
             .Where(offset => !run.Has(_partitions) || run.Get(_partitions).Contains(offset.Key.Partition))
             .OrderBy(static offset => offset.Key.Topic, StringComparer.Ordinal)
-            .ThenBy(static offset => offset.Key.Partition)
-            .Select(offset => new OffsetReset(offset.Key, committed.GetValueOrDefault(offset.Key), offset.Value.Offset))
-            .ToList();
+            .ThenBy(static offset => offset.Key.Partition);
+        List<OffsetReset> resets = [];
+        foreach (var topic in offsets.GroupBy(static offset => offset.Key.Topic))
+        {
+            // Only the counts depend on the log, so a copy also works while a partition is offline.
+            var logs = await BestEffortQuery.RunAsync(run, $"the offsets of topic {topic.Key}", ct =>
+                Partitions.ReadRangesAsync(admin, topic.Key, ct)
+            );
+            foreach (var (name, position) in topic)
+                resets.Add(
+                    new(
+                        name,
+                        logs?[name.Partition] ?? new(0, long.MaxValue),
+                        committed.GetValueOrDefault(name),
+                        position.Offset
+                    )
+                );
+        }
+
         return resets.Count > 0
             ? resets
             : throw new CliException(
@@ -172,27 +187,16 @@ internal sealed class GroupSeek : Verb
         Invocation run,
         AdminClient admin,
         string topic,
-        Dictionary<TopicPartition, GroupPosition> committed
+        Dictionary<TopicPartition, GroupOffset> committed
     )
     {
-        var (to, by) = (run.Get(_to), run.Get(_by));
+        var (to, shift) = (run.Get(_to), run.Get(_by));
         var targets = await (to ?? PositionSpec.End).ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
-        var resets = targets
-            .Select(target => new OffsetReset(new TopicPartition(topic, target.Key), null, target.Value))
-            .Select(reset => committed.TryGetValue(reset.Name, out var from) ? reset with { From = from } : reset);
-        if (by is null)
-            return resets;
-        var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
-        return resets
-            .Where(static reset => reset.From is not null)
-            .Select(reset =>
-                reset with
-                {
-                    To = Math.Min(
-                        reset.To,
-                        Math.Max(starts[reset.Name.Partition], committed[reset.Name].Offset + by.Value)
-                    ),
-                }
-            );
+        var logs = await Partitions.ReadRangesAsync(admin, topic, run.Token);
+        return from target in targets
+            let name = new TopicPartition(topic, target.Key)
+            let position = committed.GetValueOrDefault(name)
+            where shift is null || position is not null
+            select OffsetReset.Plan(name, logs[target.Key], position, position?.Offset + shift ?? target.Value);
     }
 }

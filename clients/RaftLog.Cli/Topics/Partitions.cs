@@ -1,3 +1,5 @@
+using RaftLog.Admin.Planning;
+
 namespace RaftLog.Cli.Topics;
 
 /// <summary>The --partition option, and the validation of partition numbers.</summary>
@@ -11,6 +13,20 @@ internal static class Partitions
             static text => (int)Values.ParseNumber(text, 0, int.MaxValue),
             "-p"
         );
+
+    internal static async Task<Dictionary<int, LogRange>> ReadRangesAsync(
+        AdminClient admin,
+        string topic,
+        CancellationToken ct
+    )
+    {
+        var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
+        var ends = await admin.ListOffsetsAsync(topic, Position.End, ct);
+        return ends.ToDictionary(
+            static end => end.Key,
+            end => new LogRange(starts.GetValueOrDefault(end.Key), end.Value)
+        );
+    }
 
     /// <inheritdoc cref="Check"/>
     internal static async Task<PartitionDescription> DescribeAsync(

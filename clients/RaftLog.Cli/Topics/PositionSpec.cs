@@ -74,11 +74,9 @@ internal sealed class PositionSpec
     {
         if (_offsetOf is null)
             return await admin.ListOffsetsAsync(topic, Position!, ct); // Position is not null when _offsetOf is null.
-        var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
-        var ends = await admin.ListOffsetsAsync(topic, Position.End, ct);
-        return ends.ToDictionary(
-            static end => end.Key,
-            end => Math.Min(end.Value, Math.Max(starts.GetValueOrDefault(end.Key), _offsetOf(end.Value)))
+        return (await Partitions.ReadRangesAsync(admin, topic, ct)).ToDictionary(
+            static log => log.Key,
+            log => log.Value.Clamp(_offsetOf(log.Value.End))
         );
     }
 

@@ -30,28 +30,22 @@ internal sealed class TopicTrim : Verb
             run.Get(_before) ?? throw run.UsageError("--before is missing. To empty the topic: --before end")
         );
         var admin = (await run.ConnectAsync()).Admin;
-        var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
 
         // Resolve the offsets now, so that only the previewed records are deleted, whatever is produced during the
         // prompt. Fetch the end offsets first and use them as an upper limit. A timestamp with no later record resolves
         // to the log end, and a newer record may have arrived by then.
-        var ends = await admin.ListOffsetsAsync(topic, Position.End, run.Token);
+        var logs = await Partitions.ReadRangesAsync(admin, topic, run.Token);
         var found = await before.ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
-        var offsets = found.ToDictionary(
-            static cut => cut.Key,
-            cut => Math.Min(cut.Value, ends.GetValueOrDefault(cut.Key))
-        );
-        var cuts = offsets
-            .Select(cut => (Partition: cut.Key, Start: starts.GetValueOrDefault(cut.Key), Before: cut.Value))
-            .ToList();
+        var cuts = found.Select(cut => logs.GetValueOrDefault(cut.Key).TrimBefore(cut.Key, cut.Value)).ToList();
+        var offsets = cuts.ToDictionary(static cut => cut.Partition, static cut => cut.NewStartOffset.Value);
         var rows = cuts.Select(static cut => new Row
         {
             { "partition", cut.Partition },
-            { "start", cut.Start },
-            { "newStart", cut.Before },
-            { "records", cut.Before - cut.Start },
+            { "start", cut.StartOffset.Value },
+            { "newStart", cut.NewStartOffset.Value },
+            { "records", cut.Deleted },
         });
-        var records = cuts.Sum(static cut => cut.Before - cut.Start);
+        var records = cuts.Sum(static cut => cut.Deleted);
         var what = $"{DisplayFormat.Count(records, "record")} of topic {topic}";
         var row = new Row
         {
@@ -68,7 +62,7 @@ internal sealed class TopicTrim : Verb
         if (
             !run.IsDryRun
             && run.Output.IsHumanReadable
-            && cuts.Exists(cut => cut.Before > cut.Start && cut.Before < ends.GetValueOrDefault(cut.Partition))
+            && cuts.Exists(static cut => cut is { Deleted: > 0, Kept: > 0 })
         )
             run.Terminal.WriteInfo("Disk space is freed only for segments whose records are all deleted.");
     }

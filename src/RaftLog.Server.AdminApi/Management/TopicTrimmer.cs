@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
@@ -94,7 +95,7 @@ internal static class TopicTrimmer
             trim.Before is TrimTarget.Time ? await Leaders.RequireOffsetsAsync(request, topic, partitions, value) : [];
         return partitions.ConvertAll(partition =>
         {
-            var (start, end) = (starts[partition], ends[partition]);
+            var end = ends[partition];
             var requested = trim.Before switch
             {
                 TrimTarget.Offset => value,
@@ -108,8 +109,7 @@ internal static class TopicTrimmer
                 throw ApiException.Invalid(
                     $"Offset {requested} is beyond the end of {topic.Name}-{partition}. Specify an offset up to {end}."
                 );
-            var newStart = Math.Max(start, requested);
-            return new TrimmedPartition(partition, start, newStart, newStart - start, end - newStart);
+            return new LogRange(starts[partition], end).TrimBefore(partition, requested);
         });
     }
 

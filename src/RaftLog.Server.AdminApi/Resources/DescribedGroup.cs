@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -23,6 +24,11 @@ internal sealed record DescribedGroup(
     /// A share group's partitions. The values are null where the group has not started, or without a leader.
     /// </summary>
     internal Dictionary<TopicPartition, (long? Lag, QueuePartition? Records)> Queues { get; } = [];
+
+    internal GroupOffset? PositionIn(TopicPartition name) =>
+        Offsets.TryGetValue(name, out var offset)
+            ? new(offset, Queues.GetValueOrDefault(name).Lag is >= 0 and var lag ? lag : null)
+            : null;
 
     /// <summary>Describes the group named in the request path.</summary>
     /// <exception cref="ApiException">

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin;
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -119,39 +120,38 @@ internal static class OffsetResetter
         var ends = await OffsetsAtAsync(Leaders.Latest);
         return partitions.ConvertAll(partition =>
         {
-            var (start, end) = (starts[partition], Math.Max(starts[partition], ends[partition]));
-            long? before = group.Offsets.TryGetValue(new TopicPartition(topic.Name, partition), out var committed)
-                ? committed
-                : null;
+            var (name, log) = (
+                new TopicPartition(topic.Name, partition),
+                new LogRange(starts[partition], ends[partition])
+            );
+            var from = group.PositionIn(name);
+            var before = from?.Offset;
             var wanted = reset.To switch
             {
-                OffsetResetTarget.Start => start,
-                OffsetResetTarget.End => end,
-                OffsetResetTarget.Time => timed[partition] < 0 ? end : timed[partition],
+                OffsetResetTarget.Start => log.Start,
+                OffsetResetTarget.End => log.End,
+                OffsetResetTarget.Time => timed[partition] < 0 ? log.End : timed[partition],
                 OffsetResetTarget.Offset => value,
                 OffsetResetTarget.Plan => Planned(plan[partition], before),
                 _ => (Int128)value
                     + (
                         before
                         ?? throw ApiException.Invalid(
-                            $"Group '{request.Name}' has no offset in {topic.Name}-{partition} to shift. Select only the other partitions, or reset to a specific offset."
+                            $"Group '{request.Name}' has no offset in {name} to shift. Select only the other partitions, or reset to a specific offset."
                         )
                     ),
             };
-            var after = (long)Int128.Clamp(wanted, start, end);
-
-            // Records deleted by retention count as neither skipped nor repeated.
-            var distance = after - Math.Clamp(before ?? after, start, end);
+            var planned = OffsetReset.Plan(name, log, from, wanted);
             return new MovedOffset(
                 partition,
                 before,
-                after,
-                start,
-                end,
-                NullableMath.Lag(before, end),
-                end - after,
-                Math.Max(0, distance),
-                Math.Max(0, -distance)
+                planned.To,
+                log.Start,
+                log.End,
+                NullableMath.Lag(before, log.End),
+                log.End - planned.To,
+                planned.Skipped,
+                planned.Repeated
             );
         });
 
