@@ -1,3 +1,5 @@
+using RaftLog.Admin.Planning;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster rebalance</c></summary>
@@ -45,63 +47,29 @@ internal sealed class ClusterRebalance : Verb
         foreach (var topic in topics)
             await admin.DescribeTopicAsync(topic, run.Token);
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
+        snapshot = await snapshot.WaitForStableBrokersAsync(run, admin);
         snapshot.RequireController();
-        if (snapshot.BrokerInMaintenance is { } inMaintenance)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
-                $"Broker {inMaintenance} is in maintenance mode, and accepts no leaderships.",
-                $"When its work is done: raftlog cluster maintenance disable {inMaintenance}"
-            );
+        await RebalanceAsync(run, admin, snapshot);
+    }
 
+    private async Task RebalanceAsync(Invocation run, AdminClient admin, ClusterStateSnapshot snapshot)
+    {
+        var (topics, replicas) = (run.Get(_topics), run.Get(_replicas));
         var partitions = snapshot.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
-        var placement = snapshot.NewPlacement(topics);
-        if (replicas is { } count && !placement.TrySetReplicationFactor(count))
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
-                $"A replication factor of {count} needs {count} running brokers, and the cluster has {snapshot.Running.Count()}.",
-                "Start another broker, or choose a lower --replicas."
-            );
-        if (!run.Get(_leadersOnly))
-        {
-            placement.SpreadRacks();
-            placement.BalanceReplicas();
-        }
 
-        placement.BalanceLeaders();
-        var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
-
+        var runner = new ReassignmentRunner(
+            snapshot,
+            Plan(snapshot, topics, replicas, run.Get(_leadersOnly)).Reassignments
+        );
         var planned = runner.Planned;
 
-        // With a broker down, the plan could remove live replicas and rely on offline ones. A lower replication factor
-        // that drops all the offline replicas is safe.
-        var used = partitions.SelectMany(p =>
-            planned.GetValueOrDefault(p.Name) ?? snapshot.TargetReplicasOf(p.Name, p.State)
-        );
-        if (
-            snapshot.Cluster.Brokers.FirstOrDefault(broker =>
-                snapshot.IsDown(broker) && (replicas is null || used.Contains(broker.Id))
-            ) is
-            { } down
-        )
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
-                $"Broker {down.Id} is down.",
-                $"Start the broker. {snapshot.AdviceIfLost(down.Id)}"
-            );
-
+        RequireRunningBrokers(snapshot, replicas is null ? null : partitions.SelectMany(TargetOf));
         var moving = partitions
             .Select(static p => p.Name)
             .Where(name => snapshot.Reassignments?.ContainsKey(name) == true)
             .ToList();
         var needingElection = partitions
-            .Where(p =>
-                p.State.Leader >= 0
-                && p.State.Leader
-                    != (planned.GetValueOrDefault(p.Name) ?? snapshot.TargetReplicasOf(p.Name, p.State))[0]
-            )
+            .Where(p => p.State.Leader >= 0 && p.State.Leader != TargetOf(p)[0])
             .Select(static p => p.Name)
             .ToList();
         var vote =
@@ -144,6 +112,56 @@ internal sealed class ClusterRebalance : Verb
                 }
             )
         );
+
+        IReadOnlyList<int> TargetOf((TopicPartition Name, PartitionDescription State) p) =>
+            planned.GetValueOrDefault(p.Name) ?? snapshot.TargetReplicasOf(p.Name, p.State);
+    }
+
+    private static Placement Plan(ClusterStateSnapshot snapshot, string[] topics, int? replicas, bool isLeadersOnly)
+    {
+        if (snapshot.BrokerInMaintenance is { } inMaintenance)
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Broker {inMaintenance} is in maintenance mode, and accepts no leaderships.",
+                $"When its work is done: raftlog cluster maintenance disable {inMaintenance}"
+            );
+        var placement = snapshot.NewPlacement(topics);
+        if (replicas is { } count && !placement.TrySetReplicationFactor(count))
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"A replication factor of {count} needs {count} running brokers, and the cluster has {snapshot.Running.Count()}.",
+                "Start another broker, or choose a lower --replicas."
+            );
+        if (!isLeadersOnly)
+        {
+            placement.SpreadRacks();
+            placement.BalanceReplicas();
+        }
+
+        placement.BalanceLeaders();
+        return placement;
+    }
+
+    /// <summary>
+    /// With a broker down, the plan could remove live replicas and rely on offline ones. A lower replication factor is
+    /// safe if the <paramref name="used"/> brokers run.
+    /// </summary>
+    private static void RequireRunningBrokers(ClusterStateSnapshot snapshot, IEnumerable<int>? used)
+    {
+        if (
+            snapshot.Cluster.Brokers.FirstOrDefault(broker =>
+                snapshot.IsDown(broker) && (used is null || used.Contains(broker.Id))
+            ) is
+            { } down
+        )
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Broker {down.Id} is down.",
+                $"Start the broker. {snapshot.AdviceIfLost(down.Id)}"
+            );
     }
 
     /// <summary>

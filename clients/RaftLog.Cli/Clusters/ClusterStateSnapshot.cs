@@ -36,6 +36,15 @@ internal sealed record ClusterStateSnapshot(
 
     internal RackMap Racks => new(Cluster.Brokers.Select(static broker => (broker.Id, broker.Rack)));
 
+    internal IEnumerable<PlacementBroker> PlacementBrokers =>
+        Cluster.Brokers.Select(broker => new PlacementBroker(broker.Id, broker.Rack)
+        {
+            IsDown = IsDown(broker),
+            IsExcluded = Status?.Excluded?.Contains(broker.Id) == true,
+            IsInMaintenance = broker.Id == BrokerInMaintenance,
+            IsUnstable = Status.FindBroker(broker.Id)?.StableIn > TimeSpan.Zero,
+        });
+
     internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
         Topics.SelectMany(static topic =>
             topic.Partitions.Select((state, index) => (new TopicPartition(topic.Name, index), state))
@@ -97,11 +106,30 @@ internal sealed record ClusterStateSnapshot(
         };
     }
 
+    /// <summary>
+    /// Waits once for the brokers that have just started, so that a plan can use them. A broker that has restarted in
+    /// the meantime stays unstable.
+    /// </summary>
+    internal async Task<ClusterStateSnapshot> WaitForStableBrokersAsync(Invocation run, AdminClient admin)
+    {
+        if (Status?.Brokers.MaxBy(static broker => broker.StableIn) is not { StableIn.Ticks: > 0 } newest)
+            return this;
+        var wait = TimeSpan.FromSeconds(Math.Ceiling(newest.StableIn.TotalSeconds));
+        run.Terminal.WriteInfo(
+            $"Waiting {DisplayFormat.Duration(wait)} until broker {newest.Id}, which has just started, is stable."
+        );
+        await Task.Delay(wait, run.Token);
+        var snapshot = await TakeAsync(admin, run.Token);
+        run.Terminal.WriteInfo(
+            from broker in snapshot.PlacementBrokers
+            where broker.IsUnstable
+            select $"warning: Broker {broker.Id} is not stable, so it gets no replicas or votes. Check it for a crash loop."
+        );
+        return snapshot;
+    }
+
     /// <summary>True if the broker is fenced, or the other brokers cannot reach it.</summary>
     internal bool IsDown(BrokerDescription broker) => IsDown(Status, broker);
-
-    /// <summary>True if the broker must get no replicas, witnesses or votes.</summary>
-    internal bool IsExcluded(int broker) => Status?.Excluded?.Contains(broker) == true;
 
     /// <summary>Returns the next step in case a broker that is down is permanently lost.</summary>
     internal string AdviceIfLost(int broker) =>
@@ -124,11 +152,7 @@ internal sealed record ClusterStateSnapshot(
     /// </summary>
     internal Placement NewPlacement(params string[] topics) =>
         new(
-            Cluster.Brokers.Select(broker => new PlacementBroker(broker.Id, broker.Rack)
-            {
-                IsEligible = !IsExcluded(broker.Id),
-                IsDown = IsDown(broker),
-            }),
+            PlacementBrokers,
             Partitions
                 .Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic))
                 .Select(p => new PlacementPartition(p.Name, TargetReplicasOf(p.Name, p.State))

@@ -1,4 +1,5 @@
 using RaftLog.Admin;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Configs;
 
 namespace RaftLog.Cli.Clusters;
@@ -19,19 +20,11 @@ internal sealed class NodeDrain()
     )
     {
         var id = broker.Id;
+        snapshot = await snapshot.WaitForStableBrokersAsync(run, admin);
         var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
         snapshot.RequireAllTopics();
-        var placement = snapshot.NewPlacement();
-        if (placement.Drain(id).UserTopicsFirst(static p => p.Name).FirstOrDefault() is { } stuck)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
-                $"Partition {stuck.Name} needs {DisplayFormat.Count(stuck.Replicas.Count, "replica")}, but too few running brokers are available.",
-                snapshot.IsDown(broker)
-                        ? $"Start another broker first. Or start broker {id} again, with an empty data directory if its data is lost."
-                    : snapshot.Status is null ? "Start another broker first. A restart does not require draining."
-                    : $"To remove the broker, start another broker first. To only restart it: raftlog cluster maintenance enable {id} --wait"
-            );
+        var placement = PlanDrain(snapshot, broker);
+
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
         var leaving = snapshot.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 
@@ -71,13 +64,29 @@ internal sealed class NodeDrain()
                 await runner.RunAsync(run, admin, leaving);
 
                 // Plan again: the reassignments may have taken hours, and the voters may have changed.
-                if (
-                    vote is not null
-                    && VoterPlanner.Plan(await ClusterStateSnapshot.TakeAsync(admin, run.Token), id) is { } now
-                )
-                    await now.RunAsync(admin, run.Token);
+                if (vote is null)
+                    return;
+                var now = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
+                if (VoterPlanner.Plan(await now.WaitForStableBrokersAsync(run, admin), id) is { } removal)
+                    await removal.RunAsync(admin, run.Token);
             }
         );
         await run.ConfirmAndApplyAsync("NodeDrain", change);
+    }
+
+    private static Placement PlanDrain(ClusterStateSnapshot snapshot, BrokerDescription broker)
+    {
+        var (id, placement) = (broker.Id, snapshot.NewPlacement());
+        if (placement.Drain(id).UserTopicsFirst(static p => p.Name).FirstOrDefault() is { } stuck)
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was changed.",
+                $"Partition {stuck.Name} needs {DisplayFormat.Count(stuck.Replicas.Count, "replica")}, but too few running brokers are available.",
+                snapshot.IsDown(broker)
+                        ? $"Start another broker first. Or start broker {id} again, with an empty data directory if its data is lost."
+                    : snapshot.Status is null ? "Start another broker first. A restart does not require draining."
+                    : $"To remove the broker, start another broker first. To only restart it: raftlog cluster maintenance enable {id} --wait"
+            );
+        return placement;
     }
 }

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Health;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Clusters;
 
@@ -45,7 +46,7 @@ internal static class VoterPlanner
         var successor =
             staying.Count % 2 == 1
                 ? null
-                : snapshot.Racks.Pick(staying.ConvertAll(static voter => voter.Id), Candidates(snapshot));
+                : PlacementOf(snapshot).PickSuccessor(staying.ConvertAll(static voter => voter.Id));
         var replacement = quorum.Observers.FirstOrDefault(observer => observer.Id == successor);
         if (replacement is not null)
             staying.Add(replacement);
@@ -67,23 +68,20 @@ internal static class VoterPlanner
         var voters = quorum.Voters.ToDictionary(static voter => voter.Id);
         return
             voters.Values.All(voter => IsHealthy(snapshot, voter))
-            && snapshot.Racks.FindImprovement(
-                [.. voters.Keys.OrderDescending()],
-                Candidates(snapshot).Where(id => !snapshot.IsExcluded(id))
-            )
-                is var (from, to)
+            && PlacementOf(snapshot).FindImprovement(voters.Keys) is var (from, to)
             ? new(voters[from], quorum.Observers.First(observer => observer.Id == to), voters.Count)
             : null;
     }
 
-    /// <summary>Lists possible voters, the best first. An excluded or empty broker may be about to leave.</summary>
-    private static IEnumerable<int> Candidates(ClusterStateSnapshot snapshot) =>
-        from observer in snapshot.RequireController().Observers
-        where IsHealthy(snapshot, observer)
-        orderby snapshot.IsExcluded(observer.Id), snapshot.Partitions.Count(p =>
-            p.State.Replicas.Contains(observer.Id)
-        ) descending
-        select observer.Id;
+    private static VoterPlacement PlacementOf(ClusterStateSnapshot snapshot) =>
+        new(
+            snapshot.Racks,
+            from observer in snapshot.RequireController().Observers
+            join broker in snapshot.PlacementBrokers on observer.Id equals broker.Id
+            where IsHealthy(snapshot, observer)
+            select broker,
+            id => snapshot.Partitions.Any(p => p.State.Replicas.Contains(id))
+        );
 
     private static bool IsHealthy(ClusterStateSnapshot snapshot, QuorumMember member) =>
         IsCaughtUp(snapshot.RequireController(), member) && snapshot.Running.Any(running => running.Id == member.Id);

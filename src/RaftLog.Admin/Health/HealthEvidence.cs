@@ -50,6 +50,9 @@ internal sealed record HeldFormatLevel(int Level, int Supported)
 /// </param>
 /// <param name="AdviceIfLost">The result of <see cref="LostBrokerAdvice"/> for a broker that is down.</param>
 /// <param name="IsInMaintenance">True if the broker is in maintenance mode.</param>
+/// <param name="StableIn">
+/// The time until a broker that has just started is stable; zero afterwards, or if unknown.
+/// </param>
 internal sealed record BrokerEvidence(
     int Id,
     bool IsDown,
@@ -58,7 +61,8 @@ internal sealed record BrokerEvidence(
     IEnumerable<BrokerCheck> Checks,
     string? UnderMinInSync = null,
     string? AdviceIfLost = null,
-    bool IsInMaintenance = false
+    bool IsInMaintenance = false,
+    TimeSpan StableIn = default
 );
 
 /// <summary>A data directory. Unknown sizes are null.</summary>

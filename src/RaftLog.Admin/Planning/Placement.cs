@@ -46,7 +46,7 @@ internal sealed class Placement
     {
         _brokers = brokers.ToDictionary(static broker => broker.Id);
         _racks = new(_brokers.Values.Select(static broker => (broker.Id, broker.Rack)));
-        _eligible = [.. _brokers.Keys.Where(id => _brokers[id] is { IsEligible: true, IsDown: false })];
+        _eligible = [.. _brokers.Keys.Where(id => _brokers[id].IsEligible)];
         foreach (var topic in partitions.GroupBy(static p => p.Name.Topic))
         {
             var topicLoad = new Dictionary<int, int>();

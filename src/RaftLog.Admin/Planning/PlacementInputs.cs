@@ -5,12 +5,14 @@ namespace RaftLog.Admin.Planning;
 /// <summary>A broker, as <see cref="Placement"/> sees it.</summary>
 internal sealed record PlacementBroker(int Id, string? Rack = null)
 {
-    /// <summary>
-    /// False if the broker keeps its replicas, but takes no part in balancing and gets no new replicas.
-    /// </summary>
-    internal bool IsEligible { get; init; } = true;
+    internal bool IsExcluded { get; init; }
 
-    /// <summary>True if the broker is down. It is then not eligible, and the first to lose a surplus replica.</summary>
+    internal bool IsInMaintenance { get; init; }
+
+    /// <summary>True if the broker has just started, and so may be in a crash loop.</summary>
+    internal bool IsUnstable { get; init; }
+
+    /// <summary>True if the broker is down. It is then the first to lose a surplus replica.</summary>
     internal bool IsDown { get; init; }
 
     /// <summary>The disk space that replicas use or could still use.</summary>
@@ -18,6 +20,9 @@ internal sealed record PlacementBroker(int Id, string? Rack = null)
 
     /// <summary>The number of replicas that the broker has memory for.</summary>
     internal int ReplicasMax { get; init; } = int.MaxValue;
+
+    /// <summary>False if the broker keeps its replicas, but gets no new replicas, witnesses or votes.</summary>
+    internal bool IsEligible => !(IsDown || IsExcluded || IsInMaintenance || IsUnstable);
 }
 
 /// <summary>A partition, as <see cref="Placement"/> sees it.</summary>

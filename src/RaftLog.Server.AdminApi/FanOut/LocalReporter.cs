@@ -99,7 +99,8 @@ internal sealed class LocalReporter(
             replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.FormatNames(names) : null,
             metadata.Term.Value,
             metadata.LastIndex.Value,
-            member.Balancer.Status
+            member.Balancer.Status,
+            member.Balancer.StableIn
         );
     }
 

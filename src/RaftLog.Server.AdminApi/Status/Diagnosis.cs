@@ -57,7 +57,8 @@ internal static class Diagnosis
                 report?.Checks ?? [],
                 report?.UnderMinInSync,
                 cluster.IsDown(id) ? LostBrokerAdvice.For(id, cluster.Controller is not null, running, hosted) : null,
-                cluster.Image.BrokerInMaintenance().Value == id
+                cluster.Image.BrokerInMaintenance().Value == id,
+                report?.StableIn ?? default
             );
         }
     }

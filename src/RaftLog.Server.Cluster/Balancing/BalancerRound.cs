@@ -20,7 +20,6 @@ internal sealed class BalancerRound(
     /// <summary>Bounds the leadership transfers that one round causes.</summary>
     private const int LeaderChangesMax = 100;
 
-    private readonly RackMap _racks = RackMap.Of(image);
     private readonly List<(TopicImage Topic, PartitionImage Partition)> _partitions =
     [
         .. image.TopicsByName.Values.SelectMany(
@@ -43,6 +42,19 @@ internal sealed class BalancerRound(
         image.Brokers.Values.Count(broker =>
             broker.IsFenced && _partitions.Exists(each => each.Partition.HasReplicaOn(broker.Id))
         ) >= image.Brokers.Values.Count(static broker => !broker.IsFenced);
+
+    private IEnumerable<PlacementBroker> Brokers =>
+        from broker in image.Brokers.Values
+        let load = loads.GetValueOrDefault(broker.Id.Value)
+        select new PlacementBroker(broker.Id.Value, broker.Rack)
+        {
+            IsExcluded = image.IsExcludedFromBalancing(broker.Id),
+            IsInMaintenance = broker.Id == image.BrokerInMaintenance(),
+            IsUnstable = Unstable.Contains(broker.Id.Value),
+            IsDown = load is null,
+            CapacityBytes = load is null ? 0 : long.CreateSaturating((Int128)load.FreeBytes + load.Sizes.Values.Sum()),
+            ReplicasMax = load?.ReplicasMax ?? 0,
+        };
 
     private bool MaySpreadVoters => image.FormatLevel >= ClusterFeatures.VoterSpreadLevel;
 
@@ -70,14 +82,13 @@ internal sealed class BalancerRound(
         if (IsMassOutage)
             return null;
 
-        // Seeds usually have the lowest ids, so this order returns a vote to the seed that lost it.
-        var candidates = image.Brokers.Values.Where(IsEligible).Select(static broker => broker.Id.Value);
+        var voters = new VoterPlacement(RackMap.Of(image), Brokers, id =>
+            _partitions.Exists(each => each.Partition.HasReplicaOn(new(id)))
+        );
         if (image.MetadataVoters.Intersect(Lost) is [var lost, ..])
-            return _racks.Pick(image.MetadataVoters.Except(Lost), candidates) is { } successor
-                ? (lost, successor)
-                : null;
+            return voters.PickSuccessor(image.MetadataVoters.Except(Lost)) is { } successor ? (lost, successor) : null;
         return MaySpreadVoters && FindBrokerObstacle() is null && image.MetadataVoters.All(image.Brokers.ContainsKey)
-            ? _racks.FindImprovement([.. image.MetadataVoters.Reverse()], candidates)
+            ? voters.FindImprovement(image.MetadataVoters)
             : null;
     }
 
@@ -218,18 +229,6 @@ internal sealed class BalancerRound(
 
     private Placement NewPlacement(int copiesMax, Func<PartitionImage, bool> isMovable)
     {
-        var brokers =
-            from broker in image.Brokers.Values
-            let load = loads.GetValueOrDefault(broker.Id.Value)
-            select new PlacementBroker(broker.Id.Value, broker.Rack)
-            {
-                IsEligible = IsEligible(broker),
-                IsDown = load is null,
-                CapacityBytes = load is null
-                    ? 0
-                    : long.CreateSaturating((Int128)load.FreeBytes + load.Sizes.Values.Sum()),
-                ReplicasMax = load?.ReplicasMax ?? 0,
-            };
         var partitions = _partitions.Select(each => new PlacementPartition(
             new(each.Topic.Name, each.Partition.Index),
             each.Partition.Wanted.Copies().Brokers()
@@ -245,14 +244,8 @@ internal sealed class BalancerRound(
             // A witness must leave the group before its broker can get a replica, which costs a vote during the copy.
             Avoid = each.Partition.State.Voters.FindWitness()?.Node.Value,
         });
-        return new(brokers, partitions) { CopiesMax = copiesMax };
+        return new(Brokers, partitions) { CopiesMax = copiesMax };
     }
-
-    private bool IsEligible(BrokerImage broker) =>
-        loads.ContainsKey(broker.Id.Value)
-        && !Unstable.Contains(broker.Id.Value)
-        && !image.IsExcludedFromBalancing(broker.Id)
-        && broker.Id != image.BrokerInMaintenance();
 
     private bool NeedsRepair(PartitionImage partition) => Lost.Any(id => partition.HasReplicaOn(new(id)));
 

@@ -31,6 +31,7 @@ public sealed class LiveCluster : IAsyncLifetime
     /// </summary>
     private bool _isSteady = true;
     private TimeSpan? _uploadInterval;
+    private TimeSpan? _stableAfter;
 
     internal TestCluster Cluster { get; private set; } = null!;
 
@@ -49,7 +50,8 @@ public sealed class LiveCluster : IAsyncLifetime
         int nodes,
         bool isSteady = false,
         TestObjectStore? store = null,
-        TimeSpan? uploadInterval = null
+        TimeSpan? uploadInterval = null,
+        TimeSpan? stableAfter = null
     )
     {
         var live = new LiveCluster
@@ -57,6 +59,7 @@ public sealed class LiveCluster : IAsyncLifetime
             _nodes = nodes,
             _isSteady = isSteady,
             _uploadInterval = uploadInterval,
+            _stableAfter = stableAfter,
             Store = store,
         };
         await live.InitializeAsync();
@@ -80,6 +83,7 @@ public sealed class LiveCluster : IAsyncLifetime
                 {
                     Alter(options, token);
                     options.Tiering.UploadInterval = _uploadInterval ?? options.Tiering.UploadInterval;
+                    options.Cluster.PreferredLeaderDelay = _stableAfter ?? options.Cluster.PreferredLeaderDelay;
                 },
             }
         );

@@ -95,7 +95,7 @@ internal sealed class BalancerModel
             image.Brokers.Values.Select(broker => new PlacementBroker(broker.Id.Value, broker.Rack)
             {
                 IsDown = broker.IsFenced,
-                IsEligible = !image.IsExcludedFromBalancing(broker.Id),
+                IsExcluded = image.IsExcludedFromBalancing(broker.Id),
             }),
             from topic in image.TopicsByName.Values
             from partition in topic.Partitions
