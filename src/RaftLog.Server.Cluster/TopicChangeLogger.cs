@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security.Authorization;

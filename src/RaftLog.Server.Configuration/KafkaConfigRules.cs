@@ -1,4 +1,4 @@
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Hosting;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.PeerProtocol;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;

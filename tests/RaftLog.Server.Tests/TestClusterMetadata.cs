@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;

@@ -8,6 +8,7 @@ public class ProjectGraphTests
     private static readonly string[] ServerLibraries =
     [
         "Admin",
+        "Configs",
         "Options",
         "Coordination",
         "Replication",
@@ -25,6 +26,7 @@ public class ProjectGraphTests
         ["Contract"] = [],
         ["Options"] = [],
         ["Primitives"] = ["Contract"],
+        ["Configs"] = ["Primitives"],
         ["Records"] = ["Primitives"],
         ["Raft"] = ["Primitives"],
         ["Net"] = ["Primitives"],
@@ -34,8 +36,8 @@ public class ProjectGraphTests
         ["Protocol.Generator"] = [],
         ["Protocol"] = ["Records", "Primitives", "Protocol.Generator"],
         ["PeerProtocol"] = ["Raft", "Net", "Records", "Primitives"],
-        ["Replication"] = ["Raft", "Storage", "PeerProtocol", "Records", "Primitives"],
-        ["Coordination"] = ["Raft", "Protocol", "Records", "Primitives", "Protocol.Generator"],
+        ["Replication"] = ["Configs", "Raft", "Storage", "PeerProtocol", "Records", "Primitives"],
+        ["Coordination"] = ["Configs", "Raft", "Protocol", "Records", "Primitives", "Protocol.Generator"],
         ["Admin"] = ["Coordination"],
         ["Client"] = ["Protocol", "Records", "Primitives"],
         ["Schemas"] = ["Records"],
@@ -157,7 +159,7 @@ public class ProjectGraphTests
     [Fact]
     public void Pure_projects_carry_the_banned_symbols_list()
     {
-        foreach (var project in new[] { "Raft", "Coordination" })
+        foreach (var project in new[] { "Raft", "Coordination", "Configs" })
         {
             var text = Repository.Read($"src/RaftLog.{project}/RaftLog.{project}.csproj");
             Assert.Contains("PureProjects.BannedSymbols.txt", text, StringComparison.Ordinal);

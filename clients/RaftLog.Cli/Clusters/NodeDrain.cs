@@ -1,6 +1,6 @@
 using RaftLog.Admin;
 using RaftLog.Admin.Planning;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 
 namespace RaftLog.Cli.Clusters;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using RaftLog.Cli.Topics;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Replication.Shares;
-using TopicConfigs = RaftLog.Coordination.Configs.TopicConfigs;
+using TopicConfigs = RaftLog.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Queues;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 

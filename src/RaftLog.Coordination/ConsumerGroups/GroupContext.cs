@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 
 namespace RaftLog.Coordination.ConsumerGroups;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata;

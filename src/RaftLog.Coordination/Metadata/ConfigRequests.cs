@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata;

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
-using static RaftLog.Coordination.Configs.ClusterFeatures;
+using static RaftLog.Configs.ClusterFeatures;
 
 namespace RaftLog.Coordination.Metadata;
 

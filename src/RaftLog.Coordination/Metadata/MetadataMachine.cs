@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;

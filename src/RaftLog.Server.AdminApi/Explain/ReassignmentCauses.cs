@@ -1,5 +1,5 @@
 using RaftLog.Admin.Models;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Server.AdminApi.Sampling;
 using static RaftLog.Admin.Text.DisplayFormat;
 using static RaftLog.Admin.Text.Phrases;

@@ -1,6 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Admin.Planning;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;

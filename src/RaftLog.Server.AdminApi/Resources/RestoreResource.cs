@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin.Models;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using RaftLog.Admin.Health;
 using RaftLog.Admin.Status;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;

@@ -1,4 +1,4 @@
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Primitives;
 
 namespace RaftLog.Server.Cluster.Backup;

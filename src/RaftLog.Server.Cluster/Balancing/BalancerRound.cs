@@ -1,6 +1,6 @@
 using RaftLog.Admin.Planning;
 using RaftLog.Admin.Status;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Server.Cluster.Balancing;

@@ -62,7 +62,7 @@ internal enum PeerCallKind : byte
 
     /// <summary>
     /// To the controller: confirm with a quorum that its metadata is current. Requires
-    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
+    /// <see cref="Configs.ClusterFeatures.TransactionsLevel"/>.
     /// </summary>
     ConfirmMetadata = 23,
 
@@ -77,7 +77,7 @@ internal enum PeerCallKind : byte
 
     /// <summary>
     /// Describes the receiver's replicas of the given partitions. Requires
-    /// <see cref="Coordination.Configs.ClusterFeatures.UncleanElectionLevel"/>.
+    /// <see cref="Configs.ClusterFeatures.UncleanElectionLevel"/>.
     /// </summary>
     DescribeReplicas = 35,
 
@@ -88,13 +88,13 @@ internal enum PeerCallKind : byte
 
     /// <summary>
     /// To a coordinator: verify that partitions are in their transactions, or add them. Requires
-    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
+    /// <see cref="Configs.ClusterFeatures.TransactionsLevel"/>.
     /// </summary>
     JoinTransactions = 37,
 
     /// <summary>
     /// To a leader: append transaction markers. Requires
-    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
+    /// <see cref="Configs.ClusterFeatures.TransactionsLevel"/>.
     /// </summary>
     AppendMarkers = 38,
 
@@ -147,7 +147,7 @@ internal enum PeerCallKind : byte
 
     /// <summary>
     /// To the schema registry's leader: execute a REST request. Requires
-    /// <see cref="Coordination.Configs.ClusterFeatures.SchemasLevel"/>.
+    /// <see cref="Configs.ClusterFeatures.SchemasLevel"/>.
     /// </summary>
     SchemaRegistryRequest = 80,
 }

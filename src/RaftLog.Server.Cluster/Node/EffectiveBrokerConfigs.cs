@@ -1,5 +1,5 @@
 using System.Globalization;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;

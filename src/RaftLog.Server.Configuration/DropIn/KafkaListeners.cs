@@ -1,5 +1,5 @@
 using System.Text.Json;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Configuration.DropIn;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 
 namespace RaftLog.Server.Configuration.DropIn;
 

@@ -1,5 +1,5 @@
+using RaftLog.Configs;
 using RaftLog.Coordination;
-using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Share;
 using RaftLog.Coordination.Metadata;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Shares;

@@ -3,7 +3,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.KafkaApi.Audit;

@@ -1,6 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;

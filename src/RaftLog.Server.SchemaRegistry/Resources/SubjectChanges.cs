@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Protocol;
 
 namespace RaftLog.Server.SchemaRegistry.Resources;

@@ -1,7 +1,7 @@
 using RaftLog.Admin.Health;
 using RaftLog.Admin.Status;
 using RaftLog.Cli.Clusters;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server.Cluster.Balancing;

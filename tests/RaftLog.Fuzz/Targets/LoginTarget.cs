@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Fuzz.Mutation;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using RaftLog.Admin.Models;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Explain;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Admin.Planning;
 using RaftLog.Admin.Status;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;

@@ -1,5 +1,5 @@
 using RaftLog.Admin.Status;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Cluster.Balancing;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Server.Cluster.History;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;

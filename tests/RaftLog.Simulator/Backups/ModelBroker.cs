@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Raft;

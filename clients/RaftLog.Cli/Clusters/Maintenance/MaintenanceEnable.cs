@@ -1,4 +1,4 @@
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 
 namespace RaftLog.Cli.Clusters.Maintenance;
 

@@ -1,6 +1,6 @@
 using RaftLog.Client.Admin;
 using RaftLog.Client.Reading;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Records;
 
 namespace RaftLog.Cli.Queues.Redrive;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 

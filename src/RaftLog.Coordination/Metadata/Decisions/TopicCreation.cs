@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;

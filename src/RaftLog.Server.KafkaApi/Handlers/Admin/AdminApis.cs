@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Forwarding;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Configs;
 using RaftLog.Coordination;
-using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using RaftLog.Coordination.Configs;
+using RaftLog.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;

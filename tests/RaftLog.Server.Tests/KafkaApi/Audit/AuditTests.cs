@@ -494,11 +494,7 @@ public sealed class AuditTests
     {
         using var bench = new AuthenticationHarness();
         var dropped = 0;
-        var metadata = new TestClusterMetadata(
-            Guid.NewGuid(),
-            Coordination.Configs.StaticConfigs.Empty,
-            static (_, _) => { }
-        );
+        var metadata = new TestClusterMetadata(Guid.NewGuid(), Configs.StaticConfigs.Empty, static (_, _) => { });
         var records = new InternalProducer(metadata, null!, null!, null!);
         var topic = new AuditTopic(
             "audit",

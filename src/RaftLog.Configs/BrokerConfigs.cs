@@ -1,6 +1,6 @@
-using static RaftLog.Coordination.Configs.Define;
+using static RaftLog.Configs.Define;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>
 /// The broker configs that clients, command-line tools and UIs read, under Kafka's names. Configs that are dynamic in

@@ -1,6 +1,6 @@
-using static RaftLog.Coordination.Configs.Define;
+using static RaftLog.Configs.Define;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>
 /// Every Kafka topic config, with Kafka's names, types, defaults and bounds, plus <c>raftlog.durability</c>. All are

@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The type of a config resource, numbered as on the wire. Unknown numbers are passed through.</summary>
 public enum ConfigResourceType : sbyte

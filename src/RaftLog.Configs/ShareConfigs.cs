@@ -1,6 +1,6 @@
-using static RaftLog.Coordination.Configs.Define;
+using static RaftLog.Configs.Define;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The broker and topic configs that concern share groups.</summary>
 public static class ShareConfigs

@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The type of a config's value, numbered as DescribeConfigs reports it (v3+).</summary>
 public enum ConfigType : sbyte

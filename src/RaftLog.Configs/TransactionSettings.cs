@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The broker configs that a transaction coordinator uses, with Kafka's defaults.</summary>
 public sealed record TransactionSettings

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The parsed effective broker configs that the controller and the handlers use.</summary>
 public sealed record BrokerSettings

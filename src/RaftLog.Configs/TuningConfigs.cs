@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using static RaftLog.Coordination.Configs.Define;
+using static RaftLog.Configs.Define;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>
 /// Dynamic Kafka broker configs that have no effect in RaftLog. Configs that tune Kafka's threads, buffers and tiered

@@ -1,7 +1,7 @@
 using System.Globalization;
-using static RaftLog.Coordination.Configs.Define;
+using static RaftLog.Configs.Define;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The configs of single groups, with Kafka's names and defaults.</summary>
 public static class GroupConfigs

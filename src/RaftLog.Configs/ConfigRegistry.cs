@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Primitives;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>All configs of one kind of resource, by name. Immutable.</summary>
 public sealed class ConfigRegistry

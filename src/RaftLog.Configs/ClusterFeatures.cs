@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>A feature and the levels of it this release can run (inclusive).</summary>
 public readonly record struct SupportedFeature(string Name, short LevelMin, short LevelMax);

@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The source of a config value, numbered as in DescribeConfigs.</summary>
 public enum ConfigSource : sbyte

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>A value of <c>share.auto.offset.reset</c>. The default value is <c>latest</c>.</summary>
 /// <param name="IsEarliest">True to start at the log start offset.</param>

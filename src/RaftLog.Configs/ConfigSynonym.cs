@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>A broker config that supplies the default of a topic config.</summary>
 /// <param name="BrokerName">The broker config, such as <c>log.retention.hours</c>.</param>

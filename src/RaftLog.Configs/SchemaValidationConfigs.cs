@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The topic configs that make the broker check the schema ids of produced records.</summary>
 public static class SchemaValidationConfigs

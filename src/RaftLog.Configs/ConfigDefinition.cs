@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>
 /// Defines a config: Kafka name, type, default, bounds and synonyms. Validation errors use Kafka's wording, because

@@ -1,4 +1,4 @@
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>
 /// Helper methods that shorten the config definitions in <see cref="TopicConfigs"/> and <see cref="BrokerConfigs"/>.

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using RaftLog.Primitives;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>A validation error in one static config.</summary>
 /// <param name="Name">The key as it was given.</param>

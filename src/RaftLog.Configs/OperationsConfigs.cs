@@ -1,6 +1,6 @@
-using static RaftLog.Coordination.Configs.Define;
+using static RaftLog.Configs.Define;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The dynamic broker configs that control maintenance mode and the balancer (ADR 0032).</summary>
 public static class OperationsConfigs

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The effective configs of one group, parsed. <see cref="GroupConfigs"/> documents each of them.</summary>
 public sealed class GroupSettings

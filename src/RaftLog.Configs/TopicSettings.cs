@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace RaftLog.Coordination.Configs;
+namespace RaftLog.Configs;
 
 /// <summary>The policy for removing old data (<c>cleanup.policy</c>).</summary>
 [Flags]
