@@ -599,7 +599,8 @@ public static class BrokerConfigs
                     RackAwareSelector,
                     ""
                 )
-                .Dynamic(),
+                .Dynamic()
+                .Since(ClusterFeatures.FollowerFetchLevel),
             Long(
                 "replica.lag.time.max.ms",
                 30_000,

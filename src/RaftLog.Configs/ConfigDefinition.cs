@@ -7,7 +7,7 @@ namespace RaftLog.Configs;
 /// Defines a config: Kafka name, type, default, bounds and synonyms. Validation errors use Kafka's wording, because
 /// tools match on it.
 /// </summary>
-public sealed class ConfigDefinition
+public sealed record ConfigDefinition
 {
     /// <summary>The name clients use, such as <c>retention.ms</c>.</summary>
     public required string Name { get; init; }
@@ -44,6 +44,9 @@ public sealed class ConfigDefinition
 
     /// <summary>True if AlterConfigs may set the config at run time. Topic configs are always dynamic.</summary>
     public bool IsDynamic { get; init; }
+
+    /// <summary>The first format level at which the config may be set.</summary>
+    public int FormatLevel { get; init; } = ClusterFeatures.FormatLevelMin;
 
     /// <summary>True when its value is never reported.</summary>
     public bool IsSensitive => Type == ConfigType.Password;

@@ -64,14 +64,10 @@ internal static class Define
 
     /// <summary>Returns a copy with the given broker synonyms, most specific first.</summary>
     public static ConfigDefinition From(this ConfigDefinition definition, params ConfigSynonym[] synonyms) =>
-        Copy(
-            definition,
-            definition.Name,
-            [.. synonyms],
-            definition.IsDynamic,
-            definition.Rule,
-            definition.Documentation
-        );
+        definition with
+        {
+            Synonyms = [.. synonyms],
+        };
 
     /// <summary>Returns a copy with one broker synonym in the same unit.</summary>
     public static ConfigDefinition From(this ConfigDefinition definition, string synonym) =>
@@ -82,35 +78,43 @@ internal static class Define
     /// <paramref name="minimum"/>.
     /// </summary>
     public static ConfigDefinition Dynamic(this ConfigDefinition definition, long? minimum = null) =>
-        Copy(
-            definition,
-            definition.Name,
-            definition.Synonyms,
-            true,
-            definition.Rule,
-            definition.Documentation,
-            minimum
-        );
+        definition with
+        {
+            IsDynamic = true,
+            DynamicMinimum = minimum,
+        };
+
+    /// <summary>
+    /// Returns a copy that cannot be set below a format level, because earlier releases do not know it.
+    /// </summary>
+    public static ConfigDefinition Since(this ConfigDefinition definition, int formatLevel) =>
+        definition with
+        {
+            FormatLevel = formatLevel,
+        };
 
     /// <summary>
     /// Returns a copy with a validation rule, which returns an error message for a trimmed value, or null.
     /// </summary>
     public static ConfigDefinition With(this ConfigDefinition definition, Func<string, string?> rule) =>
-        Copy(definition, definition.Name, definition.Synonyms, definition.IsDynamic, rule, definition.Documentation);
+        definition with
+        {
+            Rule = rule,
+        };
 
     /// <summary>
     /// Defines the broker config that supplies a topic config's default: the same type, bounds and rule under another
     /// name.
     /// </summary>
     public static ConfigDefinition BrokerDefaultOf(ConfigDefinition topicConfig, string brokerName) =>
-        Copy(
-            topicConfig,
-            brokerName,
-            [.. topicConfig.Synonyms.Where(synonym => synonym.BrokerName != brokerName)],
-            true,
-            topicConfig.Rule,
-            $"The default of {topicConfig.Name} for topics that do not set it. {topicConfig.Documentation}"
-        );
+        topicConfig with
+        {
+            Name = brokerName,
+            Synonyms = [.. topicConfig.Synonyms.Where(synonym => synonym.BrokerName != brokerName)],
+            IsDynamic = true,
+            Documentation =
+                $"The default of {topicConfig.Name} for topics that do not set it. {topicConfig.Documentation}",
+        };
 
     private static ConfigDefinition Number(
         ConfigType type,
@@ -128,29 +132,5 @@ internal static class Define
             Documentation = documentation,
             Minimum = minimum,
             Maximum = maximum,
-        };
-
-    private static ConfigDefinition Copy(
-        ConfigDefinition from,
-        string name,
-        System.Collections.Immutable.ImmutableArray<ConfigSynonym> synonyms,
-        bool isDynamic,
-        Func<string, string?>? rule,
-        string documentation,
-        long? dynamicMinimum = null
-    ) =>
-        new()
-        {
-            Name = name,
-            Type = from.Type,
-            Default = from.Default,
-            Documentation = documentation,
-            Minimum = from.Minimum,
-            DynamicMinimum = dynamicMinimum ?? from.DynamicMinimum,
-            Maximum = from.Maximum,
-            Allowed = from.Allowed,
-            Synonyms = synonyms,
-            IsDynamic = isDynamic,
-            Rule = rule,
         };
 }

@@ -68,6 +68,15 @@ public static class GroupConfigs
             Boolean(DeadLetterCopyEnable, false, "Whether a dead letter includes the record's key, value and headers."),
         ]);
 
+    /// <summary>Sums the delays of a record that fails every delivery. The last delay repeats.</summary>
+    public static long TotalBackoffMs(ReadOnlySpan<long> backoffMs, int deliveryCountLimit)
+    {
+        var totalMs = 0L;
+        for (var i = 0; i < deliveryCountLimit - 1 && !backoffMs.IsEmpty; i++)
+            totalMs += backoffMs[Math.Min(i, backoffMs.Length - 1)];
+        return totalMs;
+    }
+
     /// <summary>
     /// The name of the broker config that bounds a group config, such as <c>group.share.min.session.timeout.ms</c>.
     /// </summary>

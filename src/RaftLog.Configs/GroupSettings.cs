@@ -71,7 +71,8 @@ public sealed class GroupSettings
     /// <summary><c>errors.deadletterqueue.copy.record.enable</c></summary>
     public bool CopiesDeadLetters { get; }
 
-    internal static GroupSettings Default { get; } =
+    /// <summary>The settings if no config is set anywhere.</summary>
+    public static GroupSettings Default { get; } =
         new(ImmutableDictionary<string, string>.Empty, static name => BrokerConfigs.Registry.Find(name)?.Default);
 
     /// <summary>Null unless the group sets it.</summary>

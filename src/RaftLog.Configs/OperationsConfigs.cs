@@ -27,19 +27,22 @@ public static class OperationsConfigs
                     false,
                     "Whether this broker is in maintenance mode: it keeps replicating, and leads only what no other broker can. Set for one broker at a time."
                 )
-                .Dynamic(),
+                .Dynamic()
+                .Since(ClusterFeatures.OperationsLevel),
             Boolean(
                     BalancerExclude,
                     false,
                     "Whether the balancer avoids this broker when it places replicas. Set per broker."
                 )
-                .Dynamic(),
+                .Dynamic()
+                .Since(ClusterFeatures.OperationsLevel),
             Boolean(
                     BalancerEnable,
                     false,
                     "Whether the controller balances replicas continuously, and recreates the replicas of lost brokers. Set cluster-wide."
                 )
-                .Dynamic(),
+                .Dynamic()
+                .Since(ClusterFeatures.OperationsLevel),
             Long(
                     BalancerDownTimeoutMs,
                     900_000,
@@ -47,7 +50,8 @@ public static class OperationsConfigs
                     1000,
                     365L * 86_400_000
                 )
-                .Dynamic(),
+                .Dynamic()
+                .Since(ClusterFeatures.OperationsLevel),
             Int(
                     BalancerMaxReassignments,
                     8,
@@ -55,7 +59,8 @@ public static class OperationsConfigs
                     2,
                     1000
                 )
-                .Dynamic(),
+                .Dynamic()
+                .Since(ClusterFeatures.OperationsLevel),
         ];
 
     /// <summary>Returns an error message if the config is set for the wrong resource; otherwise null.</summary>

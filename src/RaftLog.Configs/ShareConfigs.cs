@@ -2,15 +2,9 @@ using static RaftLog.Configs.Define;
 
 namespace RaftLog.Configs;
 
-/// <summary>The broker and topic configs that concern share groups.</summary>
+/// <summary>The broker configs that concern share groups.</summary>
 public static class ShareConfigs
 {
-    /// <summary>The topic config <c>errors.deadletterqueue.group.enable</c>.</summary>
-    public const string TopicAcceptsDeadLetters = "errors.deadletterqueue.group.enable";
-
-    /// <summary>The topic config <c>raftlog.share.scheduling.enable</c>.</summary>
-    public const string TopicSchedulingEnable = "raftlog.share.scheduling.enable";
-
     /// <summary>The broker config <c>errors.deadletterqueue.topic.name.prefix</c>.</summary>
     public const string DeadLetterPrefix = "errors.deadletterqueue.topic.name.prefix";
 
@@ -23,29 +17,6 @@ public static class ShareConfigs
     internal const string MembersMax = "group.share.max.size";
     internal const string SessionsMax = "group.share.max.share.sessions";
     internal const string WaitingMax = "raftlog.share.partition.max.waiting.records";
-
-    internal static ConfigDefinition[] OfTopics() =>
-        [
-            Boolean(
-                TopicAcceptsDeadLetters,
-                false,
-                "Whether brokers may write share groups' dead letters to this topic."
-            ),
-            Boolean(
-                TopicSchedulingEnable,
-                false,
-                "Whether share groups receive a record only at the time in its raftlog-deliver-at header. RaftLog only."
-            ),
-            Text(
-                TopicConfigs.ShareRetentionPolicy,
-                TopicConfigs.ShareRetentionDelete,
-                "How retention treats records that a share group has not finished: 'delete' deletes them, 'wait' keeps them, and"
-                    + " 'dead-letter' deletes them after their dead letters are committed. RaftLog only.",
-                TopicConfigs.ShareRetentionDelete,
-                TopicConfigs.ShareRetentionWait,
-                TopicConfigs.ShareRetentionDeadLetter
-            ),
-        ];
 
     internal static ConfigDefinition[] OfBrokers() =>
         [
@@ -64,8 +35,11 @@ public static class ShareConfigs
                 1_000_000
             ),
             Text(DeadLetterPrefix, "dlq.", "The prefix that the names of dead-letter topics must have. May be empty.")
-                .Dynamic(),
-            Boolean(DeadLetterAutoCreate, false, "Whether brokers create a missing dead-letter topic.").Dynamic(),
+                .Dynamic()
+                .Since(ClusterFeatures.SharesLevel),
+            Boolean(DeadLetterAutoCreate, false, "Whether brokers create a missing dead-letter topic.")
+                .Dynamic()
+                .Since(ClusterFeatures.SharesLevel),
         ];
 
     private static ConfigDefinition[] DefaultAndBounds(string name, int lowest, int highest)

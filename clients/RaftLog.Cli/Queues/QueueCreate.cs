@@ -1,7 +1,6 @@
 using System.Globalization;
 using RaftLog.Cli.Topics;
 using RaftLog.Configs;
-using RaftLog.Replication.Shares;
 using TopicConfigs = RaftLog.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Queues;
@@ -162,7 +161,7 @@ internal sealed class QueueCreate : Verb
         }
 
         if (isChosenNow || !topic.Exists)
-            await topic.SetAsync(ShareConfigs.TopicAcceptsDeadLetters, "true");
+            await topic.SetAsync(TopicConfigs.AcceptsDeadLetters, "true");
         return topic;
     }
 
@@ -172,16 +171,14 @@ internal sealed class QueueCreate : Verb
         if (groupConfig(GroupConfigs.ShareRetryBackoffMs) is not { Length: > 0 } backoff)
             return;
         var retentionMs = Number(topic[TopicConfigs.RetentionMs] ?? "-1");
-        var totalMs = new ShareSettings
-        {
-            RetryBackoffMs =
+        var totalMs = GroupConfigs.TotalBackoffMs(
             [
                 .. backoff
                     .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                     .Select(Number),
             ],
-            DeliveryCountLimit = (int)Number(groupConfig(GroupConfigs.ShareDeliveryCountLimit)),
-        }.TotalBackoffMs;
+            (int)Number(groupConfig(GroupConfigs.ShareDeliveryCountLimit))
+        );
         if (
             retentionMs >= 0
             && totalMs > retentionMs
@@ -204,7 +201,7 @@ internal sealed class QueueCreate : Verb
     {
         var topic = await PlannedTopic.ReadAsync(admin, run.Get(_topic), run.Token);
         if (run.Get(_scheduling))
-            await topic.SetAsync(ShareConfigs.TopicSchedulingEnable, "true");
+            await topic.SetAsync(TopicConfigs.ShareSchedulingEnable, "true");
         if (run.Get(_retentionPolicy) is { } policy)
         {
             await topic.SetAsync(TopicConfigs.ShareRetentionPolicy, policy);

@@ -44,7 +44,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         if (_topicSettings.TryGetValue(topic, out var cached) && cached.IsValidFor(image))
             return cached.Settings;
         var settings = Configs.TopicSettings.Resolve(
-            name => TopicConfig(image, topic, TopicConfigs.Registry.Find(name)!).Value!,
+            definition => TopicConfig(image, topic, definition).Value,
             topic.IsInternal
         );
         _topicSettings.AddOrUpdate(

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using static RaftLog.Configs.ClusterFeatures;
@@ -11,27 +10,12 @@ namespace RaftLog.Coordination.Metadata;
 /// </summary>
 public static class FormatLevels
 {
-    /// <summary>The topic and broker configs that releases up to level 5 do not know.</summary>
-    private static readonly FrozenDictionary<string, int> Configs = new Dictionary<string, int>
-    {
-        [BrokerConfigs.ReplicaSelectorClass] = FollowerFetchLevel,
-        [OperationsConfigs.BalancerDownTimeoutMs] = OperationsLevel,
-        [OperationsConfigs.BalancerEnable] = OperationsLevel,
-        [OperationsConfigs.BalancerExclude] = OperationsLevel,
-        [OperationsConfigs.BalancerMaxReassignments] = OperationsLevel,
-        [OperationsConfigs.MaintenanceMode] = OperationsLevel,
-        [SchemaValidationConfigs.Keys] = SchemasLevel,
-        [SchemaValidationConfigs.Values] = SchemasLevel,
-        [ShareConfigs.DeadLetterAutoCreate] = SharesLevel,
-        [ShareConfigs.DeadLetterPrefix] = SharesLevel,
-        [ShareConfigs.TopicAcceptsDeadLetters] = SharesLevel,
-        [ShareConfigs.TopicSchedulingEnable] = SharesLevel,
-        [TopicConfigs.RemoteStorageEnableDefault] = TieringLevel,
-        [TopicConfigs.ShareRetentionPolicy] = DeliveryFailuresLevel,
-    }.ToFrozenDictionary(StringComparer.Ordinal);
-
     /// <summary>Returns the level at which a topic, broker or group config may be set.</summary>
-    public static int OfConfig(string name) => Configs.GetValueOrDefault(name, FormatLevelMin);
+    public static int OfConfig(string name) =>
+        // Earlier releases know remote.storage.enable, but not its broker default.
+        name == TopicConfigs.RemoteStorageEnableDefault
+            ? TieringLevel
+            : (TopicConfigs.Registry.Find(name) ?? BrokerConfigs.Registry.Find(name))?.FormatLevel ?? FormatLevelMin;
 
     /// <summary>Returns the level at which a record may be written.</summary>
     public static int Of(MetadataRecord record) =>

@@ -1,3 +1,4 @@
+using RaftLog.Configs;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Settings;
@@ -7,23 +8,48 @@ namespace RaftLog.Replication.Settings;
 /// </summary>
 public sealed record PartitionSettings
 {
+    /// <summary>Uses the defaults of the configs.</summary>
+    public PartitionSettings()
+        : this(TopicSettings.Default) { }
+
+    /// <summary>Reads the effective configs.</summary>
+    public PartitionSettings(TopicSettings topic)
+    {
+        MinInSyncReplicas = topic.Get(TopicConfigs.MinInsyncReplicas);
+        RetentionMs = topic.Get(TopicConfigs.RetentionMs);
+        RetentionBytes = topic.Get(TopicConfigs.RetentionBytes);
+        ShareRetention = topic.Get(TopicConfigs.ShareRetentionPolicy) switch
+        {
+            TopicConfigs.ShareRetentionWait => ShareRetention.Wait,
+            TopicConfigs.ShareRetentionDeadLetter => ShareRetention.DeadLetter,
+            _ => ShareRetention.Delete,
+        };
+        DeletesOldSegments = topic.DropsSegmentsByRetention;
+        Compaction = topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? new(topic) : null;
+        SegmentBytes = topic.Get(TopicConfigs.SegmentBytes);
+        SegmentMs = topic.Get(TopicConfigs.SegmentMs);
+        SegmentJitterMs = topic.Get(TopicConfigs.SegmentJitterMs);
+        IndexIntervalBytes = topic.Get(TopicConfigs.IndexIntervalBytes);
+        SyncsBeforeAck = topic.Get(TopicConfigs.RaftLogDurability) == TopicDurability.QuorumFsync;
+    }
+
     /// <summary>
     /// The number of replicas that must acknowledge an acks=all produce. It matters only if it exceeds a majority, and
     /// is capped at the replica count.
     /// </summary>
-    public int MinInSyncReplicas { get; init; } = 1;
+    public int MinInSyncReplicas { get; init; }
 
     /// <summary>The age in ms after which whole segments are deleted; -1 for no limit.</summary>
-    public long RetentionMs { get; init; } = 7L * 24 * 3600 * 1000;
+    public long RetentionMs { get; init; }
 
     /// <summary>The log size in bytes above which the oldest segments are deleted; -1 for no limit.</summary>
-    public long RetentionBytes { get; init; } = -1;
+    public long RetentionBytes { get; init; }
 
     /// <summary>The treatment of expired records that a share group has not finished.</summary>
     public ShareRetention ShareRetention { get; init; }
 
     /// <summary>False for compacted topics, whose old records stay.</summary>
-    public bool DeletesOldSegments { get; init; } = true;
+    public bool DeletesOldSegments { get; init; }
 
     /// <summary>
     /// The compaction settings. Null if the topic is not compacted, or while some broker in the cluster cannot read
@@ -35,24 +61,24 @@ public sealed record PartitionSettings
     public TieringSettings Tiering { get; init; }
 
     /// <summary>The size in bytes at which a segment is rolled.</summary>
-    public int SegmentBytes { get; init; } = 1 << 30;
+    public int SegmentBytes { get; init; }
 
     /// <summary>
     /// The span of record timestamps, in ms, at which a segment is rolled. Uses the wall clock if the records have no
     /// timestamps.
     /// </summary>
-    public long SegmentMs { get; init; } = 7L * 24 * 3600 * 1000;
+    public long SegmentMs { get; init; }
 
     /// <summary>The maximum jitter subtracted from <see cref="SegmentMs"/>, chosen per segment.</summary>
     public long SegmentJitterMs { get; init; }
 
     /// <summary>Bytes of log between two entries of the sparse index.</summary>
-    public int IndexIntervalBytes { get; init; } = 4096;
+    public int IndexIntervalBytes { get; init; }
 
     /// <summary>
     /// True when acknowledgements wait for fsync (quorum-fsync), false for the page cache (quorum-memory).
     /// </summary>
-    public bool SyncsBeforeAck { get; init; } = true;
+    public bool SyncsBeforeAck { get; init; }
 
     /// <summary>
     /// True for a coordinator's topic. Writes to such a topic do not cause logs with a write backlog to be throttled.

@@ -1,8 +1,19 @@
+using RaftLog.Configs;
+
 namespace RaftLog.Replication.Settings;
 
 /// <summary>The tiered storage configs of a topic.</summary>
 public readonly record struct TieringSettings
 {
+    /// <summary>Reads the effective configs.</summary>
+    public TieringSettings(TopicSettings topic, bool isEnabled)
+    {
+        Uploads = isEnabled && !topic.Get(TopicConfigs.RemoteLogCopyDisable);
+        DeletesObjects = !isEnabled && topic.Get(TopicConfigs.RemoteLogDeleteOnDisable);
+        LocalRetentionMs = topic.Get(TopicConfigs.LocalRetentionMs) is >= 0 and var ms ? ms : null;
+        LocalRetentionBytes = topic.Get(TopicConfigs.LocalRetentionBytes) is >= 0 and var bytes ? bytes : null;
+    }
+
     /// <summary>True if new records are uploaded. Existing objects stay readable, and expire, in either case.</summary>
     public bool Uploads { get; init; }
 

@@ -16,7 +16,7 @@ namespace RaftLog.Server.AdminApi.Resources;
 internal static class TopicResource
 {
     // Find does not return null: cleanup.policy is always registered.
-    private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!;
+    private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.CleanupPolicy.Definition;
     private static readonly ApiParameter Sort = Paging.SortBy("partitions", "bytes", "records");
     private static readonly ApiParameter Internal = ApiParameter.Flag(
         "internal",

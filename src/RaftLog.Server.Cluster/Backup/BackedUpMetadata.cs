@@ -55,11 +55,10 @@ internal sealed record BackedUpMetadata(
     /// </summary>
     internal TopicSettings SettingsOf(TopicImage topic, ConfigLookup configs) =>
         TopicSettings.Resolve(
-            name =>
-                topic.Configs.GetValueOrDefault(name)?.Trim()
-                ?? Defaults.GetValueOrDefault(name)
-                // Resolve asks only for registered configs that have a default.
-                ?? configs.TopicConfig(Image, topic, TopicConfigs.Registry.Find(name)!).Value!,
+            config =>
+                topic.Configs.GetValueOrDefault(config.Name)?.Trim()
+                ?? Defaults.GetValueOrDefault(config.Name)
+                ?? configs.TopicConfig(Image, topic, config).Value,
             topic.IsInternal
         );
 }

@@ -82,9 +82,12 @@ internal sealed record BackupSurvey(
         var settings = Metadata.SettingsOf(point.Topic, configs);
         if (point.Backup is not { } backup || !settings.CleanupPolicy.HasFlag(CleanupPolicy.Delete))
             yield break;
-        if (settings.RetentionMs >= 0 && nowMs - backup.OldestTimeMs > settings.RetentionMs)
+        if (
+            settings.Get(TopicConfigs.RetentionMs) >= 0
+            && nowMs - backup.OldestTimeMs > settings.Get(TopicConfigs.RetentionMs)
+        )
             yield return TopicConfigs.RetentionMs;
-        if (settings.RetentionBytes >= 0 && backup.Bytes > settings.RetentionBytes)
+        if (settings.Get(TopicConfigs.RetentionBytes) >= 0 && backup.Bytes > settings.Get(TopicConfigs.RetentionBytes))
             yield return TopicConfigs.RetentionBytes;
     }
 

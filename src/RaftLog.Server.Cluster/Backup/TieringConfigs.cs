@@ -21,11 +21,9 @@ internal static class TieringConfigs
             return settings;
         var tiering = Of(configs, image, topic);
 
-        // Find does not return null: segment.bytes is always registered.
         var hasSmallSegments =
             tiering is { Uploads: true } and not { LocalRetentionBytes: null, LocalRetentionMs: null }
-            && configs.TopicConfig(image, topic, TopicConfigs.Registry.Find(TopicConfigs.SegmentBytes)!).Source
-                == ConfigSource.Default;
+            && configs.TopicConfig(image, topic, TopicConfigs.SegmentBytes.Definition).Source == ConfigSource.Default;
         return settings with
         {
             Tiering = tiering,
@@ -42,19 +40,12 @@ internal static class TieringConfigs
         var isEnabled =
             IsRestorable(topic)
             && (
-                settings.RemoteStorageEnable
+                settings.Get(TopicConfigs.RemoteStorageEnable)
                 || (topic.IsInternal && !topic.Configs.ContainsKey(TopicConfigs.RemoteStorageEnable))
             );
-        return new TieringSettings
-        {
-            Uploads = isEnabled && !settings.RemoteLogCopyDisable,
 
-            // Other partitions may be uploaded first, and their records are unreadable without their schemas.
-            UploadsAtOnce = topic.Name == TopicNames.Schemas,
-            DeletesObjects = !isEnabled && settings.RemoteLogDeleteOnDisable,
-            LocalRetentionMs = settings.LocalRetentionMs < 0 ? null : settings.LocalRetentionMs,
-            LocalRetentionBytes = settings.LocalRetentionBytes < 0 ? null : settings.LocalRetentionBytes,
-        };
+        // Other partitions may be uploaded first, and their records are unreadable without their schemas.
+        return new TieringSettings(settings, isEnabled) { UploadsAtOnce = topic.Name == TopicNames.Schemas };
     }
 
     /// <summary>False for the transaction state, because no transaction is open after a restore.</summary>

@@ -5,7 +5,7 @@ using RaftLog.Replication.Settings;
 
 namespace RaftLog.Server.Cluster.Partitions;
 
-/// <summary>Converts Kafka's compaction configs to partition and cleaner settings.</summary>
+/// <summary>Limits Kafka's compaction configs to values that the cleaner can work with.</summary>
 internal static class CompactionConfigs
 {
     private const int KeyMapBytesMin = 1 << 20;
@@ -28,27 +28,17 @@ internal static class CompactionConfigs
         var retentionMsMax = topic.Configs.ContainsKey(TopicConfigs.DeleteRetentionMs)
             ? long.MaxValue
             : InternalDeleteRetentionMsMax;
-        return settings with
-        {
-            // Retention must never delete schemas, even if a client created or altered their topic.
-            CleanupPolicy = topic.Name == TopicNames.Schemas ? CleanupPolicy.Compact : settings.CleanupPolicy,
-            SegmentBytes = Math.Min(settings.SegmentBytes, InternalSegmentBytesMax),
-            DeleteRetentionMs = Math.Min(settings.DeleteRetentionMs, retentionMsMax),
-        };
-    }
-
-    /// <summary>Returns null if the topic is not compacted, or the format level does not support compaction.</summary>
-    internal static CompactionSettings? OfTopic(TopicSettings topic, int formatLevel)
-    {
-        if (formatLevel < ClusterFeatures.CompactionLevel || !topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
-            return null;
-        return new CompactionSettings
-        {
-            DeleteRetentionMs = topic.DeleteRetentionMs,
-            MinLagMs = topic.MinCompactionLagMs,
-            MaxLagMs = topic.MaxCompactionLagMs,
-            MinDirtyRatio = topic.MinCleanableDirtyRatio,
-        };
+        // Retention must never delete schemas, even if a client created or altered their topic.
+        return settings
+            .With(
+                TopicConfigs.CleanupPolicy,
+                topic.Name == TopicNames.Schemas ? CleanupPolicy.Compact : settings.CleanupPolicy
+            )
+            .With(TopicConfigs.SegmentBytes, Math.Min(settings.Get(TopicConfigs.SegmentBytes), InternalSegmentBytesMax))
+            .With(
+                TopicConfigs.DeleteRetentionMs,
+                Math.Min(settings.Get(TopicConfigs.DeleteRetentionMs), retentionMsMax)
+            );
     }
 
     /// <summary>

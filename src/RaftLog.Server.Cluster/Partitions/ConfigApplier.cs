@@ -44,43 +44,23 @@ internal sealed class ConfigApplier(ReplicationHost host, ConfigLookup configs)
         }
     }
 
-    internal PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
-        PartitionSettingsOf(
-                CompactionConfigs.CapInternalTopicSettings(
-                    topic,
-                    configs.TopicSettings(image, topic),
-                    image.FormatLevel
-                ),
-                image.FormatLevel
-            )
-            .WithTiering(configs, image, topic) with
-        {
-            IsInternal = topic.IsInternal,
-        };
+    internal PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic)
+    {
+        var capped = CompactionConfigs.CapInternalTopicSettings(
+            topic,
+            configs.TopicSettings(image, topic),
+            image.FormatLevel
+        );
+        var settings = new PartitionSettings(capped) { IsInternal = topic.IsInternal }.WithTiering(
+            configs,
+            image,
+            topic
+        );
+        return image.FormatLevel < ClusterFeatures.CompactionLevel ? settings with { Compaction = null } : settings;
+    }
 
     private static bool DefaultsDiffer(MetadataImage before, MetadataImage image) =>
         before.FormatLevel != image.FormatLevel
         || !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
         || !ReferenceEquals(before.DefaultBrokerConfigs, image.DefaultBrokerConfigs);
-
-    private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) =>
-        new()
-        {
-            MinInSyncReplicas = topic.MinInsyncReplicas,
-            RetentionMs = topic.RetentionMs,
-            RetentionBytes = topic.RetentionBytes,
-            ShareRetention = topic.ShareRetentionPolicy switch
-            {
-                TopicConfigs.ShareRetentionWait => ShareRetention.Wait,
-                TopicConfigs.ShareRetentionDeadLetter => ShareRetention.DeadLetter,
-                _ => ShareRetention.Delete,
-            },
-            DeletesOldSegments = topic.DropsSegmentsByRetention,
-            Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
-            SegmentBytes = topic.SegmentBytes,
-            SegmentMs = topic.SegmentMs,
-            SegmentJitterMs = topic.SegmentJitterMs,
-            IndexIntervalBytes = topic.IndexIntervalBytes,
-            SyncsBeforeAck = topic.Durability == TopicDurability.QuorumFsync,
-        };
 }

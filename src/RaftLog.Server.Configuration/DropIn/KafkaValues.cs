@@ -1,5 +1,4 @@
 using System.Globalization;
-using RaftLog.Configs;
 
 namespace RaftLog.Server.Configuration.DropIn;
 
@@ -27,7 +26,7 @@ internal static class KafkaValues
             "network.idleTimeout" => value < 0 ? DayMs : Math.Clamp(value, 1000, DayMs),
             "network.requestBytesMax" when value is > 0 and <= int.MaxValue => Math.Clamp(value, 1 << 10, 1 << 30),
             "network.connectionsMax" or "network.connectionsPerIpMax" when value == 0 => 1,
-            "topicDefaults." + TopicConfigs.RetentionMs => Math.Max(value, -1),
+            "topicDefaults.retention.ms" => Math.Max(value, -1),
             "topicDefaults.flush.ms" => Math.Max(value, 0),
             "groups.offsets.topic.segment.bytes" or "transactions.transaction.state.log.segment.bytes" when value > 0 =>
                 Math.Max(value, 1024),

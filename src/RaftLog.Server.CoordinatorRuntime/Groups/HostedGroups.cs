@@ -1,3 +1,4 @@
+using RaftLog.Configs;
 using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
@@ -60,7 +61,7 @@ internal sealed class HostedGroups(
         _machine.Settings = image.TryGetTopic(shard.Partition.Id.TopicId, out var topic)
             ? settings with
             {
-                RecordBytesMax = configs.TopicSettings(image, topic).MaxMessageBytes,
+                RecordBytesMax = configs.TopicSettings(image, topic).Get(TopicConfigs.MaxMessageBytes),
             }
             : settings;
         _machine.Topics = topics.Of(image);

@@ -33,18 +33,9 @@ internal sealed class ShareHost(
         var topic = image.TryGetTopic(partition.Id.TopicId, out var found)
             ? cluster.Configs.TopicSettings(image, found)
             : null;
-        return new ShareSettings
+        return new ShareSettings(group, topic)
         {
-            LockDurationMs = group.LockDurationMs,
-            DeliveryCountLimit = group.DeliveryCountLimit,
-            InFlightMax = group.InFlightMax,
-            WaitingMax = group.WaitingMax,
-            RetryBackoffMs = group.RetryBackoffMs,
-            OnlyStable = group.IsReadCommitted,
-            AllowsRenewal = group.AllowsRenewal,
             HasDeadLetters = HasDeadLetters(group, partition),
-            RecordAgeMsMax = topic?.RecordAgeMsMax ?? long.MaxValue,
-            SchedulesByHeader = topic is { SchedulesByHeader: true },
             StoresFailures = image.FormatLevel >= ClusterFeatures.DeliveryFailuresLevel,
         };
     }
@@ -68,7 +59,7 @@ internal sealed class ShareHost(
                 Id = cluster.NewTopicId(),
                 Configs =
                 [
-                    new(ShareConfigs.TopicAcceptsDeadLetters, "true"),
+                    new(TopicConfigs.AcceptsDeadLetters, "true"),
                     new(TopicConfigs.RetentionMs, "-1"),
                     new(TopicConfigs.RetentionBytes, "-1"),
                 ],
@@ -161,7 +152,7 @@ internal sealed class ShareHost(
         if (!name.StartsWith(prefix, StringComparison.Ordinal))
             return $"lacks the prefix '{prefix}' ({ShareConfigs.DeadLetterPrefix})";
 
-        var missing = $"does not exist; create it with {ShareConfigs.TopicAcceptsDeadLetters}=true";
+        var missing = $"does not exist; create it with {TopicConfigs.AcceptsDeadLetters}=true";
         if (
             !cluster.Image.TryGetTopic(name, out _)
             && bool.Parse(cluster.Configs.BrokerValue(cluster.Image, ShareConfigs.DeadLetterAutoCreate).AsSpan())
@@ -181,8 +172,8 @@ internal sealed class ShareHost(
         var settings = cluster.Configs.TopicSettings(image, topic);
         if (settings.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
             return "is compacted, which would delete letters that share a key; set its config cleanup.policy=delete";
-        return settings.AcceptsDeadLetters
+        return settings.Get(TopicConfigs.AcceptsDeadLetters)
             ? null
-            : $"does not accept dead letters; set its config {ShareConfigs.TopicAcceptsDeadLetters}=true";
+            : $"does not accept dead letters; set its config {TopicConfigs.AcceptsDeadLetters}=true";
     }
 }

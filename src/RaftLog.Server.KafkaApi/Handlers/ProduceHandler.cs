@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -207,7 +208,7 @@ internal sealed class ProduceHandler(
 
         operation.Admitted(slot, topic.Name, records.Length, summary.RecordsCount);
         if (
-            (settings.ValidatesKeySchemas || settings.ValidatesValueSchemas)
+            (settings.Get(TopicConfigs.KeySchemaValidation) || settings.Get(TopicConfigs.ValueSchemaValidation))
             && operationDependencies.SchemaIds is { } validation
         )
             validation.Produce(partition, settings, batch, acks, operation, slot);

@@ -44,14 +44,14 @@ internal static class BatchAdmission
         var result = BatchValidator.Validate(records, rules, out summary);
         if (result != BatchValidationResult.Valid)
             return BatchRejection.Of(result, records, rules, partition, recordErrorsLeft);
-        if (records.Length > settings.SegmentBytes)
+        if (records.Length > settings.Get(TopicConfigs.SegmentBytes))
             return new BatchRejection(
                 ErrorCode.RecordListTooLarge,
-                $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.SegmentBytes} (segment.bytes)."
+                $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.Get(TopicConfigs.SegmentBytes)} (segment.bytes)."
             );
 
         if (
-            settings.SchedulesByHeader
+            settings.Get(TopicConfigs.ShareSchedulingEnable)
             && ScheduledRecords.Check(records, settings, nowMs, decompressedBytesMax) is { } unschedulable
         )
             return unschedulable;
@@ -71,7 +71,7 @@ internal static class BatchAdmission
             BaseSequence = summary.BaseSequence,
             IsTransactional = summary.IsTransactional,
             Verifier = summary.IsTransactional ? verifier : null,
-            UsesLogAppendTime = settings.TimestampType == TopicTimestampType.LogAppendTime,
+            UsesLogAppendTime = settings.Get(TopicConfigs.MessageTimestampType) == TopicTimestampType.LogAppendTime,
         };
         return null;
     }
@@ -85,16 +85,16 @@ internal static class BatchAdmission
     ) =>
         new()
         {
-            BatchBytesMax = settings.MaxMessageBytes,
+            BatchBytesMax = settings.Get(TopicConfigs.MaxMessageBytes),
             DecompressedBytesMax = decompressedBytesMax,
             RequireKeys = settings.CleanupPolicy.HasFlag(CleanupPolicy.Compact),
             TimestampType =
-                settings.TimestampType == TopicTimestampType.LogAppendTime
+                settings.Get(TopicConfigs.MessageTimestampType) == TopicTimestampType.LogAppendTime
                     ? TimestampType.LogAppendTime
                     : TimestampType.CreateTime,
             NowMs = nowMs,
-            TimestampBeforeMaxMs = settings.TimestampBeforeMaxMs,
-            TimestampAfterMaxMs = settings.TimestampAfterMaxMs,
+            TimestampBeforeMaxMs = settings.Get(TopicConfigs.MessageTimestampBeforeMaxMs),
+            TimestampAfterMaxMs = settings.Get(TopicConfigs.MessageTimestampAfterMaxMs),
             AllowTransactional = allowTransactional,
             AllowZstd = version >= ZstdFromVersion,
         };
@@ -108,7 +108,7 @@ internal static class BatchAdmission
         out Payload? payload
     )
     {
-        if (CodecOf(settings.Compression) is not { } codec || codec == summary.Codec)
+        if (CodecOf(settings.Get(TopicConfigs.CompressionType)) is not { } codec || codec == summary.Codec)
         {
             payload = received.ToPayload();
             return null;
@@ -131,7 +131,7 @@ internal static class BatchAdmission
                 recordErrorsLeft: 0
             );
         // payload is not null: recompression succeeded.
-        if (payload!.Length <= settings.MaxMessageBytes)
+        if (payload!.Length <= settings.Get(TopicConfigs.MaxMessageBytes))
             return null;
 
         // max.message.bytes applies to the recompressed batch.
@@ -140,7 +140,7 @@ internal static class BatchAdmission
         payload = null;
         return new BatchRejection(
             ErrorCode.MessageTooLarge,
-            $"The record batch has {bytes} bytes after recompression (compression.type, {codec}), which exceeds the topic's limit of {settings.MaxMessageBytes} (max.message.bytes)."
+            $"The record batch has {bytes} bytes after recompression (compression.type, {codec}), which exceeds the topic's limit of {settings.Get(TopicConfigs.MaxMessageBytes)} (max.message.bytes)."
         );
     }
 
@@ -157,11 +157,13 @@ internal static class BatchAdmission
         };
 
     private static int? LevelOf(TopicSettings settings) =>
-        settings.Compression switch
+        settings.Get(TopicConfigs.CompressionType) switch
         {
-            TopicCompression.Gzip => settings.CompressionGzipLevel is var level and > 0 ? level : null,
-            TopicCompression.Lz4 => settings.CompressionLz4Level,
-            TopicCompression.Zstd => settings.CompressionZstdLevel,
+            TopicCompression.Gzip => settings.Get(TopicConfigs.CompressionGzipLevel) is var level and > 0
+                ? level
+                : null,
+            TopicCompression.Lz4 => settings.Get(TopicConfigs.CompressionLz4Level),
+            TopicCompression.Zstd => settings.Get(TopicConfigs.CompressionZstdLevel),
             _ => null,
         };
 }

@@ -30,11 +30,14 @@ internal static class ScheduledRecords
 
             // Retention counts from the record's timestamp.
             var createdMs = reader.Header.BaseTimestamp + record.TimestampDelta;
-            var fromMs = settings.TimestampType == TopicTimestampType.CreateTime && createdMs >= 0 ? createdMs : nowMs;
+            var fromMs =
+                settings.Get(TopicConfigs.MessageTimestampType) == TopicTimestampType.CreateTime && createdMs >= 0
+                    ? createdMs
+                    : nowMs;
             if (dueMs > nowMs && dueMs - fromMs > settings.RecordAgeMsMax)
                 return Reject(
                     record.OffsetDelta,
-                    $"is {dueMs - fromMs} ms after the record's timestamp, but retention.ms is {settings.RetentionMs}. Use an earlier time, or raise retention.ms"
+                    $"is {dueMs - fromMs} ms after the record's timestamp, but retention.ms is {settings.Get(TopicConfigs.RetentionMs)}. Use an earlier time, or raise retention.ms"
                 );
         }
 

@@ -37,8 +37,12 @@ internal sealed class SchemaIdValidation(ISubjectIds subjects, int decompressedB
         var topic = partition.Name.Topic;
         Rule[] rules =
         [
-            .. settings.ValidatesKeySchemas ? [CachedRule($"{topic}-key", isKey: true)] : Array.Empty<Rule>(),
-            .. settings.ValidatesValueSchemas ? [CachedRule($"{topic}-value", isKey: false)] : Array.Empty<Rule>(),
+            .. settings.Get(TopicConfigs.KeySchemaValidation)
+                ? [CachedRule($"{topic}-key", isKey: true)]
+                : Array.Empty<Rule>(),
+            .. settings.Get(TopicConfigs.ValueSchemaValidation)
+                ? [CachedRule($"{topic}-value", isKey: false)]
+                : Array.Empty<Rule>(),
         ];
         if (Check(batch, rules) is null)
             partition.Produce(batch, acks, operation, slot);
@@ -132,7 +136,7 @@ internal sealed class SchemaIdValidation(ISubjectIds subjects, int decompressedB
             var hasId = SchemaFraming.TryReadId(data.Span, out var id);
             if (hasId && Ids.Contains(id))
                 return null;
-            return $"The {(IsKey ? "key" : "value")} has {(hasId ? $"schema id {id}" : "no schema id")}, but {(IsKey ? SchemaValidationConfigs.Keys : SchemaValidationConfigs.Values)} requires a schema that is registered for subject '{Subject}'.";
+            return $"The {(IsKey ? "key" : "value")} has {(hasId ? $"schema id {id}" : "no schema id")}, but {(IsKey ? TopicConfigs.KeySchemaValidation : TopicConfigs.ValueSchemaValidation)} requires a schema that is registered for subject '{Subject}'.";
         }
     }
 }

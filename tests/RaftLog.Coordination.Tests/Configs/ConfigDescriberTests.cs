@@ -77,7 +77,7 @@ public class ConfigDescriberTests
 
         (int, ConfigSource) Now() =>
             (
-                controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).SegmentBytes,
+                controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).Get(TopicConfigs.SegmentBytes),
                 One(controller, Topic, "segment.bytes").Source
             );
     }
@@ -92,7 +92,10 @@ public class ConfigDescriberTests
 
         Assert.Equal(("7200000", ConfigSource.StaticBroker), (config.Value, config.Source));
         Assert.Equal(new("log.retention.hours", "2", ConfigSource.StaticBroker), config.Synonyms[0]);
-        Assert.Equal(3_600_000, controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).SegmentMs);
+        Assert.Equal(
+            3_600_000,
+            controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).Get(TopicConfigs.SegmentMs)
+        );
         Assert.Equal("7200000", One(controller, Broker, "log.retention.ms").Value);
         Assert.Equal("2", One(controller, Broker, "log.retention.hours").Value);
     }
@@ -210,7 +213,10 @@ public class ConfigDescriberTests
 
         controller.Alter(ConfigResource.DefaultBroker, (ConfigOperation.Set, "log.retention.ms", "1"));
 
-        Assert.Equal(1, controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).RetentionMs);
+        Assert.Equal(
+            1,
+            controller.Lookup.TopicSettings(controller.Image, controller.Topic("t")).Get(TopicConfigs.RetentionMs)
+        );
     }
 
     [Fact]

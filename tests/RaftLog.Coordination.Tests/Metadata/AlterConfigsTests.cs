@@ -267,13 +267,13 @@ public class AlterConfigsTests
     {
         var controller = WithTopic();
         controller.Alter(ConfigResource.DefaultBroker, (Set, "log.retention.ms", "1000"));
-        Assert.Equal(1000, Settings(controller).RetentionMs);
+        Assert.Equal(1000, Settings(controller).Get(TopicConfigs.RetentionMs));
 
         controller.Alter(new(ConfigResourceType.Broker, "1"), (Set, "log.retention.ms", "2000"));
-        Assert.Equal(2000, Settings(controller).RetentionMs);
+        Assert.Equal(2000, Settings(controller).Get(TopicConfigs.RetentionMs));
 
         controller.Alter(new(ConfigResourceType.Broker, "1"), (Delete, "log.retention.ms", null));
-        Assert.Equal(1000, Settings(controller).RetentionMs);
+        Assert.Equal(1000, Settings(controller).Get(TopicConfigs.RetentionMs));
         Assert.Empty(controller.Image.BrokerConfigs);
     }
 
@@ -490,10 +490,12 @@ public class AlterConfigsTests
         );
 
         controller.Alter(ConfigResource.DefaultBroker, (Set, "raftlog.durability", "quorum-memory"));
-        Assert.Equal(TopicDurability.QuorumMemory, Settings(controller).Durability);
+        Assert.Equal(TopicDurability.QuorumMemory, Settings(controller).Get(TopicConfigs.RaftLogDurability));
         Assert.Equal(
             TopicDurability.QuorumFsync,
-            controller.Lookup.TopicSettings(controller.Image, controller.Topic(Offsets)).Durability
+            controller
+                .Lookup.TopicSettings(controller.Image, controller.Topic(Offsets))
+                .Get(TopicConfigs.RaftLogDurability)
         );
     }
 

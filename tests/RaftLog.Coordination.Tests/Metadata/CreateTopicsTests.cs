@@ -429,7 +429,10 @@ public class CreateTopicsTests
         Assert.True(topic.IsInternal);
         Assert.Equal((50, (short)1), (topic.Partitions.Length, topic.ReplicationFactor));
         var settings = controller.Lookup.TopicSettings(controller.Image, topic);
-        Assert.Equal((CleanupPolicy.Compact, 104_857_600), (settings.CleanupPolicy, settings.SegmentBytes));
+        Assert.Equal(
+            (CleanupPolicy.Compact, 104_857_600),
+            (settings.CleanupPolicy, settings.Get(TopicConfigs.SegmentBytes))
+        );
         Assert.Empty(
             controller.Machine.DecideCreateInternalTopic(TopicNames.ConsumerOffsets, controller.NextId(), 1).Records
         );

@@ -14,8 +14,8 @@ public class FormatLevelsTests
         );
 
     /// <summary>
-    /// The counts are those of the releases. If a new config changes one, add that config to
-    /// <see cref="FormatLevels"/> with a new level.
+    /// The counts are those of the releases. If a new config changes one, declare that config
+    /// <c>Since</c> a new level.
     /// </summary>
     [Theory]
     [InlineData(5, 37, 66, 0)]
@@ -37,9 +37,9 @@ public class FormatLevelsTests
     }
 
     [Theory]
-    [InlineData(ConfigResourceType.Topic, "t", ShareConfigs.TopicAcceptsDeadLetters, "true")]
-    [InlineData(ConfigResourceType.Topic, "t", ShareConfigs.TopicSchedulingEnable, "true")]
-    [InlineData(ConfigResourceType.Topic, "t", TopicConfigs.ShareRetentionPolicy, "wait")]
+    [InlineData(ConfigResourceType.Topic, "t", "errors.deadletterqueue.group.enable", "true")]
+    [InlineData(ConfigResourceType.Topic, "t", "raftlog.share.scheduling.enable", "true")]
+    [InlineData(ConfigResourceType.Topic, "t", "share.retention.policy", "wait")]
     [InlineData(ConfigResourceType.Broker, "1", OperationsConfigs.MaintenanceMode, "true")]
     [InlineData(ConfigResourceType.Broker, "", OperationsConfigs.BalancerEnable, "true")]
     public void A_config_is_rejected_until_every_broker_knows_it(

@@ -21,7 +21,7 @@ public class SchemaRegistryLevelTests
         {
             Name = "t",
             Id = broker.Member.Metadata.NewTopicId(),
-            Configs = [new(SchemaValidationConfigs.Values, "true")],
+            Configs = [new(TopicConfigs.ValueSchemaValidation, "true")],
         };
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
