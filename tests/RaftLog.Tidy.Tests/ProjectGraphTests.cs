@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
 namespace RaftLog.Tidy.Tests;
 
 /// <summary>Checks the allowed dependencies between projects (docs/internals/adr/0001-house.md).</summary>
-public class ProjectGraphTests
+public partial class ProjectGraphTests
 {
     private static readonly string[] ServerLibraries =
     [
@@ -142,6 +143,32 @@ public class ProjectGraphTests
     }
 
     /// <summary>
+    /// The CLI embeds a broker, so the compiler lets every verb use it. A verb that talks to a cluster shares only
+    /// <c>RaftLog.Admin</c> and the libraries below it with the broker.
+    /// </summary>
+    [Fact]
+    public void The_CLI_uses_the_server_only_where_it_runs_server_code()
+    {
+        const string Cli = "clients/RaftLog.Cli/";
+        var users = Repository
+            .Files(".cs")
+            .Where(static path =>
+                path.StartsWith(Cli, StringComparison.Ordinal) && ServerNamespace().IsMatch(Repository.Read(path))
+            )
+            .Select(static path => path[Cli.Length..])
+            .Select(static path => path.StartsWith("Brokers/", StringComparison.Ordinal) ? "Brokers/" : path);
+
+        Assert.Equal(
+            [
+                "Brokers/", // dev, broker run and the offline verbs
+                "Program.cs", // shares the process setup with raftlog-broker
+                "Schemas/ImportPlan.cs", // rehearses an import in an offline registry
+            ],
+            users.Distinct().Order(StringComparer.Ordinal)
+        );
+    }
+
+    /// <summary>
     /// A linked source file is a dependency that the graph does not show. Use a project reference instead.
     /// </summary>
     [Fact]
@@ -192,4 +219,8 @@ public class ProjectGraphTests
 
     private static string Name(string path) =>
         Path.GetFileNameWithoutExtension(path.Replace('\\', '/'))["RaftLog.".Length..];
+
+    /// <summary>Matches a using directive, or a qualified name, which may omit <c>RaftLog</c>.</summary>
+    [GeneratedRegex(@"(?:\bRaftLog\.|(?<![\w.])(?=\w+\.[A-Z]))(?:Server|Replication|Storage|PeerProtocol|Raft|Net)\b")]
+    private static partial Regex ServerNamespace();
 }
