@@ -12,8 +12,6 @@ namespace RaftLog.Server.AdminApi;
 /// enough. Neither the scraper's token nor <c>admin.insecure</c> grants API access. If any listener authenticates its
 /// clients, connecting over loopback does not grant access either (ADR 0025).
 /// </summary>
-/// <param name="options">The broker's options.</param>
-/// <param name="access">Authenticates the caller.</param>
 internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access)
 {
     private bool IsOnLoopback => BrokerOptionsChecks.IsLoopback(options.Admin.Address);

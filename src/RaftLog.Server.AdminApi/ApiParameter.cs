@@ -4,8 +4,6 @@ using System.Text.Json;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>Defines a query parameter, for request validation and the OpenAPI document.</summary>
-/// <param name="Name">The parameter name.</param>
-/// <param name="Description">The description in the OpenAPI document.</param>
 internal sealed record ApiParameter(string Name, string Description)
 {
     /// <summary>The default value, or null if there is none.</summary>

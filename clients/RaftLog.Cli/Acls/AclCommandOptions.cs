@@ -3,7 +3,6 @@ using System.Text.Json;
 
 namespace RaftLog.Cli.Acls;
 
-/// <summary>The options that select ACLs in the <c>acl</c> commands, and the output format of an ACL.</summary>
 internal sealed class AclCommandOptions
 {
     private const string UserPrefix = "User:";
@@ -105,7 +104,6 @@ internal sealed class AclCommandOptions
         Description = "Deny ACLs instead of allow ACLs. Deny takes precedence.",
     };
 
-    /// <summary>The options that select principals and resources.</summary>
     internal IEnumerable<Option> PrincipalAndResourceOptions => [_users, _topics, _groups, _transactionalIds, _cluster];
 
     internal IEnumerable<Option> All =>

@@ -112,8 +112,6 @@ internal sealed class ReassignmentRunner
     /// Returns a partition whose replicas differ from the target of this plan or of its earlier reassignment, or null
     /// if there is none.
     /// </summary>
-    /// <param name="awaited">The partitions to check.</param>
-    /// <param name="topics">The current assignments.</param>
     internal TopicPartition? FindMisplaced(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
     {
         var targets = _snapshot.Partitions.ToDictionary(

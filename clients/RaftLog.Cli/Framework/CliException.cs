@@ -1,10 +1,6 @@
 namespace RaftLog.Cli;
 
 /// <summary>Ends a command with an exit code and a three-line error message.</summary>
-/// <param name="exitCode">The process exit code.</param>
-/// <param name="message">The description of the failure.</param>
-/// <param name="reason">The reason.</param>
-/// <param name="advice">The suggested fix.</param>
 internal sealed class CliException(ExitCode exitCode, string message, string reason, string advice) : Exception(message)
 {
     internal ExitCode ExitCode => exitCode;

@@ -4,7 +4,6 @@ using Microsoft.Win32.SafeHandles;
 
 namespace RaftLog.Cli;
 
-/// <summary>Creates the <c>CliEnvironment</c> of the real process.</summary>
 internal static class ProcessCliEnvironment
 {
     internal static CliEnvironment Create(Func<string[], CancellationToken, Task<int>> runBroker)

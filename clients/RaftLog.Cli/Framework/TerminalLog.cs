@@ -3,9 +3,6 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Cli;
 
 /// <summary>Writes client or broker logs to stderr.</summary>
-/// <param name="terminal">The destination.</param>
-/// <param name="minimumLevel">The minimum log level.</param>
-/// <param name="prefix">The prefix of each line.</param>
 internal sealed class TerminalLog(Terminal terminal, LogLevel minimumLevel, string prefix = "")
     : ILoggerFactory,
         ILogger

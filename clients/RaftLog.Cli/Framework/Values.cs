@@ -59,7 +59,6 @@ internal static class Values
     internal static Argument<string> NameArgument(string name, string description) =>
         SingleArgument(name, description, NotEmpty);
 
-    /// <summary>An argument with one value.</summary>
     internal static Argument<T> SingleArgument<T>(string name, string description, Func<string, T> parse) =>
         new(name)
         {

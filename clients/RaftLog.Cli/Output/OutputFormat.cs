@@ -1,6 +1,5 @@
 namespace RaftLog.Cli;
 
-/// <summary>The values of <c>--output</c>.</summary>
 internal enum OutputFormat
 {
     Table,

@@ -10,7 +10,6 @@ internal sealed class RecordTemplate
 
     private RecordTemplate(List<Part> parts) => Parts = parts;
 
-    /// <summary>The template's parts in order.</summary>
     internal IReadOnlyList<Part> Parts { get; }
 
     /// <param name="template">The format string. It may contain <c>%%</c> and backslash escapes.</param>

@@ -2,7 +2,6 @@ using System.Text.Json.Serialization;
 
 namespace RaftLog.Admin.Models;
 
-/// <summary>Source-generated JSON serialization for the admin API.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     GenerationMode = JsonSourceGenerationMode.Metadata,

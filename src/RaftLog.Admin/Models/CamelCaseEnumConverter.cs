@@ -3,7 +3,6 @@ using System.Text.Json.Serialization;
 
 namespace RaftLog.Admin.Models;
 
-/// <summary>Serializes an enum as camel-case names.</summary>
 internal sealed class CamelCaseEnumConverter<TEnum>()
     : JsonStringEnumConverter<TEnum>(JsonNamingPolicy.CamelCase, allowIntegerValues: false)
     where TEnum : struct, Enum;

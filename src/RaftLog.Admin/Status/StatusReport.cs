@@ -67,7 +67,6 @@ internal sealed record PartitionStatusReport(
     public bool IsMoving { get; init; }
 }
 
-/// <summary>Source-generated JSON serialization for status queries.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     GenerationMode = JsonSourceGenerationMode.Metadata,

@@ -28,7 +28,6 @@ internal static class InvalidUtf8Bytes
         return -1;
     }
 
-    /// <summary>Creates the error for the invalid byte at <paramref name="index"/>.</summary>
     internal static UnreadableTextException ErrorAt(string text, int index)
     {
         var before = text.AsSpan(0, index);

@@ -2,7 +2,6 @@ using System.Globalization;
 
 namespace RaftLog.Admin.Text;
 
-/// <summary>Text formatting helpers for explanations.</summary>
 internal static class Phrases
 {
     /// <summary>
@@ -54,7 +53,6 @@ internal static class Phrases
             ? "NAME"
             : UserText.ShellWord(name, "NAME");
 
-    /// <summary>Capitalizes the first letter.</summary>
     internal static string Capitalize(string text) => char.ToUpperInvariant(text[0]) + text[1..];
 
     /// <summary>Ends the text with exactly one period.</summary>

@@ -40,7 +40,6 @@ internal sealed class DiagnosticSnapshot(
 
     internal IReadOnlyDictionary<int, BrokerObservation> Observations => observations;
 
-    /// <summary>The observed partitions.</summary>
     internal IEnumerable<PartitionId> Partitions => query.Partitions.Select(static each => each.Id);
 
     internal List<Gap> Missing { get; init; } = [];
@@ -110,7 +109,6 @@ internal sealed class DiagnosticSnapshot(
         return snapshot;
     }
 
-    /// <summary>The observed replicas of a partition.</summary>
     internal IEnumerable<(int Broker, ReplicaObservation Replica)> ReplicasOf(PartitionId partition) =>
         _replicas[partition];
 

@@ -9,11 +9,6 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// An admin API call to a broker, with a timeout. Local and remote calls use the same handler, so there is only one
 /// code path.
 /// </summary>
-/// <param name="kind">The call type.</param>
-/// <param name="localHandler">The handler on this broker.</param>
-/// <param name="self">This broker.</param>
-/// <param name="peers">Sends calls to other brokers.</param>
-/// <param name="time">The broker's clock.</param>
 internal sealed class AdminPeerCall(
     PeerCallKind kind,
     Func<ReadOnlyMemory<byte>, Task<ReadOnlyMemory<byte>>> localHandler,

@@ -30,7 +30,6 @@ internal sealed record BrokerReportRequest(
     bool RestartCheck = false
 );
 
-/// <summary>Filters and paging for consumer groups.</summary>
 internal sealed record GroupListQuery(string? Search, string? State, string? Topic, Paging Paging)
 {
     internal Paging.SortPosition SortPositionOf(GroupSummary group) =>
@@ -45,7 +44,6 @@ internal sealed record GroupListQuery(string? Search, string? State, string? Top
         );
 }
 
-/// <summary>Filters and paging for events.</summary>
 internal sealed record EventListQuery(string? Search, BrokerEventKind? Kind, Severity Level, Paging Paging)
 {
     /// <summary>

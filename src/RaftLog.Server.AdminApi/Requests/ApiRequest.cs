@@ -14,11 +14,6 @@ using RaftLog.Server.AdminApi.FanOut;
 namespace RaftLog.Server.AdminApi.Requests;
 
 /// <summary>An admin API request that has passed the access check and been routed.</summary>
-/// <param name="http">The request.</param>
-/// <param name="route">The matched route.</param>
-/// <param name="pathValues">The values of the path parameters.</param>
-/// <param name="caller">The caller.</param>
-/// <param name="services">The services used to handle the request.</param>
 internal sealed class ApiRequest(
     HttpContext http,
     ApiRoute route,
@@ -30,7 +25,6 @@ internal sealed class ApiRequest(
     /// <summary>The first name in the path, such as a topic, a group or a user.</summary>
     internal string Name => pathValues[0];
 
-    /// <summary>The second name in the path.</summary>
     internal string SecondName => pathValues[1];
 
     /// <summary>The partition number that follows the topic in the path.</summary>

@@ -26,7 +26,6 @@ internal sealed record ApiRoute(
     /// <summary>True if the route returns 201, except for a dry run.</summary>
     internal bool Creates { get; init; }
 
-    /// <summary>True if the response has an ETag.</summary>
     internal bool HasETag { get; init; }
 
     /// <summary>True when <see cref="BulkLimits"/> apply.</summary>

@@ -7,7 +7,6 @@ using RaftLog.Server.SchemaRegistry;
 
 namespace RaftLog.Server.AdminApi.Requests;
 
-/// <summary>The dependencies of the admin API's handlers.</summary>
 internal sealed record ApiServices
 {
     public required IClusterMetadata Cluster { get; init; }
@@ -35,13 +34,10 @@ internal sealed record ApiServices
     /// <summary>Lists and discards corrupt ranges on a leader.</summary>
     public required CorruptionCalls Corruption { get; init; }
 
-    /// <summary>Backs up and restores the cluster.</summary>
     public required BackupCalls Backups { get; init; }
 
-    /// <summary>Looks up partition end offsets.</summary>
     public required HighWatermarkFetcher HighWatermarks { get; init; }
 
-    /// <summary>The memory and concurrency limits for large requests.</summary>
     public required BulkLimits Bulk { get; init; }
 
     /// <summary>The maximum decompressed size of a batch that the record browser reads.</summary>

@@ -30,8 +30,6 @@ internal sealed class LocalBrokerSampler(
     /// <summary>Extra time allowed after the observation window. It exceeds the requester's timeout.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
 
-    /// <param name="request">The observation request.</param>
-    /// <param name="disk">Samples the disk usage.</param>
     /// <returns>Null if too many observations are already running.</returns>
     /// <exception cref="TimeoutException">A replica does not respond.</exception>
     internal async Task<BrokerObservation?> SampleAsync(ObservationRequest request, Func<DiskUse> disk)

@@ -15,13 +15,10 @@ namespace RaftLog.Server.AdminApi.Serving;
 /// Serves <c>/api/v1</c>: authenticates and routes each request, and writes the response or error. It runs ahead of
 /// ASP.NET Core routing, which cannot distinguish the group ids <c>a/b</c> and <c>a%2Fb</c> (ADR 0025).
 /// </summary>
-/// <param name="accessControl">Authenticates and authorizes requests.</param>
-/// <param name="logger">Logs unexpected exceptions.</param>
 internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger)
 {
     private volatile ApiServices? _services;
 
-    /// <summary>Starts serving requests.</summary>
     internal void Open(ApiServices services) => _services = services;
 
     /// <summary>
