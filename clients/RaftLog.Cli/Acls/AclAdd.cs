@@ -38,7 +38,7 @@ internal sealed class AclAdd : Verb
             run.Terminal.WriteInfo(hint);
         }
 
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var summary = DisplayFormat.Count(acls.Count, "ACL");
         var change = new Change(
             $"add {summary}",

@@ -20,7 +20,7 @@ internal sealed class AclRemove : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var matches = _aclOptions.CreateRemoveFilter(run);
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var acls = await admin.ListAclsAsync(ct: run.Token).Where(matches).ToListAsync(run.Token);
         if (acls.Count == 0)
             throw new CliException(

@@ -12,7 +12,7 @@ internal sealed class ReplacedOffsets(Invocation run, Dictionary<string, Diction
     /// </exception>
     internal static async Task<ReplacedOffsets> ReadAsync(Invocation run, string topic)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         Dictionary<string, Dictionary<TopicPartition, long>> byGroup = [];
         await foreach (var group in admin.ListGroupsAsync(run.Token))
         {
@@ -45,7 +45,7 @@ internal sealed class ReplacedOffsets(Invocation run, Dictionary<string, Diction
     internal async Task CommitAsync(IReadOnlyList<BackupPartition> restored)
     {
         var (admin, ends) = (
-            (await run.ConnectAsync()).Admin,
+            await run.ConnectAdminAsync(),
             restored.ToDictionary(static each => each.Partition, static each => each.EndOffset.Value)
         );
         var kept = byGroup.ToDictionary(

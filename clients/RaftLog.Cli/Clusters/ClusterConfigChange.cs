@@ -82,7 +82,7 @@ internal abstract class ClusterConfigChange(string name, string description, par
     {
         try
         {
-            await (await run.ConnectAsync()).Admin.AlterBrokerConfigAsync(broker, changes, run.Token);
+            await (await run.ConnectAdminAsync()).AlterBrokerConfigAsync(broker, changes, run.Token);
         }
         catch (RaftLogException e) when (e.ErrorCode is ErrorCode.InvalidConfig or ErrorCode.InvalidRequest)
         {

@@ -20,7 +20,7 @@ internal abstract class ClusterConfigVerb : Verb
     /// <summary>Reads the configs of the selected broker, or of every running broker, by config name.</summary>
     protected async Task<ILookup<string, (int Broker, ConfigValue Config)>> DescribeAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var brokers = BrokerOf(run) is { } one ? [one] : await FindRunningBrokersAsync(run, admin);
         var described = await Task.WhenAll(
             brokers.Select(async id =>

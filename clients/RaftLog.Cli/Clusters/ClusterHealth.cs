@@ -20,7 +20,7 @@ internal sealed class ClusterHealth : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var diagnosis = new Diagnosis(await ClusterStateSnapshot.TakeAsync(admin, run.Token));
         try
         {

@@ -13,7 +13,7 @@ internal sealed class ClusterNodes()
 {
     internal override async Task RunAsync(Invocation run)
     {
-        var snapshot = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+        var snapshot = await ClusterStateSnapshot.TakeAsync(await run.ConnectAdminAsync(), run.Token);
         snapshot.Status.WarnIfStale(run);
         run.Output.List("NodeList", ClusterRows.Nodes(snapshot), "No broker has registered yet.");
     }

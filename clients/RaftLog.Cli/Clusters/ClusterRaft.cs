@@ -8,7 +8,7 @@ internal sealed class ClusterRaft()
 {
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         run.Output.Item(
             "ClusterRaft",
             ClusterRows.Raft(await ClusterQueries.RunAsync(run, admin, admin.DescribeQuorumAsync))

@@ -43,7 +43,7 @@ internal sealed class ClusterRebalance : Verb
             throw run.UsageError("--replicas needs a --topic.");
         if (replicas is not null && run.Get(_leadersOnly))
             throw run.UsageError("--replicas cannot be combined with --leaders-only.");
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         foreach (var topic in topics)
             await admin.DescribeTopicAsync(topic, run.Token);
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
@@ -120,17 +120,13 @@ internal sealed class ClusterRebalance : Verb
     private static Placement Plan(ClusterStateSnapshot snapshot, string[] topics, int? replicas, bool isLeadersOnly)
     {
         if (snapshot.BrokerInMaintenance is { } inMaintenance)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"Broker {inMaintenance} is in maintenance mode, and accepts no leaderships.",
                 $"When its work is done: raftlog cluster maintenance disable {inMaintenance}"
             );
         var placement = snapshot.NewPlacement(topics);
         if (replicas is { } count && !placement.TrySetReplicationFactor(count))
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"A replication factor of {count} needs {count} running brokers, and the cluster has {snapshot.Running.Count()}.",
                 "Start another broker, or choose a lower --replicas."
             );
@@ -156,9 +152,7 @@ internal sealed class ClusterRebalance : Verb
             ) is
             { } down
         )
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"Broker {down.Id} is down.",
                 $"Start the broker. {snapshot.AdviceIfLost(down.Id)}"
             );

@@ -184,9 +184,7 @@ internal sealed record ClusterStateSnapshot(
     internal QuorumDescription RequireController() =>
         Quorum is not null && Reassignments is not null
             ? Quorum
-            : throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            : throw CliException.Unchanged(
                 Status is { HasMetadataQuorum: false }
                     ? "There is no controller, because a majority of the metadata voters is down."
                     : $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.",
@@ -213,9 +211,7 @@ internal sealed record ClusterStateSnapshot(
     internal void RequireAllTopics()
     {
         if (Running.FirstOrDefault(broker => !LogDirs.ContainsKey(broker.Id)) is { } silent)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"Broker {silent.Id} did not report its replicas within {DisplayFormat.Duration(QueryTimeout)}.",
                 "raftlog cluster health"
             );

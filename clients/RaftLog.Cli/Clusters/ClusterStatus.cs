@@ -7,7 +7,7 @@ internal sealed class ClusterStatus() : Verb("status", "Show the cluster at a gl
 {
     internal override async Task RunAsync(Invocation run)
     {
-        var snapshot = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+        var snapshot = await ClusterStateSnapshot.TakeAsync(await run.ConnectAdminAsync(), run.Token);
         snapshot.Status.WarnIfStale(run);
         run.Output.Item("ClusterStatus", ClusterRows.Status(snapshot));
         if (run.Output.IsHumanReadable && new Diagnosis(snapshot).Findings.Count > 0)

@@ -13,7 +13,7 @@ internal sealed class FeaturesList : Verb
     internal override async Task RunAsync(Invocation run) =>
         run.Output.List(
             "FeatureList",
-            ClusterRows.Features(await (await run.ConnectAsync()).Admin.DescribeFeaturesAsync(run.Token)),
+            ClusterRows.Features(await (await run.ConnectAdminAsync()).DescribeFeaturesAsync(run.Token)),
             "The cluster has no features."
         );
 }

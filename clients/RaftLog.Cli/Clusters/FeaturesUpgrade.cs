@@ -20,7 +20,7 @@ internal sealed class FeaturesUpgrade : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var features = await admin.DescribeFeaturesAsync(run.Token);
         var levels = new Dictionary<string, short>();
         foreach (var (name, level) in run.Get(_features))

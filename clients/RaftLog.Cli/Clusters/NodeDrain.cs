@@ -78,9 +78,7 @@ internal sealed class NodeDrain()
     {
         var (id, placement) = (broker.Id, snapshot.NewPlacement());
         if (placement.Drain(id).UserTopicsFirst(static p => p.Name).FirstOrDefault() is { } stuck)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"Partition {stuck.Name} needs {DisplayFormat.Count(stuck.Replicas.Count, "replica")}, but too few running brokers are available.",
                 snapshot.IsDown(broker)
                         ? $"Start another broker first. Or start broker {id} again, with an empty data directory if its data is lost."

@@ -12,7 +12,7 @@ internal abstract class NodeVerb : Verb
 
     internal sealed override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
         await RunAsync(run, admin, snapshot, snapshot.BrokerOf(run.Get(_broker)));
     }

@@ -41,7 +41,7 @@ internal sealed class PartitionElectLeader : Verb
         var (named, isAll, isUnclean) = (run.Get(_partitions) ?? [], run.Get(_all), run.Get(_unclean));
         if (isAll == (named.Length > 0))
             throw run.UsageError("Specify either partitions or --all.");
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         foreach (var name in named)
             await Partitions.DescribeAsync(admin, name, run.Token);
 

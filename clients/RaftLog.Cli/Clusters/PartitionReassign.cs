@@ -35,7 +35,7 @@ internal sealed class PartitionReassign : PartitionVerb
     {
         var (from, to) = (snapshot.TargetReplicasOf(name, state), run.Get(_to));
         if (to.Select(snapshot.BrokerOf).FirstOrDefault(static broker => broker.IsFenced) is { } down)
-            throw ConflictError(
+            throw CliException.Unchanged(
                 $"Broker {down.Id} is down.",
                 "Start the broker, or choose running brokers: raftlog cluster nodes"
             );

@@ -28,17 +28,17 @@ internal sealed class PartitionTransferLeader : PartitionVerb
     {
         var leader = snapshot.BrokerOf(run.Get(_to).GetValueOrDefault()).Id;
         if (snapshot.Reassignments?.ContainsKey(name) == true)
-            throw ConflictError(
+            throw CliException.Unchanged(
                 $"Partition {name} is being reassigned.",
                 "Wait for the reassignment: raftlog cluster reassignments list"
             );
         if (!state.Replicas.Contains(leader))
-            throw ConflictError(
+            throw CliException.Unchanged(
                 $"Broker {leader} has no replica of {name}.",
                 $"raftlog partition reassign {name} --to {string.Join(',', state.Replicas.Skip(1).Prepend(leader))}"
             );
         if (!state.InSyncReplicas.Contains(leader))
-            throw ConflictError(
+            throw CliException.Unchanged(
                 $"The replica of {name} on broker {leader} is not in sync.",
                 $"Choose a broker in the ISR: raftlog topic describe {name.Topic}"
             );

@@ -16,7 +16,7 @@ internal abstract class PartitionVerb : Verb
 
     internal sealed override async Task RunAsync(Invocation run)
     {
-        var (admin, name) = ((await run.ConnectAsync()).Admin, run.Get(_partition));
+        var (admin, name) = (await run.ConnectAdminAsync(), run.Get(_partition));
         var state = await Partitions.DescribeAsync(admin, name, run.Token);
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
         snapshot.RequireController();
@@ -30,7 +30,4 @@ internal abstract class PartitionVerb : Verb
         TopicPartition name,
         PartitionDescription state
     );
-
-    protected static CliException ConflictError(string why, string advice) =>
-        new(ExitCode.Conflict, "Nothing was changed.", why, advice);
 }

@@ -27,9 +27,7 @@ internal sealed class ReassignmentRunner
             .Select(static p => p.Name)
             .ToHashSet();
         if (Reassignments.FirstOrDefault(move => move.Copies > 0 && leaderless.Contains(move.Partition)) is { } stuck)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"Partition {stuck.Partition} has no leader to copy it from.",
                 "raftlog cluster health"
             );

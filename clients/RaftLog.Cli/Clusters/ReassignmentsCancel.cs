@@ -18,7 +18,7 @@ internal sealed class ReassignmentsCancel : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (admin, topics) = ((await run.ConnectAsync()).Admin, run.Get(_topics));
+        var (admin, topics) = (await run.ConnectAdminAsync(), run.Get(_topics));
         var moves = (await admin.ListReassignmentsAsync(run.Token))
             .Where(move => topics.Length == 0 || topics.Contains(move.Key.Topic))
             .ToList();

@@ -11,7 +11,7 @@ internal sealed class ReassignmentsList : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         run.Output.List(
             "MoveList",
             ClusterRows.Reassignments(await ClusterQueries.RunAsync(run, admin, admin.ListReassignmentsAsync)),

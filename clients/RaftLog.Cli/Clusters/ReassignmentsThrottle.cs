@@ -23,7 +23,7 @@ internal sealed class ReassignmentsThrottle : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         long? rate = run.Get(_rate) is > 0 and var given ? given : null;
         var brokers = (await admin.DescribeClusterAsync(run.Token)).Brokers;
         var words = rate is { } bytes ? $"{DisplayFormat.Bytes(bytes)}/s" : "its default";

@@ -53,9 +53,7 @@ internal static class VoterPlanner
         var healthy = staying.Count(voter => IsHealthy(snapshot, voter));
         return healthy > staying.Count / 2
             ? new VoterRemovalPlan(leaving, replacement, staying.Count)
-            : throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            : throw CliException.Unchanged(
                 $"Without broker {broker} the metadata quorum would have {DisplayFormat.Count(staying.Count, "voter")}, with {healthy} caught up, which is not a majority.",
                 "Start the voters that are missing, or another broker. See: raftlog cluster raft"
             );

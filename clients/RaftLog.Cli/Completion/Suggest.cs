@@ -1,6 +1,5 @@
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
-using RaftLog.Cli.Framework.Connections;
 
 namespace RaftLog.Cli.Completion;
 
@@ -78,7 +77,7 @@ internal static partial class Suggest
         {
             if (kind == NameKind.Profile)
                 return [.. ProfileFile.Read(run).Profiles.Keys];
-            var admin = (await run.ConnectAsync()).Admin;
+            var admin = await run.ConnectAdminAsync();
             var names =
                 kind == NameKind.Topic
                     ? admin

@@ -15,7 +15,7 @@ internal sealed class DebugApiVersions : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         List<int> brokers = run.Get(_broker) is { } one
             ? [one]
             :

@@ -53,7 +53,7 @@ internal sealed class DebugBundle : Verb
             {
                 var cluster = snapshot is null
                     ? Task.CompletedTask
-                    : BundleParts.AddClusterAsync(bundle, (await run.ConnectAsync()).Admin, snapshot);
+                    : BundleParts.AddClusterAsync(bundle, await run.ConnectAdminAsync(), snapshot);
                 var urls = run.Get(_endpoints).Distinct().DefaultIfEmpty(run.Connection.Settings.AdminUrl);
                 await Task.WhenAll([cluster, .. urls.Select(url => AddAsync(run, bundle, url, snapshot))]);
 
@@ -84,7 +84,7 @@ internal sealed class DebugBundle : Verb
     {
         try
         {
-            return await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+            return await ClusterStateSnapshot.TakeAsync(await run.ConnectAdminAsync(), run.Token);
         }
         catch (Exception e)
             when (run.Has(_endpoints)

@@ -1,4 +1,4 @@
-namespace RaftLog.Cli.Framework;
+namespace RaftLog.Cli;
 
 /// <summary>
 /// Best-effort queries for optional details, so that commands still show what they can when part of the cluster is

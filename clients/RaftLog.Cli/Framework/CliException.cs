@@ -21,4 +21,8 @@ internal sealed class CliException(ExitCode exitCode, string message, string rea
             { "why", reason },
             { "try", advice },
         };
+
+    /// <summary>Rejects a change that the cluster's state does not allow, before any part of it is made.</summary>
+    internal static CliException Unchanged(string reason, string advice) =>
+        new(ExitCode.Conflict, "Nothing was changed.", reason, advice);
 }

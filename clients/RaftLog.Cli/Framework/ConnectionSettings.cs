@@ -1,4 +1,3 @@
-using RaftLog.Cli.Framework.Connections;
 using RaftLog.Client.Connections;
 
 namespace RaftLog.Cli;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using RaftLog.Admin;
-using RaftLog.Cli.Framework;
 
 namespace RaftLog.Cli;
 

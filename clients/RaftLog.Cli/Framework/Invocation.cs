@@ -76,6 +76,8 @@ internal sealed class Invocation : IAsyncDisposable
     /// <summary>Returns a connected client, owned by this invocation.</summary>
     internal Task<RaftLogClient> ConnectAsync() => Connection.ClientAsync();
 
+    internal async Task<AdminClient> ConnectAdminAsync() => (await ConnectAsync()).Admin;
+
     /// <summary>Creates a usage error for arguments that are valid individually but not in combination.</summary>
     internal CliException UsageError(string why) => UsageErrors.Create(_parseResult.CommandResult.Command, why);
 

@@ -1,7 +1,7 @@
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
-namespace RaftLog.Cli.Framework.Connections;
+namespace RaftLog.Cli;
 
 /// <summary>
 /// The user's <c>profiles.yaml</c>: each profile's settings, keyed by flag name, and the current profile. It holds no

@@ -13,7 +13,7 @@ internal sealed class GroupConfigGet : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var configs = await (await run.ConnectAsync()).Admin.DescribeGroupConfigAsync(run.Get(_group), run.Token);
+        var configs = await (await run.ConnectAdminAsync()).DescribeGroupConfigAsync(run.Get(_group), run.Token);
         run.Output.List("GroupConfigList", TopicConfigGet.RowsOf(configs), "The broker has no group configs.");
     }
 }
@@ -63,7 +63,7 @@ internal sealed class GroupConfigChange : Verb
         var changes = TopicConfigs
             .RequireUnique(run, run.Get(_configs))
             .ToDictionary(static c => c.Key, c => Name == "set" ? c.Value : null);
-        var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
+        var (group, admin) = (run.Get(_group), await run.ConnectAdminAsync());
         var summary = $"{DisplayFormat.Count(changes.Count, "config")} of group {group}";
         var row = new Row
         {

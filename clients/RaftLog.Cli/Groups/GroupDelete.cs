@@ -28,7 +28,7 @@ internal sealed class GroupDelete : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (admin, topic) = ((await run.ConnectAsync()).Admin, run.Get(_topic));
+        var (admin, topic) = (await run.ConnectAdminAsync(), run.Get(_topic));
         var changes = new List<Change>();
         foreach (var group in run.Get(_groups).Distinct())
         {

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using RaftLog.Admin.Planning;
 using RaftLog.Admin.Status;
-using RaftLog.Cli.Framework;
 using RaftLog.Cli.Status;
 using RaftLog.Cli.Topics;
 

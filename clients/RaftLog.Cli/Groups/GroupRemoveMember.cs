@@ -22,7 +22,7 @@ internal sealed class GroupRemoveMember : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var group = await admin.DescribeGroupAsync(run.Get(_group), run.Token);
         await run.ConfirmAndApplyAsync(
             "GroupMemberRemove",

@@ -1,5 +1,4 @@
 using RaftLog.Admin.Planning;
-using RaftLog.Cli.Framework;
 using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Groups;
@@ -53,7 +52,7 @@ internal sealed class GroupSeek : Verb
     {
         if (new Option[] { _to, _by, _toGroup }.Count(run.Has) != 1)
             throw run.UsageError("Specify one of --to, --by and --to-group.");
-        var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
+        var (group, admin) = (run.Get(_group), await run.ConnectAdminAsync());
         var positions = new GroupPositions(admin, await EnsureNoMembersAsync(run, admin, group), run.Token);
         var committed = await positions.RequireAsync(partition => IsSelectedTopic(run, partition));
         var resets = new List<OffsetReset>();

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using RaftLog.Admin.Models;
 using RaftLog.Admin.Status;
-using RaftLog.Cli.Framework;
 using RaftLog.Cli.Groups;
 using RaftLog.Cli.Status;
 using RaftLog.Cli.Topics;

@@ -1,5 +1,3 @@
-using RaftLog.Cli.Framework.Connections;
-
 namespace RaftLog.Cli.Profiles;
 
 /// <summary><c>raftlog profile list</c></summary>

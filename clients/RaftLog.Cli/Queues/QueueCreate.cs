@@ -68,7 +68,7 @@ internal sealed class QueueCreate : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
+        var (group, admin) = (run.Get(_group), await run.ConnectAdminAsync());
         var described = await ShareGroups.FindAsync(run, admin, group);
         var hasPosition = (await admin.Shares.ListAvailableOffsetsAsync(group, run.Token)).Keys.Any(partition =>
             partition.Topic == run.Get(_topic)

@@ -14,7 +14,7 @@ internal sealed class QueueDescribe : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var group = await ShareGroups.DescribeAsync(run, admin, run.Get(_group));
         var offsets = await ShareGroups.ListOffsetsAsync(run, admin, group.GroupId, run.Token);
         var members = group.Members.Select(static m => new Row

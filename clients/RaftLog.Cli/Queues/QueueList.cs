@@ -1,4 +1,3 @@
-using RaftLog.Cli.Framework;
 using RaftLog.Cli.Status;
 
 namespace RaftLog.Cli.Queues;
@@ -12,7 +11,7 @@ internal sealed class QueueList : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         List<Row> rows = [];
         var groups = await ClusterQueries.ListGroupsAsync(run, admin);
         foreach (var group in groups.Where(static group => group.Type == "share"))

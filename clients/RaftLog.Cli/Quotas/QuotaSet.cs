@@ -33,7 +33,7 @@ internal sealed class QuotaSet : Verb
         }
 
         var entity = _entityOptions.EntityOf(run, changes.Keys);
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var (what, row) = (
             DisplayFormat.Count(changes.Count, "quota"),
             new Row { { "quotas", Cell.Table(QuotaCommandOptions.RowsOf(entity, run.Get(_quotas))) } }

@@ -28,7 +28,7 @@ internal sealed class QuotaUnset : Verb
     {
         var names = run.Get(_names);
         var entity = _entityOptions.EntityOf(run, names);
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var listing = await admin
             .ListQuotasAsync(run.Token)
             .FirstOrDefaultAsync(listing => listing.Entity == entity, run.Token);

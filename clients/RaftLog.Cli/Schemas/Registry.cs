@@ -130,7 +130,7 @@ internal sealed class Registry : IDisposable
 
     private static async Task<string?> DiscoverAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         using var others = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         try
         {

@@ -1,5 +1,4 @@
 using RaftLog.Admin.Status;
-using RaftLog.Cli.Framework;
 using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Cli.Status;

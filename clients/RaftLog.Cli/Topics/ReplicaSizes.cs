@@ -1,5 +1,3 @@
-using RaftLog.Cli.Framework;
-
 namespace RaftLog.Cli.Topics;
 
 /// <summary>

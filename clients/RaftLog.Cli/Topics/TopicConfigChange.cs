@@ -14,7 +14,7 @@ internal abstract class TopicConfigChange : Verb
     internal sealed override async Task RunAsync(Invocation run)
     {
         var (topic, changes) = (run.Get(_topic), ChangesOf(run));
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var configs = await admin.DescribeTopicConfigAsync(topic, run.Token);
 
         // Leave name validation to the broker: Kafka lists some configs only after they are set.

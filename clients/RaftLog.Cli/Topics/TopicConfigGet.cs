@@ -62,7 +62,7 @@ internal sealed class TopicConfigGet : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var topic = run.Get(_topic);
-        var configs = await (await run.ConnectAsync()).Admin.DescribeTopicConfigAsync(topic, run.Token);
+        var configs = await (await run.ConnectAdminAsync()).DescribeTopicConfigAsync(topic, run.Token);
         var chosen = run.Get(_names) is { Length: > 0 } names
             ? names.Distinct().Select(name => KeyValuePair.Create(name, Find(configs, topic, name)))
             : configs.Where(config => config.Value.IsOverridden || run.Get(_all));

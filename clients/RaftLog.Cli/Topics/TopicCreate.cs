@@ -54,7 +54,7 @@ internal sealed class TopicCreate : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var configs = TopicConfigs.RequireUnique(run, run.Get(_configs));
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var mayExist = run.Get(_ifNotExists);
         var existing = mayExist
             ? await admin.ListTopicsAsync(run.Token).Select(static topic => topic.Name).ToListAsync(run.Token)

@@ -1,4 +1,3 @@
-using RaftLog.Cli.Framework;
 using RaftLog.Cli.Status;
 
 namespace RaftLog.Cli.Topics;

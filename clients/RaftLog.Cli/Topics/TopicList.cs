@@ -37,7 +37,7 @@ internal sealed class TopicList : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var all = await HedgedRead.RunAsync(ct => admin.DescribeTopicsAsync(ct).ToListAsync(ct).AsTask(), run.Token);
         var topics = all.Where(topic => !topic.IsInternal || run.Get(_internal))
             .Where(topic => run.Get(_regex)?.IsMatch(topic.Name) != false)

@@ -1,4 +1,3 @@
-using RaftLog.Cli.Framework;
 using RaftLog.Client.Reading;
 
 namespace RaftLog.Cli.Topics;

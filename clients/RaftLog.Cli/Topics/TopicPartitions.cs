@@ -20,7 +20,7 @@ internal sealed class TopicPartitions : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (topic, total) = (run.Get(_topic), run.Get(_total) ?? throw run.UsageError("--total is missing."));
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var before = (await admin.DescribeTopicAsync(topic, run.Token)).Partitions.Count;
         if (total <= before)
             throw new CliException(

@@ -24,7 +24,7 @@ internal sealed class TopicSelection(string description, bool isOptional = false
             throw run.UsageError(
                 "A topic name cannot be a pattern. For a regular expression such as 'orders-.*', add --regex."
             );
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         if (!run.Get(Regex) && words.Length > 0)
             return [.. await Task.WhenAll(words.Distinct().Select(name => admin.DescribeTopicAsync(name, run.Token)))];
         var topics = await admin

@@ -29,7 +29,7 @@ internal sealed class TopicTrim : Verb
             run.Get(_topic),
             run.Get(_before) ?? throw run.UsageError("--before is missing. To empty the topic: --before end")
         );
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
 
         // Resolve the offsets now, so that only the previewed records are deleted, whatever is produced during the
         // prompt. Fetch the end offsets first and use them as an upper limit. A timestamp with no later record resolves

@@ -36,7 +36,7 @@ internal sealed class TxnAbort : Verb
         var (ids, topic) = (run.Get(_ids), run.Get(_hangingIn));
         if ((ids.Length == 0) == (topic is null))
             throw run.UsageError("Specify either transactional ids or --hanging-in.");
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var changes = topic is null
             ? await FenceAsync(admin, ids, run.Token)
             : await AbortHangingAsync(admin, topic, run.Get(_idleThreshold), run.Token);

@@ -35,6 +35,6 @@ internal sealed class TxnDescribe : Verb
     internal override async Task RunAsync(Invocation run) =>
         run.Output.Item(
             "Transaction",
-            RowOf(await (await run.ConnectAsync()).Admin.DescribeTransactionAsync(run.Get(_id), run.Token))
+            RowOf(await (await run.ConnectAdminAsync()).DescribeTransactionAsync(run.Get(_id), run.Token))
         );
 }

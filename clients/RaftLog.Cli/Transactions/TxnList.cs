@@ -35,7 +35,7 @@ internal sealed class TxnList : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         if (run.Get(_topic) is { } topic)
         {
             var open = await OpenTransaction.FindAsync(admin, topic, run.Get(_idleThreshold), run.Token);

@@ -22,7 +22,7 @@ internal sealed class UserAdd : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (admin, name) = ((await run.ConnectAsync()).Admin, run.Get(_name));
+        var (admin, name) = (await run.ConnectAdminAsync(), run.Get(_name));
         if (await UserCredentials.FindAsync(admin, name, run.Token) is not null)
             throw new CliException(
                 ExitCode.Conflict,

@@ -8,7 +8,7 @@ internal sealed class UserList : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var users = await (await run.ConnectAsync()).Admin.ListUsersAsync(run.Token).ToListAsync(run.Token);
+        var users = await (await run.ConnectAdminAsync()).ListUsersAsync(run.Token).ToListAsync(run.Token);
         var rows = users.Select(static user => new Row
         {
             { "name", user.Name },

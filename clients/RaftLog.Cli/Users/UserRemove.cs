@@ -14,7 +14,7 @@ internal sealed class UserRemove : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var user = await UserCredentials.GetAsync(admin, run.Get(_name), run.Token);
         var currentMechanism = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         await run.ConfirmAndApplyAsync(

@@ -12,7 +12,7 @@ internal sealed class BalancerShow()
 {
     internal override async Task RunAsync(Invocation run)
     {
-        var snapshot = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+        var snapshot = await ClusterStateSnapshot.TakeAsync(await run.ConnectAdminAsync(), run.Token);
         var status = snapshot.RequireStatus();
         status.WarnIfStale(run);
         run.Output.Item(

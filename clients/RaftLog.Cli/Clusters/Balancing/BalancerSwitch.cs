@@ -50,7 +50,7 @@ internal sealed class BalancerSwitch : Verb
         if (_enables && run.Get(_reassignmentsMax) is { } limit)
             configs[OperationsConfigs.BalancerMaxReassignments] = limit.ToString(CultureInfo.InvariantCulture);
 
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
         snapshot.RequireStatus();
         snapshot.RequireController();

@@ -26,7 +26,7 @@ internal sealed class ClusterRestartCheck : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = (await run.ConnectAsync()).Admin;
+        var admin = await run.ConnectAdminAsync();
         var results = Check(
             await RestartSafety.WaitAsync(run, admin, snapshot =>
                 run.Get(_wait) && Check(snapshot).Find(static each => !each.IsSafe) is { } first

@@ -38,16 +38,12 @@ internal sealed class MaintenanceEnable : NodeVerb
         var safety = RestartSafety.Of(snapshot, id);
         snapshot.RequireController();
         if (snapshot.BrokerInMaintenance is { } other && other != id)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"Broker {other} is already in maintenance mode, and only one broker at a time may be.",
                 $"When its work is done: raftlog cluster maintenance disable {other}"
             );
         if (BlockerOf(snapshot) is { } blocker)
-            throw new CliException(
-                ExitCode.Conflict,
-                "Nothing was changed.",
+            throw CliException.Unchanged(
                 $"Broker {id} is not safe to stop: {blocker}.",
                 "Add --wait, or find the cause: raftlog cluster health"
             );

@@ -13,7 +13,7 @@ internal sealed class MaintenanceStatus()
     internal override async Task RunAsync(Invocation run)
     {
         var snapshot = await ClusterStateSnapshot.TakeAsync(
-            (await run.ConnectAsync()).Admin,
+            await run.ConnectAdminAsync(),
             withRestartCheck: true,
             run.Token
         );
