@@ -1,6 +1,5 @@
 namespace RaftLog.Client.Hosting;
 
-/// <summary>Formats exception messages for users.</summary>
 internal static class ExceptionMessages
 {
     /// <summary>

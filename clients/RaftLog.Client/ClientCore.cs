@@ -100,7 +100,6 @@ internal sealed class ClientCore : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops tracking a disposed producer, consumer or reader.</summary>
     internal void Unregister(IAsyncDisposable child)
     {
         lock (_gate)

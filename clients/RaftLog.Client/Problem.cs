@@ -21,7 +21,6 @@ internal sealed record Problem(
     /// </summary>
     internal Problem? AuthenticationFailure { get; init; }
 
-    /// <summary>The error message.</summary>
     internal string Description => Detail ?? Code.DefaultMessage();
 
     internal bool IsRetriable => Remedy is null && Code.IsRetriable();

@@ -29,7 +29,6 @@ internal sealed class RetryDeadline(string operation, TimeSpan limit, RaftLogCli
         return left > TimeoutMin ? left : TimeoutMin;
     }
 
-    /// <summary>Creates the exception for the final failed attempt.</summary>
     internal RaftLogException Failure(Problem problem) => new(operation, problem, Elapsed);
 
     /// <summary>Waits before the next attempt.</summary>

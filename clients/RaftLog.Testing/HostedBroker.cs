@@ -138,7 +138,6 @@ internal sealed class HostedBroker : IAsyncDisposable
         _port = null;
     }
 
-    /// <summary>Shuts the broker down gracefully.</summary>
     internal async Task StopAsync()
     {
         if (_server is not { } server)

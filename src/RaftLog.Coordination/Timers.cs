@@ -19,7 +19,6 @@ internal sealed class Timers<TKey>
     private readonly PriorityQueue<TKey, (long DueMs, long Order)> _heap = new();
     private long _order;
 
-    /// <summary>The number of active timers.</summary>
     internal int Count => _settings.Count;
 
     /// <summary>
@@ -38,13 +37,10 @@ internal sealed class Timers<TKey>
             _heap.Enqueue(timer, (dueMs, setting.Order));
     }
 
-    /// <summary>Cancels a timer, if it is set.</summary>
     internal void Cancel(in TKey timer) => _settings.Remove(timer);
 
-    /// <summary>Whether a timer is set.</summary>
     internal bool IsSet(in TKey timer) => _settings.ContainsKey(timer);
 
-    /// <summary>Removes and returns the next due timer.</summary>
     internal bool TryTakeDue(long nowMs, [MaybeNullWhen(false)] out TKey due)
     {
         due = default;

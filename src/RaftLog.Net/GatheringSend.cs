@@ -25,7 +25,6 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
     private int _partStart;
     private int _blockUsed;
 
-    /// <summary>Bytes of all parts.</summary>
     internal long Bytes { get; private set; }
 
     /// <summary>The total size of the rented blocks.</summary>
@@ -34,7 +33,6 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
     /// <summary>Bytes that the kernel has accepted so far. Thread-safe.</summary>
     internal long SentBytes => Volatile.Read(ref _sentBytes);
 
-    /// <summary>True if this instance may return to the pool.</summary>
     internal bool IsReusable => SocketError == SocketError.Success && _parts.Capacity <= KeptPartsMax;
 
     /// <summary>Returns a non-empty buffer of at least <paramref name="bytesMin"/> bytes.</summary>

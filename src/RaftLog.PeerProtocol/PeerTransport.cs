@@ -242,7 +242,6 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         set => _context.LanesChanged = value;
     }
 
-    /// <summary>Serves a connection that a peer dialled.</summary>
     internal Task AcceptAsync(ConnectionContext connection) => _acceptor.AcceptAsync(connection);
 
     private Dictionary<int, PeerLink> Links => Volatile.Read(ref _links);

@@ -6,13 +6,11 @@ namespace RaftLog.Primitives;
 /// </summary>
 internal struct PayloadBlock
 {
-    /// <summary>The slab.</summary>
     public byte[] Slab;
 
     /// <summary>The block's offset in the slab.</summary>
     public int Start;
 
-    /// <summary>The block's size.</summary>
     public int Bytes;
 
     /// <summary>False for a standalone array that the garbage collector frees.</summary>

@@ -59,7 +59,6 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         return payload;
     }
 
-    /// <summary>Frees a block.</summary>
     public void Return(Payload payload)
     {
         Invariant.Check(!payload.Block.IsFree);

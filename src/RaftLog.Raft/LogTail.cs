@@ -56,7 +56,6 @@ internal sealed class LogTail
     /// </summary>
     public bool IsEndOffsetKnown => _endOffsetKnown;
 
-    /// <summary>The offset the next record gets.</summary>
     public Offset EndOffset
     {
         get
@@ -129,7 +128,6 @@ internal sealed class LogTail
         return LastIndex;
     }
 
-    /// <summary>Appends one entry.</summary>
     public void Append(in LogEntry entry)
     {
         Invariant.Check(entry.Index == LastIndex + 1);

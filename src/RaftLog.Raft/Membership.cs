@@ -24,10 +24,8 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>The active configuration.</summary>
     public RaftConfiguration Current => _history[^1].Configuration;
 
-    /// <summary>The log index of <c>Current</c>.</summary>
     public LogIndex CurrentIndex => _history[^1].Index;
 
     /// <summary>The newest configuration known to be committed.</summary>

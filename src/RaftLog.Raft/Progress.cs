@@ -96,7 +96,6 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// <summary>The match index at the last heartbeat response.</summary>
     public LogIndex MatchAtHeartbeat { get; set; } = LogIndex.Zero - 1;
 
-    /// <summary>The snapshot being sent.</summary>
     public SnapshotDescriptor? Snapshot { get; private set; }
 
     /// <summary>The number of snapshot bytes that the member has received.</summary>

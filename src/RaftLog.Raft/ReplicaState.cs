@@ -139,7 +139,6 @@ internal sealed class ReplicaState
     /// <summary>The newest snapshot this replica can send.</summary>
     public SnapshotDescriptor? Snapshot { get; set; }
 
-    /// <summary>This replica's eligibility for leadership.</summary>
     public Willingness Willingness { get; set; }
 
     /// <summary>Ticks since the start.</summary>

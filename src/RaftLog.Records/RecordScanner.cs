@@ -47,16 +47,12 @@ internal ref struct RecordScanner
             _scratch = ArrayPool<byte>.Shared.Rent(ScratchBytes);
     }
 
-    /// <summary>The current record's offset delta.</summary>
     public int OffsetDelta { get; private set; }
 
-    /// <summary>The current record's timestamp delta.</summary>
     public long TimestampDelta { get; private set; }
 
-    /// <summary>Whether the current record has a key.</summary>
     public bool HasKey { get; private set; }
 
-    /// <summary>The bytes decompressed so far.</summary>
     public readonly int DecompressedBytes => _decompressor?.OutputBytes ?? 0;
 
     /// <summary>The error that ended the scan early, if any.</summary>

@@ -70,7 +70,6 @@ internal sealed class JsonText
 
     internal static int SizeOf(JsonElement value) => JsonMarshal.GetRawUtf8Value(value).Length;
 
-    /// <summary>Describes a value for a message.</summary>
     internal static string Describe(JsonElement value) =>
         value.ValueKind switch
         {

@@ -6,7 +6,6 @@ namespace RaftLog.Server.AdminApi;
 /// <summary>Defines a query parameter, for request validation and the OpenAPI document.</summary>
 internal sealed record ApiParameter(string Name, string Description)
 {
-    /// <summary>The default value, or null if there is none.</summary>
     internal string? Default { get; init; }
 
     /// <summary>The bounds of an integer, both inclusive; null for text.</summary>

@@ -62,7 +62,6 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
     internal void RequireOnCluster(ApiKey api, AclOperation operation) =>
         Require(api, operation, AclResource.Cluster, IAuthorizer.ClusterName);
 
-    /// <summary>Records a change or a failed attempt in the audit log.</summary>
     internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) =>
         audit?.Changed(ContextFor(api), resource, change, outcome);
 

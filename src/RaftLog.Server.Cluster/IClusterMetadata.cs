@@ -14,7 +14,6 @@ internal interface IClusterMetadata
     /// <summary>Effective configurations on this broker.</summary>
     ConfigLookup Configs { get; }
 
-    /// <summary>This broker.</summary>
     NodeId SelfId { get; }
 
     /// <summary>The cluster's id, 22 characters.</summary>
@@ -111,6 +110,5 @@ internal interface IClusterMetadata
     /// </summary>
     ValueTask<(long ProducerId, ErrorCode Error)> NextProducerIdAsync(CancellationToken cancellationToken);
 
-    /// <summary>Generates a random, valid topic id.</summary>
     Guid NewTopicId();
 }

@@ -14,7 +14,6 @@ internal interface IPartitionLookup
     /// </summary>
     bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition);
 
-    /// <summary>Looks up a partition by topic id and index.</summary>
     bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition);
 
     /// <summary>

@@ -33,10 +33,6 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     private readonly IPeerCalls _peers;
     private readonly TimeProvider _time;
 
-    /// <param name="self">This broker.</param>
-    /// <param name="partitions">The local partitions.</param>
-    /// <param name="peers">The inter-broker RPC client.</param>
-    /// <param name="time">The broker's clock.</param>
     internal LeadershipTransfers(NodeId self, IPartitionLookup partitions, IPeerCalls peers, TimeProvider time) =>
         (_self, _partitions, _peers, _time) = (self, partitions, peers, time);
 

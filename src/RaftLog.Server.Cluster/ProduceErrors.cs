@@ -7,7 +7,6 @@ namespace RaftLog.Server.Cluster;
 /// <summary>Kafka error codes for appends of batches and transaction markers.</summary>
 internal static class ProduceErrors
 {
-    /// <summary>Maps a partition's produce status to a Kafka error.</summary>
     internal static ErrorCode Of(ProduceStatus status) =>
         status switch
         {

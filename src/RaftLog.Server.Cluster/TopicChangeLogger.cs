@@ -17,13 +17,11 @@ internal sealed class TopicChangeLogger(ILogger logger, ConfigLookup configs)
     /// <summary>The requester name logged when a coordinator creates its internal topic.</summary>
     internal const string InternalRequester = "the cluster itself";
 
-    /// <summary>Describes a client for log messages.</summary>
     internal static string NameOf(IAuthorizableRequest context) =>
         context.ClientId.Length == 0
             ? $"a client at {context.Client.Address}"
             : $"client '{LoggedId.Of(context.ClientId)}' at {context.Client.Address}";
 
-    /// <summary>Logs a topic's creation.</summary>
     internal void Created(MetadataImage after, string name, string requestedBy)
     {
         if (!after.TryGetTopic(name, out var topic))
@@ -54,7 +52,6 @@ internal sealed class TopicChangeLogger(ILogger logger, ConfigLookup configs)
         WarnIfWitnessMissing(after, name, topic.Partitions.Skip(old.Partitions.Length));
     }
 
-    /// <summary>Logs a topic's deletion.</summary>
     internal void Deleted(MetadataImage before, Guid id, string requestedBy)
     {
         if (before.TryGetTopic(id, out var topic))

@@ -27,11 +27,6 @@ internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(
 /// Recovers partitions that have permanently lost their majority from the best surviving log (ADR 0013). Surveys the
 /// replicas, logs the possible data loss, runs the controller's decision and waits for the new leaders.
 /// </summary>
-/// <param name="cluster">The metadata.</param>
-/// <param name="find">Describes the local replicas.</param>
-/// <param name="peers">The inter-broker RPC client.</param>
-/// <param name="time">The broker's clock.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class UncleanElections(
     IClusterMetadata cluster,
     ReplicaFinder find,

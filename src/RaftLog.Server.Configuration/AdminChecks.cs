@@ -5,10 +5,8 @@ namespace RaftLog.Server.Configuration;
 /// <summary>Determines and validates the admin endpoint's authentication requirements.</summary>
 internal static class AdminChecks
 {
-    /// <summary>The path of the TLS section.</summary>
     internal const string Tls = "admin.tls";
 
-    /// <summary>The path of the OIDC section.</summary>
     internal const string OAuth = "admin.oauth";
 
     /// <summary>

@@ -4,7 +4,6 @@ using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Validates the authentication options.</summary>
 internal static class AuthenticationChecks
 {
     private const string Administrator = "security.administrator";

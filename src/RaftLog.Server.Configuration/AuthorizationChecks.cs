@@ -2,7 +2,6 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Configuration;
 
-/// <summary>Validates the authorization options.</summary>
 internal static class AuthorizationChecks
 {
     private const string Authorizer = "security.authorizer";

@@ -26,10 +26,8 @@ internal abstract class ConfigKey(string name, string doc)
     public virtual IReadOnlyList<ConfigKey> Children => [];
 }
 
-/// <summary>The structure of a key's value.</summary>
 internal enum KeyShape
 {
-    /// <summary>One value.</summary>
     Value,
 
     /// <summary>Several values, as indexed items or one delimited string.</summary>

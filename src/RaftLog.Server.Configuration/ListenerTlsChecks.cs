@@ -54,7 +54,6 @@ internal static class ListenerTlsChecks
             errors.Add(problem.Key, problem.Problem);
     }
 
-    /// <summary>Validates the client certificate settings.</summary>
     private static bool ValidateClientAuth(ListenerTlsOptions tls, string section, ConfigErrors errors)
     {
         var isClientAuthEnabled = tls.ClientAuth != TlsClientAuth.None;

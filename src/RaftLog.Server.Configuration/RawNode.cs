@@ -41,7 +41,6 @@ internal sealed class RawNode
         text.Length == 0 || text == "null" ? Null(origin) : Scalar(origin, text);
 }
 
-/// <summary>The shapes a <see cref="RawNode"/> can have.</summary>
 internal enum RawKind
 {
     Null,
@@ -50,7 +49,6 @@ internal enum RawKind
     List,
 }
 
-/// <summary>Describes node kinds for error messages.</summary>
 internal static class RawKindNames
 {
     public static string Describe(this RawKind kind) =>

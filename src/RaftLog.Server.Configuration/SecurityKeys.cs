@@ -103,7 +103,6 @@ internal static class SecurityKeys
             )
         );
 
-    /// <summary>The <c>oauth</c> section of a listener or of the admin endpoint.</summary>
     internal static SectionKey<TOwner, ListenerOAuthOptions> OAuth<TOwner>(
         Func<TOwner, ListenerOAuthOptions> get,
         string doc

@@ -5,7 +5,6 @@ namespace RaftLog.Server.Configuration;
 /// <summary>Suggests corrections for misspelled names.</summary>
 internal static class Suggestion
 {
-    /// <summary>The candidate nearest to <paramref name="typed"/>, or null when none is near.</summary>
     public static string? For(string typed, IEnumerable<string> candidates) => Spelling.Closest(typed, candidates);
 
     /// <summary>

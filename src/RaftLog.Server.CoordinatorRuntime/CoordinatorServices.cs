@@ -6,7 +6,6 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.CoordinatorRuntime;
 
-/// <summary>A coordinator's dependencies.</summary>
 internal sealed record CoordinatorServices
 {
     public required IClusterMetadata Cluster { get; init; }

@@ -84,7 +84,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         private set => _state = value;
     }
 
-    /// <summary>The partition.</summary>
     internal Partition Partition => _partition;
 
     /// <summary>The next timer's deadline, in ms of uptime. Thread-safe.</summary>
@@ -107,7 +106,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         return waiter.Completion.Task;
     }
 
-    /// <summary>Starts watching the partition.</summary>
     internal void Attach()
     {
         _partition.Watch(this);
@@ -238,7 +236,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>True if this loader is still the current one. Thread-safe.</summary>
     internal bool IsWaitingFor(ShardLoader loader) => ReferenceEquals(Volatile.Read(ref _loader), loader);
 
-    /// <summary>Handles a finished or failed load.</summary>
     internal void Loaded(ShardLoader loader)
     {
         if (!IsWaitingFor(loader))
@@ -268,7 +265,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         BeginLeading(machine);
     }
 
-    /// <summary>Handles a committed or failed append.</summary>
     internal void Completed(PendingAppend batch)
     {
         if (!_inFlight.MarkCompleted(batch))

@@ -29,7 +29,6 @@ internal sealed class InFlightBatches
     /// <summary>True if all batches have completed, including those of earlier incarnations.</summary>
     internal bool AllCompleted => _incomplete == 0;
 
-    /// <summary>Registers a batch that is about to be appended.</summary>
     internal void Add(PendingAppend batch)
     {
         batch.Generation = _generation;

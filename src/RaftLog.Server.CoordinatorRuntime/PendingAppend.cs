@@ -8,7 +8,6 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
 {
     private readonly List<CoordinatorResponse> _responses = [];
 
-    /// <summary>The batch size in bytes.</summary>
     internal abstract int Bytes { get; }
 
     /// <summary>
@@ -22,13 +21,11 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
     /// <summary>The shard's reload count when the batch was appended; see <see cref="InFlightBatches"/>.</summary>
     internal int Generation { get; set; }
 
-    /// <summary>True once the partition has completed the append.</summary>
     internal bool IsCompleted { get; set; }
 
     /// <summary>Called when everything in the batch is committed; for work that no client waits for.</summary>
     internal Action? Committed { get; set; }
 
-    /// <summary>The responses that wait for the commit.</summary>
     internal IReadOnlyList<CoordinatorResponse> Responses => _responses;
 
     internal void AddResponse(in CoordinatorResponse response) => _responses.Add(response);

@@ -49,10 +49,8 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         _horizon = partition.CompactionHorizon;
     }
 
-    /// <summary>The state machine being loaded.</summary>
     internal HostedMachine Machine { get; }
 
-    /// <summary>Records read.</summary>
     internal long RecordsCount { get; private set; }
 
     /// <summary>Records of kinds or versions this release does not know, or that cannot be read.</summary>

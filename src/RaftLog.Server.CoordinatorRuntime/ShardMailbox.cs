@@ -44,7 +44,6 @@ internal sealed class ShardMailbox
         }
     }
 
-    /// <summary>Dequeues the oldest operation, or returns null.</summary>
     internal ShardOperation? TryTake()
     {
         lock (_lock)

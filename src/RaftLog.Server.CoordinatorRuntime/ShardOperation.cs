@@ -6,6 +6,5 @@ internal abstract class ShardOperation
     /// <summary>The link to the next operation. Only the mailbox may use it.</summary>
     internal ShardOperation? Next { get; set; }
 
-    /// <summary>Runs the operation in the shard's drain loop.</summary>
     internal abstract void Execute(CoordinatorShard shard);
 }

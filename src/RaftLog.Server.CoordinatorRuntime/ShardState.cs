@@ -1,6 +1,5 @@
 namespace RaftLog.Server.CoordinatorRuntime;
 
-/// <summary>The lifecycle state of a shard.</summary>
 internal enum ShardState : byte
 {
     /// <summary>Not active: another broker leads the partition, or none does, or the state is being released.</summary>
@@ -9,6 +8,5 @@ internal enum ShardState : byte
     /// <summary>This broker leads the partition and is loading its state.</summary>
     Loading,
 
-    /// <summary>The shard serves requests.</summary>
     Active,
 }

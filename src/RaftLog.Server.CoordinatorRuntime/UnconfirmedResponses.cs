@@ -42,7 +42,6 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     /// <returns>False if its requests have already failed because leadership ended.</returns>
     internal bool TryTake(Round round) => _inFlight.Remove(round);
 
-    /// <summary>Removes and returns all held responses.</summary>
     internal IReadOnlyList<CoordinatorResponse> TakeAll()
     {
         List<CoordinatorResponse> all =

@@ -13,7 +13,6 @@ internal sealed record BrokerEvent(BrokerEventKind Kind, LogLevel Level)
     /// <summary>The time in Unix milliseconds.</summary>
     internal long TimeMs { get; init; }
 
-    /// <summary>The line's event id.</summary>
     internal int EventId { get; init; }
 
     /// <summary>The log line. Empty for an election, whose message is formatted on request.</summary>

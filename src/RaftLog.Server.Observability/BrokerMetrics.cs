@@ -116,7 +116,6 @@ public sealed class BrokerMetrics
 
     internal ScrubMetrics Scrub { get; }
 
-    /// <summary>Tiered storage.</summary>
     internal TieringMetrics Tiering { get; }
 
     /// <summary>Elections and commits.</summary>
@@ -132,7 +131,6 @@ public sealed class BrokerMetrics
     /// <summary>File descriptors, memory and the disk reserve.</summary>
     internal ResourceMetrics Resources { get; }
 
-    /// <summary>Transactions.</summary>
     internal TransactionMetrics Transactions { get; }
 
     /// <summary>Gauges read at each scrape: partitions, health, disks.</summary>

@@ -52,7 +52,6 @@ public sealed class CompactionMetrics
         registry.AddBeforeCollectCallback(() => pending.Set(_cleaner?.PendingCount ?? 0));
     }
 
-    /// <summary>Sets the cleaner to read at each scrape.</summary>
     internal void Watch(Cleaner cleaner) => _cleaner = cleaner;
 
     internal void Completed(in CompactionReport report)

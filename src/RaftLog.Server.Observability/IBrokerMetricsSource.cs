@@ -101,7 +101,6 @@ public readonly record struct ClusterSample(
     /// <summary>The number of partitions led by this broker that are being reassigned.</summary>
     public int Moves { get; init; }
 
-    /// <summary>True while this broker is in maintenance mode.</summary>
     internal bool IsInMaintenance { get; init; }
 
     /// <summary>True on the controller while the balancer cannot recreate lost replicas.</summary>

@@ -40,7 +40,6 @@ public sealed class RaftMetrics
         );
     }
 
-    /// <summary>The current election counters.</summary>
     internal (long Won, long Lost, long LeaderChanges) Elections =>
         ((long)_won.Value, (long)_lost.Value, (long)_leaderChanges.Value);
 

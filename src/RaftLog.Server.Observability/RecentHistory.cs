@@ -8,7 +8,6 @@ namespace RaftLog.Server.Observability;
 /// This broker's recent events, in memory. Each kind has separate ring buffers for routine and other events, so that a
 /// burst of elections or rebalances does not evict the event that explains the burst. Thread-safe.
 /// </summary>
-/// <param name="time">The broker's clock.</param>
 internal sealed class RecentHistory(TimeProvider time)
 {
     /// <summary>The capacity of each ring buffer.</summary>

@@ -32,6 +32,5 @@ internal sealed class ScrubMetrics
         });
     }
 
-    /// <summary>Sets the scrubber to read at each scrape.</summary>
     internal void Watch(Scrubber scrubber) => _scrubber = scrubber;
 }

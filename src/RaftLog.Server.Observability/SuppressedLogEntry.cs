@@ -24,7 +24,6 @@ internal sealed class SuppressedLogEntry(
         >(v.Key, Snapshot(v.Value))),
     ];
 
-    /// <summary>Writes the line with its repeat count.</summary>
     internal void WriteSummary(int times, TimeSpan within)
     {
         var span = Units.FormatMilliseconds(Math.Max(1, (long)Math.Round(within.TotalSeconds)) * 1000);

@@ -49,7 +49,6 @@ internal sealed class TransactionMetrics
         registry.AddBeforeCollectCallback(CollectAsync);
     }
 
-    /// <summary>Sets the source to read at each scrape.</summary>
     internal void ReadFrom(Func<Task<TransactionSample[]>> source) => Volatile.Write(ref _source, source);
 
     /// <summary>

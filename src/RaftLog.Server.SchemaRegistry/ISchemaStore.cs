@@ -3,7 +3,6 @@ namespace RaftLog.Server.SchemaRegistry;
 /// <summary>The state that the registry's routes read and change.</summary>
 internal interface ISchemaStore
 {
-    /// <summary>Returns the current image.</summary>
     Task<SchemaImage> ReadAsync();
 
     /// <summary>Runs a decision on the current image, and returns its result once its records are stored.</summary>

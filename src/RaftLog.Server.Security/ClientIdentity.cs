@@ -16,16 +16,12 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     /// <summary>The principal of a connection that did not authenticate, in Kafka's form.</summary>
     internal const string Anonymous = "User:ANONYMOUS";
 
-    /// <summary>The prefix of a user principal.</summary>
     internal const string UserPrefix = "User:";
 
-    /// <summary>The listener's name.</summary>
     internal string Listener => listener;
 
-    /// <summary>The remote address.</summary>
     internal IPEndPoint Address => address;
 
-    /// <summary>The connection's security protocol.</summary>
     internal ListenerSecurity Security { get; init; }
 
     /// <summary>The principal, in Kafka's format. Changes once, when the client authenticates.</summary>

@@ -62,7 +62,6 @@ internal sealed record ProtocolViolation(string What, string Detail = "") : IRep
     internal static ProtocolViolation TooManyBeforeAuthentication(int countMax) =>
         new($"more than {countMax} requests without authenticating");
 
-    /// <summary>A request after failed authentication.</summary>
     internal static ProtocolViolation AfterFailedAuthentication(ApiKey api) =>
         new($"a {api} request after failed authentication");
 
@@ -73,7 +72,6 @@ internal sealed record ProtocolViolation(string What, string Detail = "") : IRep
             " (the lifetime of its token, or sasl.sessionLifetime of the listener)"
         );
 
-    /// <summary>An unsupported API version.</summary>
     internal static ProtocolViolation Version(ApiKey api, short version)
     {
         var known = MessageTable.Get(api).Versions;

@@ -151,7 +151,6 @@ public sealed class BrokerServer : IAsyncDisposable
         await _endpoints.Composition.SweepCoordinatorsAsync();
     }
 
-    /// <summary>The Kafka APIs that this broker serves.</summary>
     internal IReadOnlyCollection<ApiKey> ServedApis => _endpoints.Composition.ApiKeys;
 
     /// <summary>Drops all client connections, for client tests. Clients may reconnect immediately.</summary>

@@ -61,7 +61,6 @@ internal sealed class ConfigSources
     internal BrokerConfiguration Load(Invocation run) =>
         BrokerConfiguration.Load(FileOf(run), run.CliEnvironment.Variables, run.Get(_settings), new KafkaConfigRules());
 
-    /// <summary>Converts the options to raftlog-broker arguments.</summary>
     internal string[] ArgumentsOf(Invocation run) =>
         [
             .. FileOf(run) is { } file ? [$"--config={file}"] : Array.Empty<string>(),

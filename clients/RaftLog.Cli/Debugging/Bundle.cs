@@ -15,7 +15,6 @@ internal sealed class Bundle(CancellationToken ct)
     private readonly SortedDictionary<string, byte[]> _files = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, string> _missing = new(StringComparer.Ordinal);
 
-    /// <summary>The reason for each missing part.</summary>
     internal IReadOnlyDictionary<string, string> Missing => _missing;
 
     internal IEnumerable<string> Files => _files.Keys;

@@ -83,7 +83,6 @@ internal abstract class ExplainVerb<TFigures> : Verb
             run.Terminal.WriteInfo($"The result is incomplete. {gap.Reason}");
     }
 
-    /// <summary>Converts an API duration to an output cell.</summary>
     protected static Cell Milliseconds(double? milliseconds) =>
         milliseconds is { } known ? TimeSpan.FromMilliseconds(known) : (TimeSpan?)null;
 

@@ -29,14 +29,12 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     internal void WriteLines(params IEnumerable<string> lines) =>
         Write(string.Concat(lines.Select(static line => SafeText.Escape(line) + "\n")));
 
-    /// <summary>Prints lines unless <c>--quiet</c> is given.</summary>
     internal void WriteInfo(params IEnumerable<string> lines)
     {
         if (!IsQuiet)
             WriteLines(lines);
     }
 
-    /// <summary>Prints lines only with <c>--verbose</c>.</summary>
     internal void WriteVerbose(params IEnumerable<string> lines)
     {
         if (IsVerbose)
@@ -62,7 +60,6 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
         }
     }
 
-    /// <summary>Clears the <see cref="Progress"/> line.</summary>
     internal void EndProgress() => Write("");
 
     internal void WriteError(CliException failure)

@@ -55,7 +55,6 @@ internal static class Values
             DefaultValueFactory = static _ => [],
         };
 
-    /// <summary>An argument with one non-empty name.</summary>
     internal static Argument<string> NameArgument(string name, string description) =>
         SingleArgument(name, description, NotEmpty);
 
@@ -67,11 +66,9 @@ internal static class Values
             CustomParser = result => Read(name.ToUpperInvariant(), result, result.Tokens[0], parse),
         };
 
-    /// <summary>An argument with one or more names.</summary>
     internal static Argument<string[]> NamesArgument(string name, string description, bool isOptional = false) =>
         ListArgument(name, description, NotEmpty, isOptional);
 
-    /// <summary>An argument with one or more values.</summary>
     internal static Argument<T[]> ListArgument<T>(
         string name,
         string description,

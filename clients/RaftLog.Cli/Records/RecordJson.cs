@@ -31,7 +31,6 @@ internal static class RecordJson
         .. DecodedRecord.Fields,
     ];
 
-    /// <summary>Adds key, value and headers to a row.</summary>
     internal static Row WithContent(Row row, byte[]? key, byte[]? value, IEnumerable<RecordHeader> headers)
     {
         Add(row, "key", key);

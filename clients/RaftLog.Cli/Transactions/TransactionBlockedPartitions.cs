@@ -5,8 +5,6 @@ namespace RaftLog.Cli.Transactions;
 /// <summary>
 /// The partitions where an open transaction blocks a read_committed reader before the end of its range.
 /// </summary>
-/// <param name="Topic">The topic.</param>
-/// <param name="LastStableOffsets">The last stable offset of each blocked partition.</param>
 internal sealed record TransactionBlockedPartitions(
     string Topic,
     IReadOnlyList<KeyValuePair<int, long>> LastStableOffsets

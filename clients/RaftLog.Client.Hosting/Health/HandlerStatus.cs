@@ -35,10 +35,8 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     /// <summary>Records why transactions keep failing; null clears the failure.</summary>
     internal void SetCommitFailure(string? reason) => _commitFailure = reason;
 
-    /// <summary>Marks a subscribed topic as missing.</summary>
     internal void SetTopicMissing(string topic) => _missing[topic] = true;
 
-    /// <summary>Marks a topic as no longer missing.</summary>
     internal void ClearTopicMissing(string topic) => _missing.TryRemove(topic, out _);
 
     public void ClearConsumeFailure()

@@ -60,7 +60,6 @@ internal sealed partial class BrokerConnection : IDisposable
     /// <summary>False once the connection is closed and every call would fail.</summary>
     internal bool IsOpen => Volatile.Read(ref _closeReason) is null;
 
-    /// <summary>The API versions and features that the broker supports.</summary>
     internal BrokerApiVersions Versions => _versions!; // negotiated before OpenAsync returns
 
     internal BrokerAddress Address => _address;

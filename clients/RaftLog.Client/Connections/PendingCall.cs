@@ -7,7 +7,6 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
 
     internal IWireMessage Request => request;
 
-    /// <summary>The API version of the request and its response.</summary>
     internal short Version { get; set; }
 
     /// <summary>The highest version with the semantics that the caller expects.</summary>
@@ -15,7 +14,6 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
 
     internal int CorrelationId { get; set; }
 
-    /// <summary>The response timeout.</summary>
     internal TimeSpan Timeout { get; init; }
 
     /// <summary>Detects a leader change so that the wait can end early; null to wait for the full timeout.</summary>

@@ -8,7 +8,6 @@ internal sealed class ConsumerTelemetry(RaftLogClientOptions options, string gro
 {
     private static bool IsMeasured => Instruments.Spans.HasListeners() || Instruments.ProcessDuration.Enabled;
 
-    /// <summary>Counts records delivered to the application.</summary>
     internal void Consumed(TopicPartition partition, int records)
     {
         if (Instruments.Consumed.Enabled)

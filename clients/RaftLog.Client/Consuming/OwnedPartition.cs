@@ -45,7 +45,6 @@ internal sealed class OwnedPartition
     /// </summary>
     internal bool IsEnding => _fetchState is { IsEnded: true } ended && ended == _fetchState;
 
-    /// <summary>True if the application has paused the partition.</summary>
     internal bool IsPaused
     {
         get => _isPaused;
@@ -102,7 +101,6 @@ internal sealed class OwnedPartition
         }
     }
 
-    /// <summary>Acknowledges a delivered record.</summary>
     internal void Acknowledge(long offset)
     {
         _fetchState.Finish(offset);
@@ -135,7 +133,6 @@ internal sealed class OwnedPartition
     internal PartitionCursor NewCursor(long offset) =>
         new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
 
-    /// <summary>Continues reading at the given offset.</summary>
     internal void ResetTo(long offset)
     {
         var last = _fetchState;

@@ -133,7 +133,6 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
             AdvanceProcessed(next);
     }
 
-    /// <summary>Refetches starting at an offset.</summary>
     internal void Rewind(long offset)
     {
         Cursor = partition.NewCursor(offset);

@@ -22,7 +22,6 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
 
     internal ClusterView View => _view;
 
-    /// <summary>Finds a cached topic.</summary>
     internal bool TryGetTopic(string name, [NotNullWhen(true)] out TopicView? topic)
     {
         RefreshIfStale();

@@ -106,7 +106,6 @@ internal sealed class Coordinator(ClientCore client, string key, sbyte keyType =
             Invalidate();
     }
 
-    /// <summary>Clears the cached address.</summary>
     internal void Invalidate() => _cached = null;
 
     private sealed record CachedAddress(BrokerAddress Address);

@@ -27,7 +27,6 @@ internal sealed class TopicView
     /// </summary>
     internal long? MissingSince { get; private init; }
 
-    /// <summary>Returns a copy that is marked as missing.</summary>
     internal TopicView Missing(long since) =>
         new(Name, Id, Partitions) { IsInternal = IsInternal, MissingSince = since };
 

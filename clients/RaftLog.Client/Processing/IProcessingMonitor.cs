@@ -3,10 +3,8 @@ namespace RaftLog.Client.Processing;
 /// <summary>Receives the progress and the problems of a handler, for a health check. Must be thread-safe.</summary>
 internal interface IProcessingMonitor
 {
-    /// <summary>Records the start of an attempt.</summary>
     void BeginProcessing(TopicPartition partition, long offset);
 
-    /// <summary>Records the end of an attempt.</summary>
     void EndProcessing(TopicPartition partition, long offset);
 
     /// <summary>Marks a record as blocked until a dependency recovers or an operator intervenes.</summary>
@@ -18,6 +16,5 @@ internal interface IProcessingMonitor
     /// <summary>Records that consumption has failed permanently or for the call timeout. It is retried.</summary>
     void SetConsumeFailure(string reason);
 
-    /// <summary>Clears the consumption failure.</summary>
     void ClearConsumeFailure();
 }

@@ -1,9 +1,7 @@
 namespace RaftLog.Client.Producing;
 
-/// <summary>The outcome of one attempt to produce a batch.</summary>
 internal enum BatchAttemptOutcome
 {
-    /// <summary>The batch was written.</summary>
     Written,
 
     /// <summary>The batch was not written and can be retried.</summary>

@@ -52,10 +52,8 @@ internal sealed class BatchCompletion(TopicPartition partition)
     /// <summary>Sets the record count. Call before the first result.</summary>
     internal void Expect(int records) => _missing = records;
 
-    /// <summary>Marks a range of records as written.</summary>
     internal void Written(int first, int count, long baseOffset) => Add(new Result(first, count, baseOffset, null));
 
-    /// <summary>Marks a range of records as failed.</summary>
     internal void Failed(int first, int count, RaftLogException failure) => Add(new Result(first, count, -1, failure));
 
     /// <summary>Returns a record's result. Valid only after <see cref="Completion"/>.</summary>

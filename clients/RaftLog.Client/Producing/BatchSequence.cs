@@ -8,7 +8,6 @@ namespace RaftLog.Client.Producing;
 /// </param>
 internal readonly record struct BatchSequence(long ProducerId, short Epoch, int Sequence)
 {
-    /// <summary>Advances the sequence number by a record count.</summary>
     internal BatchSequence Plus(int records) =>
         this with
         {

@@ -22,7 +22,6 @@ internal sealed class BrokerSendQueue(BrokerAddress address)
 
     internal bool IsConnecting { get; set; }
 
-    /// <summary>The number of in-flight requests.</summary>
     internal int InFlight { get; set; }
 
     internal ProduceExchange? RentExchange() => _idle.TryPop(out var exchange) ? exchange : null;

@@ -348,7 +348,6 @@ internal sealed class PartitionBatchQueue(
             _problem = problem;
     }
 
-    /// <summary>Stops accepting records.</summary>
     internal void Close()
     {
         lock (_gate)

@@ -42,7 +42,6 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
         sends.Add(this);
     }
 
-    /// <summary>The record failed.</summary>
     internal void Failed(RaftLogException failure)
     {
         _failure = failure;

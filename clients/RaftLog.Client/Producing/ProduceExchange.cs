@@ -55,7 +55,6 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     /// <summary>The time at which the request was sent, as a timestamp of the client's clock.</summary>
     internal long SentAt { get; private set; }
 
-    /// <summary>True once the broker has responded.</summary>
     internal bool HasResponse { get; private set; }
 
     /// <summary>The reason that no response arrived, if any.</summary>

@@ -178,7 +178,6 @@ internal sealed class ProducerBatch
         return true;
     }
 
-    /// <summary>Fails the batch's records.</summary>
     internal void ReportFailed(RaftLogException failure)
     {
         if (IsCompleted)

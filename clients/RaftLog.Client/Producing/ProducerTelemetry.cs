@@ -24,7 +24,6 @@ internal static class ProducerTelemetry
             Headers = TraceContext.AddTo(options.Headers, span),
         };
 
-    /// <summary>Tags a span with the record's partition and offset.</summary>
     internal static void SetResultTags(this Activity? span, in RecordMetadata written) =>
         span
             ?.SetTag("messaging.destination.partition.id", $"{written.Partition}")

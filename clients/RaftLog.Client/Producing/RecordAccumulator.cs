@@ -58,7 +58,6 @@ internal sealed class RecordAccumulator : IAsyncDisposable
 
     internal string ClientId => _client.Options.ClientId;
 
-    /// <summary>The sends that await their results.</summary>
     internal PendingSends Sends { get; }
 
     internal FlushReport Report { get; }

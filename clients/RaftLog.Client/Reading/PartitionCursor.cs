@@ -9,7 +9,6 @@ internal sealed class PartitionCursor(int partition, long next, long end)
 {
     internal int Partition => partition;
 
-    /// <summary>The offset to fetch next.</summary>
     internal long Next { get; set; } = next;
 
     /// <summary>The exclusive end offset.</summary>

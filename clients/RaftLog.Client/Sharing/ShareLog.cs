@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Sharing;
 
-/// <summary>The log messages of share consumers.</summary>
 internal static partial class ShareLog
 {
     [LoggerMessage(6450, LogLevel.Warning, "Request failed for share group {Group}: {Problem} The consumer retries")]

@@ -61,7 +61,6 @@ internal static class Instruments
     internal static string NameOf(Exception failure) =>
         failure is RaftLogException kafka ? kafka.ErrorCode.ProtocolName() : failure.GetType().FullName ?? "_OTHER";
 
-    /// <summary>Marks a span as failed and records the error.</summary>
     internal static void Fail(this Activity? span, Exception failure)
     {
         if (span is null)

@@ -68,7 +68,6 @@ internal sealed class Placement
     /// </summary>
     internal int? CopiesMax { get; init; }
 
-    /// <summary>The reassignments planned so far.</summary>
     internal IEnumerable<PlannedReassignment> Reassignments =>
         _slots
             .Select(static slot => new PlannedReassignment(slot.Before.Name, slot.Before.Replicas, slot.Replicas)

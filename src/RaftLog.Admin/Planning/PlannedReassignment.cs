@@ -12,7 +12,6 @@ internal sealed record PlannedReassignment(TopicPartition Partition, IReadOnlyLi
     /// <summary>True if <see cref="Witness"/> is another broker than before.</summary>
     internal bool MovesWitness { get; init; }
 
-    /// <summary>The number of new replicas.</summary>
     internal int Copies => To.Except(From).Count();
 
     internal PartitionReassignment ToRow() => new(Partition.Topic, Partition.Partition, [.. To], Witness);

@@ -42,10 +42,8 @@ public abstract class Group(string id)
     /// <summary>Validates an offset fetch. Classic groups have no member epochs and accept every fetch.</summary>
     internal abstract ErrorCode CheckOffsetFetch(string? memberId, int memberEpoch);
 
-    /// <summary>Whether offsets may be deleted at all.</summary>
     internal abstract ErrorCode CheckOffsetDelete();
 
-    /// <summary>Whether the group may be deleted.</summary>
     internal abstract ErrorCode CheckDelete();
 
     /// <summary>True if any member subscribes to the topic, in which case its offsets are retained.</summary>

@@ -7,7 +7,6 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <summary>The state shared by all group protocols: groups, offsets, timers, and the decision being built.</summary>
 internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 {
-    /// <summary>The groups by id.</summary>
     internal Dictionary<string, Group> Groups { get; } = new(StringComparer.Ordinal);
 
     internal OffsetStore Offsets { get; } = new();

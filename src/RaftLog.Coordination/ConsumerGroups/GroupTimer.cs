@@ -1,9 +1,7 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>The kinds of group coordinator timers.</summary>
 internal enum GroupTimerKind : byte
 {
-    /// <summary>The session timeout of a classic group member.</summary>
     ClassicSession,
 
     /// <summary>The join phase of a classic group ends.</summary>
@@ -12,7 +10,6 @@ internal enum GroupTimerKind : byte
     /// <summary>The sync phase of a classic group ends.</summary>
     ClassicSync,
 
-    /// <summary>The session timeout of a consumer group member.</summary>
     ConsumerSession,
 
     /// <summary>A consumer group member has not revoked partitions within its rebalance timeout.</summary>
@@ -26,7 +23,6 @@ internal enum GroupTimerKind : byte
     /// </summary>
     ConsumerSync,
 
-    /// <summary>The session timeout of a share group member.</summary>
     ShareSession,
 
     /// <summary>The periodic check for expired offsets in all groups.</summary>

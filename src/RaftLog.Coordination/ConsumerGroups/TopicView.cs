@@ -34,10 +34,8 @@ public sealed class TopicView
         return areSame && ReferenceEquals(image.Acls, _image.Acls) ? this : new TopicView(image);
     }
 
-    /// <summary>Finds a topic by name.</summary>
     internal bool TryGet(string name, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(name, out topic);
 
-    /// <summary>Finds a topic by id.</summary>
     internal bool TryGet(Guid id, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(id, out topic);
 
     private static bool AreEquivalent(

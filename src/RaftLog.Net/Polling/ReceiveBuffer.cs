@@ -66,7 +66,6 @@ internal sealed class ReceiveBuffer(SocketBlockPool blocks)
             previous?.Next = this;
         }
 
-        /// <summary>Releases the block, and returns the next segment.</summary>
         internal Segment? Detach()
         {
             var next = (Segment?)Next;

@@ -4,7 +4,6 @@ using RaftLog.PeerProtocol.Wire;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>A pool of frame buffers. An idle buffer holds no block. Thread-safe.</summary>
-/// <param name="blocks">The pool from which the buffers rent blocks.</param>
 internal sealed class FrameBufferPool(MemoryPool<byte> blocks)
 {
     private const int IdleMax = 256;

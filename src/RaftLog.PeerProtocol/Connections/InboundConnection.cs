@@ -50,7 +50,6 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         );
     }
 
-    /// <summary>The result of the handshake.</summary>
     internal HandshakeResult Handshake { get; }
 
     private PeerIdentity Peer => Handshake.Peer;

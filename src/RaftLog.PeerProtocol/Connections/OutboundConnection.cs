@@ -63,10 +63,8 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         Sender = new FrameSender(limits, context.Buffers, output, this, _counters);
     }
 
-    /// <summary>The result of the handshake.</summary>
     internal HandshakeResult Handshake { get; }
 
-    /// <summary>The queue for outgoing messages.</summary>
     internal FrameSender Sender { get; }
 
     /// <summary>Requests that await a response.</summary>

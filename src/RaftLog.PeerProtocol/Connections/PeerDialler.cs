@@ -9,7 +9,6 @@ using RaftLog.Primitives;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>Opens a connection to a peer: TCP connect, TLS, then the peer handshake.</summary>
-/// <param name="context">The state shared by all connections.</param>
 internal sealed class PeerDialler(TransportContext context)
 {
     private bool _provesNewestSecretFirst;

@@ -14,10 +14,8 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
 
     private SequenceReader<byte> _reader = new(body);
 
-    /// <summary>Bytes left.</summary>
     internal readonly long Remaining => _reader.Remaining;
 
-    /// <summary>The bytes left.</summary>
     internal readonly ReadOnlySequence<byte> Rest => _reader.UnreadSequence;
 
     internal bool TryByte(out byte value) => _reader.TryRead(out value);

@@ -84,7 +84,6 @@ internal static class EntryCodec
         return true;
     }
 
-    /// <summary>Releases the entries' payloads.</summary>
     internal static void Release(ReadOnlySpan<LogEntry> entries)
     {
         foreach (ref readonly var entry in entries)

@@ -55,7 +55,6 @@ internal enum FrameFlags : byte
     Trailing = 2,
 }
 
-/// <summary>The result of trying to read a frame.</summary>
 internal enum FrameReadStatus : byte
 {
     /// <summary>A whole, intact frame.</summary>

@@ -10,7 +10,6 @@ internal interface IFrameSink
     /// <summary>Handles a Raft message. Takes ownership of one reference to each payload and to the chunk.</summary>
     void OnMessage(RaftGroupId group, in RaftMessage message, LogEntry[] entries);
 
-    /// <summary>Handles a broker heartbeat.</summary>
     void OnNodeHeartbeat(NodeHeartbeat heartbeat);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>
@@ -19,7 +18,6 @@ internal interface IFrameSink
     /// <summary>Handles a ping, which requires a pong.</summary>
     void OnPing(ulong number);
 
-    /// <summary>Handles the response to a ping.</summary>
     void OnPong(ulong number);
 
     /// <summary>Handles an RPC request. The bytes are valid only during the call.</summary>

@@ -32,7 +32,6 @@ internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
         _length = length;
     }
 
-    /// <summary>Detaches the bytes.</summary>
     public void Detach()
     {
         _start = null;

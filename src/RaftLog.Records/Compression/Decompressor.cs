@@ -15,7 +15,6 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
     private int _remaining = outputBytesMax;
     private RecordFault _fault;
 
-    /// <summary>The bytes decompressed so far.</summary>
     public int OutputBytes { get; private set; }
 
     /// <summary>The number of output bytes still allowed.</summary>

@@ -69,10 +69,8 @@ internal sealed class CompactionFilter : IRecordSelector
     /// <summary>The exclusive end of the entries to filter.</summary>
     internal LogIndex EndIndex { get; private set; }
 
-    /// <summary>The number of records removed.</summary>
     internal long RecordsRemoved { get; private set; }
 
-    /// <summary>The number of payload bytes removed.</summary>
     internal long BytesRemoved { get; private set; }
 
     /// <summary>The replica's progress once the rewritten segments are durable.</summary>

@@ -29,7 +29,6 @@ internal sealed class FollowerLagContribution(FollowerLags sums)
             Clear(); // a follower was removed; the next tick recounts the rest
     }
 
-    /// <summary>Removes this partition's contribution from the totals.</summary>
     internal void Clear()
     {
         foreach (var (follower, entries) in _lags)

@@ -1,6 +1,5 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The type of a reassignment step.</summary>
 internal enum ReassignmentStepKind : byte
 {
     /// <summary>The members match the target.</summary>

@@ -42,7 +42,6 @@ internal sealed class ProducerTable(ProducerLimits limits)
     /// <summary>The append time of the newest batch; <see cref="long.MinValue"/> before there is one.</summary>
     internal long LastAppendTimeMs => _lastAppendTimeMs;
 
-    /// <summary>The number of tracked producers.</summary>
     internal int Count => _producers.Count;
 
     /// <summary>The maximum number of bytes that <see cref="WriteTo"/> writes.</summary>

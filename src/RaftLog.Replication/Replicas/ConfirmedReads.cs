@@ -12,7 +12,6 @@ internal sealed class ConfirmedReads(RaftNode node, ReplicatedLog log, ReplicaPu
     private readonly Dictionary<long, Action<Offset?>> _pending = [];
     private readonly Queue<(LogIndex Index, Action<Offset?> Reader)> _confirmed = new();
 
-    /// <summary>True if no read is pending.</summary>
     internal bool MayQuiesce => _pending.Count == 0 && _confirmed.Count == 0;
 
     /// <summary>True if a lease proves that this replica leads, so that nothing has to be confirmed.</summary>
@@ -52,7 +51,6 @@ internal sealed class ConfirmedReads(RaftNode node, ReplicatedLog log, ReplicaPu
         }
     }
 
-    /// <summary>Completes the reads whose index is now committed.</summary>
     internal void Complete()
     {
         for (var i = _confirmed.Count; i > 0; i--)
@@ -65,7 +63,6 @@ internal sealed class ConfirmedReads(RaftNode node, ReplicatedLog log, ReplicaPu
         }
     }
 
-    /// <summary>Fails all pending reads because the replica has stopped.</summary>
     internal void Fail()
     {
         foreach (var (_, reader) in _pending)

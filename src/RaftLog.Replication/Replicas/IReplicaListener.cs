@@ -20,10 +20,8 @@ internal interface IReplicaListener
     /// <summary>True while the listener needs ticks, which a single-replica leader does not otherwise get.</summary>
     bool NeedsTicks { get; }
 
-    /// <summary>A tick has been processed.</summary>
     void Ticked();
 
-    /// <summary>The disk is full.</summary>
     void DiskFilled();
 
     /// <summary>A pump round has ended, so state may now be published to other threads.</summary>

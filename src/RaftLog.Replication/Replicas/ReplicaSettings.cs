@@ -6,7 +6,6 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>The runtime settings of one replica.</summary>
 internal sealed record ReplicaSettings
 {
-    /// <summary>The core's options.</summary>
     internal required RaftOptions Raft { get; init; }
 
     /// <summary>The idle ticks after which a leader offers to quiesce the group.</summary>

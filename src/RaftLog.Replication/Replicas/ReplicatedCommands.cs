@@ -19,7 +19,6 @@ internal sealed class ReplicatedCommands(
 {
     private readonly Queue<PendingCommand> _pending = new();
 
-    /// <summary>True if no command is pending.</summary>
     internal bool MayQuiesce => _pending.Count == 0;
 
     /// <inheritdoc cref="WriteBacklog.AcceptsCommands"/>
@@ -66,7 +65,6 @@ internal sealed class ReplicatedCommands(
         return entry.Index;
     }
 
-    /// <summary>Completes the commands that are now committed.</summary>
     internal void Complete()
     {
         while (_pending.TryPeek(out var pending) && pending.Index <= log.CommitIndex)

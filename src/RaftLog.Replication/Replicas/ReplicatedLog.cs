@@ -84,7 +84,6 @@ internal sealed class ReplicatedLog
     /// </summary>
     internal bool CanServe => IsLeader && _node.HasCommittedOwnTerm;
 
-    /// <summary>The last committed entry.</summary>
     internal LogIndex CommitIndex { get; private set; }
 
     /// <summary>The exclusive end of the offsets known to be committed.</summary>

@@ -86,7 +86,6 @@ public sealed record PartitionSettings
     /// </summary>
     public bool IsInternal { get; init; }
 
-    /// <summary>Converts these settings to options for the partition's log.</summary>
     internal LogOptions ToLogOptions() =>
         new()
         {

@@ -39,7 +39,6 @@ internal sealed class RemoteCache(RemoteStorageOptions options, TimeProvider tim
     private int _readers;
     private bool _isLinkSlow;
 
-    /// <summary>The buffers for blocks.</summary>
     internal PayloadPool Payloads { get; } = new(options.CacheBytes / 4);
 
     internal long Bytes => Volatile.Read(ref _bytes);

@@ -48,7 +48,6 @@ internal sealed class ProduceQueue(
     /// <summary>Null if the broker has no metrics.</summary>
     internal ProduceTimer? Timer { get; init; }
 
-    /// <summary>True if no batch is waiting.</summary>
     internal bool IsEmpty =>
         _awaitingCommit.Count == 0
         && _duplicatesAwaitingCommit.Count == 0

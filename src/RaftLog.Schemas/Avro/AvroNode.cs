@@ -78,7 +78,6 @@ internal sealed class AvroNode(AvroKind kind, string keyword)
         );
 }
 
-/// <summary>A field of an Avro record.</summary>
 internal sealed record AvroField(
     AvroNode Type,
     string? Doc,

@@ -92,7 +92,6 @@ internal sealed class ProtoFile(ProtoSource source)
         string.Concat(messages.Select(static message => $"{message.Proto.Name}({OrderOf(message.Nested)})"));
 }
 
-/// <summary>A message type.</summary>
 internal sealed class ProtoMessage(DescriptorProto proto, string fullName, int[] indexes)
 {
     internal DescriptorProto Proto => proto;
@@ -117,7 +116,6 @@ internal sealed class ProtoMessage(DescriptorProto proto, string fullName, int[]
     public override string ToString() => fullName;
 }
 
-/// <summary>An enum type.</summary>
 internal sealed class ProtoEnum(EnumDescriptorProto proto, string fullName)
 {
     internal EnumDescriptorProto Proto => proto;

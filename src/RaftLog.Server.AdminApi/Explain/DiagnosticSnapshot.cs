@@ -50,10 +50,8 @@ internal sealed class DiagnosticSnapshot(
     /// <summary>Brokers that responded without observations.</summary>
     internal HashSet<int> Unsampled { get; init; } = [];
 
-    /// <summary>Whether the caller may describe a topic.</summary>
     internal Func<string, bool> CanDescribeTopic { get; init; } = static _ => true;
 
-    /// <summary>Whether the caller may see client quotas.</summary>
     internal bool CanDescribeQuotas { get; init; } = true;
 
     /// <summary>

@@ -104,7 +104,6 @@ internal sealed class LocalGroups(
     private List<string> TopicsOf(GroupSample group) =>
         [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
 
-    /// <summary>Returns the offsets that the caller is authorized to see.</summary>
     private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) =>
         CanDescribe(group) ? group.Offsets.Where(offset => offset.Position >= 0 && CanDescribe(offset.Topic)) : [];
 

@@ -36,7 +36,6 @@ internal sealed class TypedRecordDecoder
     internal static TypedRecordDecoder? For(ApiRequest request) =>
         request.Image.TryGetTopic(TopicNames.Schemas, out _) ? new(request) : null;
 
-    /// <summary>Returns the size of a decoded record's JSON.</summary>
     internal static int JsonLengthOf(StoredRecord record) =>
         (record.Key?.Decoded?.Json?.Length ?? 0) + (record.Value?.Decoded?.Json?.Length ?? 0);
 

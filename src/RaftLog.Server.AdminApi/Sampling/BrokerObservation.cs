@@ -53,7 +53,6 @@ internal sealed record BrokerObservation
     /// </summary>
     public byte[]? Logs { get; init; }
 
-    /// <summary>The mean fsync latency, or null if there was no fsync.</summary>
     internal TimeSpan? MeanSync => Syncs.Mean;
 }
 

@@ -11,7 +11,6 @@ namespace RaftLog.Server.AdminApi.Sampling;
 /// <param name="Figures">The replica's offsets and health.</param>
 internal sealed record ReplicaObservation(PartitionId Partition, ReplicaStats Figures)
 {
-    /// <summary>Details of the replica's failure, if known.</summary>
     public string? Detail { get; init; }
 
     /// <summary>The leader known to this replica, which may be its own broker.</summary>

@@ -98,7 +98,6 @@ internal sealed class ClusterBackup
             _time
         ).RunAsync(order, cancellationToken);
 
-    /// <summary>Reads all histories in the store now.</summary>
     internal Task<BackupHistories> ReadHistoriesAsync()
     {
         Folder.EndLease();

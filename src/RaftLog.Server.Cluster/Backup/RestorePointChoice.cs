@@ -3,9 +3,6 @@ using RaftLog.Replication.Tiering;
 namespace RaftLog.Server.Cluster.Backup;
 
 /// <summary>Chooses the manifest from which a partition is restored, and judges the result.</summary>
-/// <param name="storage">The broker's tiered storage.</param>
-/// <param name="backupId">The backup.</param>
-/// <param name="metadata">The backup's metadata.</param>
 internal sealed class RestorePointChoice(RemoteStorage storage, string backupId, BackedUpMetadata metadata)
 {
     private const long MarginMs = 60_000;

@@ -54,11 +54,9 @@ internal sealed class Balancer(
     internal void Register(PeerCallDispatcher calls) =>
         calls.Register(PeerCallKind.DescribeLoad, (_, _, token) => new(Task.Run(() => LocalLoad().Encode(), token)));
 
-    /// <summary>Runs the loop until <paramref name="cancellationToken"/> is cancelled.</summary>
     internal void Start(MetadataState state, CancellationToken cancellationToken) =>
         _loop = Task.Run(() => RunAsync(state, cancellationToken), CancellationToken.None);
 
-    /// <summary>Completes when the loop has ended.</summary>
     internal Task StoppedAsync() => _loop;
 
     private BrokerLoad LocalLoad() => localLoad() with { Uptime = time.GetElapsedTime(_startedAt) };

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Cluster.Balancing;
 
-/// <summary>The log lines of the balancer.</summary>
 internal static partial class BalancerLog
 {
     [LoggerMessage(6100, LogLevel.Information, "Balancer is {State}: {Detail}")]

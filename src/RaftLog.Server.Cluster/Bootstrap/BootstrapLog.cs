@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Cluster.Bootstrap;
 
-/// <summary>Log events for the cluster bootstrap.</summary>
 internal static partial class BootstrapLog
 {
     [LoggerMessage(4010, LogLevel.Information, "Waiting for cluster bootstrap: {Missing}{Failures}")]

@@ -50,7 +50,6 @@ internal sealed class ClusterFormation
     /// <summary>The persisted formation if it is complete; otherwise null.</summary>
     internal Formation? Completed => _self.Formation is { IsComplete: true } formation ? formation : null;
 
-    /// <summary>Registers the DescribeSeed handler.</summary>
     internal void Register(PeerCallDispatcher dispatcher) =>
         dispatcher.Register(PeerCallKind.DescribeSeed, (_, _, _) =>
             ValueTask.FromResult(Volatile.Read(ref _self).Encode())

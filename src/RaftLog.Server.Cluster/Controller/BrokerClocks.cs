@@ -35,7 +35,6 @@ internal sealed class BrokerClocks(TimeProvider time, TimeSpan sessionTimeout, I
         }
     }
 
-    /// <summary>Records the time that a broker reported.</summary>
     internal void RecordClock(NodeId broker, DateTimeOffset clock)
     {
         lock (_lock)

@@ -73,11 +73,9 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    /// <summary>Sends periodic heartbeats until <paramref name="cancellationToken"/> is cancelled.</summary>
     internal void StartHeartbeats(CancellationToken cancellationToken) =>
         _loop = Task.Run(() => RunHeartbeatsAsync(cancellationToken), CancellationToken.None);
 
-    /// <summary>Completes when the heartbeat loop has stopped.</summary>
     internal Task StoppedAsync() => _loop;
 
     /// <summary>Reports that this broker is shutting down, now and in every later heartbeat.</summary>
@@ -212,7 +210,6 @@ internal sealed record SessionOptions
     /// <summary>The heartbeat interval of an unfenced broker.</summary>
     internal TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The delay between retries.</summary>
     internal TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The timeout for one controller call, including retries.</summary>

@@ -8,7 +8,6 @@ namespace RaftLog.Server.Cluster.Controller;
 /// <summary>Log events for the controller and broker registration.</summary>
 internal static partial class ControllerLog
 {
-    /// <summary>The event id for fencing or unfencing a broker.</summary>
     internal const int FenceChangedId = 4014;
 
     [LoggerMessage(4001, LogLevel.Information, "Formed cluster {ClusterId}; its metadata voters are brokers {Nodes}")]

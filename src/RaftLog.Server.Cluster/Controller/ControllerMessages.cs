@@ -142,10 +142,8 @@ internal readonly record struct BrokerHeartbeatMessage(
 /// <summary>A broker's status in a heartbeat response. One byte on the wire; numbers are never reused.</summary>
 internal enum BrokerHeartbeatStatus : byte
 {
-    /// <summary>Registered and unfenced.</summary>
     Active = 0,
 
-    /// <summary>Registered but fenced.</summary>
     Fenced = 1,
 
     /// <summary>Not registered with this identity; the broker must register again.</summary>

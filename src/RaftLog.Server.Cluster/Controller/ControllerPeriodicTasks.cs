@@ -42,11 +42,9 @@ internal sealed class ControllerPeriodicTasks(
     private Task _loop = Task.CompletedTask;
     private MetadataImage? _withWitnesses;
 
-    /// <summary>Runs the loop until <paramref name="cancellationToken"/> is cancelled.</summary>
     internal void Start(CancellationToken cancellationToken) =>
         _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
 
-    /// <summary>Completes when the loop has ended.</summary>
     internal Task StoppedAsync() => _loop;
 
     /// <summary>Runs each task once. Does nothing unless this broker is the controller.</summary>

@@ -79,7 +79,6 @@ internal sealed class ControllerRpcHandler(
         );
     }
 
-    /// <summary>Generates a random, valid topic id.</summary>
     internal static Guid NewTopicId()
     {
         while (true)

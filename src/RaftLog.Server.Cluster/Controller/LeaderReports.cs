@@ -53,11 +53,9 @@ internal sealed class LeaderReports : IDisposable
             host.ReportsPending += Wake;
     }
 
-    /// <summary>Sends reports until <paramref name="cancellationToken"/> is cancelled.</summary>
     internal void Start(CancellationToken cancellationToken) =>
         _loop = Task.Run(() => RunAsync(cancellationToken), CancellationToken.None);
 
-    /// <summary>Completes when the loop has ended.</summary>
     internal Task StoppedAsync() => _loop;
 
     /// <summary>Queues confirmation that this broker has fully removed these deleted topics.</summary>

@@ -7,7 +7,6 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Cluster.History;
 
-/// <summary>The relation of a peer's history to this broker's history.</summary>
 internal enum HistoryRelation
 {
     /// <summary>No conflict is visible from this side. A peer with a longer lineage makes the comparison.</summary>

@@ -55,7 +55,6 @@ internal sealed class HistoryGuard(
             lineage.Current
         );
 
-    /// <summary>Registers the DescribeHistory handler.</summary>
     internal void Register(PeerCallDispatcher dispatcher) =>
         dispatcher.Register(PeerCallKind.DescribeHistory, (_, _, _) =>
             _cluster is { } cluster

@@ -9,7 +9,6 @@ namespace RaftLog.Server.Cluster.Limits;
 /// <param name="Source">The setting that an operator has to raise.</param>
 internal sealed record ConnectionLimit(int Count, string Source)
 {
-    /// <summary>Creates the slots that enforce the limit, with their metrics and log line.</summary>
     internal ConnectionSlots CreateSlots(string pool, ResourceMetrics metrics, ILogger logger)
     {
         var evictions = 0L;

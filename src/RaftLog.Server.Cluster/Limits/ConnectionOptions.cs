@@ -16,7 +16,6 @@ internal sealed record ConnectionOptions
     /// </summary>
     public long RequestMemoryBytesMax { get; init; } = 256L << 20;
 
-    /// <summary>The maximum number of in-flight requests per connection.</summary>
     public int InFlightRequestsMax { get; init; } = 100;
 
     /// <summary>
@@ -39,7 +38,6 @@ internal sealed record ConnectionOptions
     /// <summary>See <see cref="Net.SocketBuffers.SendBytesMax"/>.</summary>
     public int SendBytesMax { get; init; } = new Net.SocketBuffers().SendBytesMax;
 
-    /// <summary>The maximum number of client connections to the broker.</summary>
     public int ConnectionsMax { get; init; } = 10_000;
 
     /// <summary>
@@ -81,7 +79,6 @@ internal sealed record ConnectionOptions
     /// </summary>
     public TimeSpan AuthenticationTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The maximum size of a request or SASL token before authentication.</summary>
     public int UnauthenticatedRequestBytesMax { get; init; } = 64 << 10;
 
     /// <summary>The maximum number of requests before authentication. A client needs at most five.</summary>

@@ -1,6 +1,5 @@
 namespace RaftLog.Server.Cluster.Limits;
 
-/// <summary>Fetch limits.</summary>
 internal sealed record FetchOptions
 {
     /// <summary>

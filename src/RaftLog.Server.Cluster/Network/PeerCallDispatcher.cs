@@ -35,7 +35,6 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
     /// </summary>
     internal Func<PeerCall, PeerCall> ControllerEnvelope { get; set; } = static call => call;
 
-    /// <summary>Registers <paramref name="call"/> as the handler for a kind that any broker serves.</summary>
     internal void Register(PeerCallKind kind, PeerCall call) => Add(kind, new Entry(call, NeedsController: false));
 
     /// <summary>

@@ -148,7 +148,6 @@ internal sealed class BrokerNode
 
     internal TailCacheBudget TailCache { get; }
 
-    /// <summary>Dispatches incoming inter-broker RPCs.</summary>
     internal PeerCallDispatcher Calls { get; } = new();
 
     /// <summary>The newest format level that this broker can run.</summary>
@@ -159,7 +158,6 @@ internal sealed class BrokerNode
     /// </summary>
     internal Administrator? Administrator { get; private init; }
 
-    /// <summary>Sends RPCs to other brokers.</summary>
     internal IPeerCalls PeerCalls => (IPeerCalls?)_network ?? new NoPeerCalls();
 
     /// <summary>The other brokers; null for a standalone broker.</summary>

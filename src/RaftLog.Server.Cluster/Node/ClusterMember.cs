@@ -40,9 +40,6 @@ internal sealed class ClusterMember : IAsyncDisposable
     private Task _backupWork = Task.CompletedTask;
 
     /// <summary>Opens this broker's replica of the metadata. Blocks the calling thread.</summary>
-    /// <param name="node">The broker.</param>
-    /// <param name="formation">The cluster's completed formation.</param>
-    /// <param name="sessions">Heartbeat and session timing.</param>
     internal ClusterMember(BrokerNode node, Formation formation, SessionOptions sessions)
     {
         (_node, _logger) = (node, node.Logger);

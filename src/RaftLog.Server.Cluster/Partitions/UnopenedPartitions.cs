@@ -4,9 +4,6 @@ using RaftLog.Primitives;
 namespace RaftLog.Server.Cluster.Partitions;
 
 /// <summary>An assigned partition that this broker cannot open.</summary>
-/// <param name="Group">Topic id and partition.</param>
-/// <param name="Name">The partition's name.</param>
-/// <param name="Reason">The error message.</param>
 internal sealed record UnopenedPartition(RaftGroupId Group, TopicPartition Name, string Reason);
 
 /// <summary>
@@ -29,7 +26,6 @@ internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
     /// <summary>All unopened partitions, in no particular order.</summary>
     internal IEnumerable<UnopenedPartition> All => _partitions.Select(static each => each.Value.Partition);
 
-    /// <summary>The partitions that are due for a retry.</summary>
     internal IEnumerable<RaftGroupId> DueNow =>
         _partitions.Where(each => each.Value.DueAt <= time.GetTimestamp()).Select(static each => each.Key);
 

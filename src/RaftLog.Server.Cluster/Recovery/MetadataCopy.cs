@@ -6,7 +6,6 @@ namespace RaftLog.Server.Cluster.Recovery;
 /// <summary>The condition of the metadata log in a data directory.</summary>
 internal enum MetadataCopyState
 {
-    /// <summary>The log is readable.</summary>
     Intact,
 
     /// <summary>The log is readable, and a controller had not finished refilling it.</summary>
@@ -23,7 +22,6 @@ internal enum MetadataCopyState
     /// </summary>
     Recovered,
 
-    /// <summary>The log holds no metadata.</summary>
     Empty,
 
     /// <summary>The log cannot be replayed.</summary>

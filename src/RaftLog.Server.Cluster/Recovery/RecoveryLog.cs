@@ -3,7 +3,6 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.Cluster.Recovery;
 
-/// <summary>The log lines of a metadata recovery.</summary>
 internal static partial class RecoveryLog
 {
     [LoggerMessage(

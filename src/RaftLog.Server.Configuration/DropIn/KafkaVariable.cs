@@ -5,7 +5,6 @@ namespace RaftLog.Server.Configuration.DropIn;
 /// <param name="Value">The value; never empty.</param>
 internal sealed record KafkaVariable(ConfigOrigin Origin, string Value)
 {
-    /// <summary>Splits a comma-separated value.</summary>
     internal string[] Items() =>
         Value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }

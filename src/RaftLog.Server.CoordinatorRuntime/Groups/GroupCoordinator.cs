@@ -12,7 +12,6 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
 {
     private MetadataImage _seen = services.Cluster.Image;
 
-    /// <summary>Returns the shard configuration for group coordinators.</summary>
     internal static CoordinatorKind KindOf(CoordinatorServices services, IGroupObserver observer)
     {
         var topics = new SharedTopicView();

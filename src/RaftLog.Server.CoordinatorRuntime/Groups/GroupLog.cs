@@ -9,10 +9,8 @@ namespace RaftLog.Server.CoordinatorRuntime.Groups;
 /// </remarks>
 internal static partial class GroupLog
 {
-    /// <summary>The event id for a member joining a group.</summary>
     internal const int MemberJoinedId = 4206;
 
-    /// <summary>The event id for a member leaving a group.</summary>
     internal const int MemberLeftId = 4207;
 
     [LoggerMessage(

@@ -82,7 +82,6 @@ internal sealed class HostedGroups(
         Transactions.End(error);
     }
 
-    /// <summary>Serves a request.</summary>
     internal void Serve(GroupCall call, in DecisionTime now) => Apply(call.Decide(_machine, now), now);
 
     /// <summary>Serves an offset commit whose transaction has been verified.</summary>

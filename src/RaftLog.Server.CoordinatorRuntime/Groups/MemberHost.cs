@@ -1,6 +1,5 @@
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
-/// <summary>The client host of a group member.</summary>
 internal static class MemberHost
 {
     /// <summary>Strips the leading slash that Kafka puts on member addresses.</summary>

@@ -11,7 +11,6 @@ internal sealed class SharedTopicView
 {
     private volatile CachedView _seen = new(MetadataImage.Empty, TopicView.Empty);
 
-    /// <summary>The view of an image.</summary>
     internal TopicView Of(MetadataImage image)
     {
         var seen = _seen;

@@ -44,7 +44,6 @@ internal sealed class BatchedCalls<TRow>(
 
     private readonly ConcurrentDictionary<NodeId, BrokerCallQueue> _queues = new();
 
-    /// <summary>Registers the handler for calls from other brokers.</summary>
     internal void Register(PeerCallDispatcher dispatcher) => dispatcher.Register(TRow.CallKind, HandleAsync);
 
     /// <summary>

@@ -43,7 +43,6 @@ internal sealed class MarkerDelivery
         _calls = new BatchedCalls<MarkerRow>(services.Cluster.SelfId, peers, time, AppendAllAsync);
     }
 
-    /// <summary>Registers the handler for calls from other brokers.</summary>
     internal void Register(PeerCallDispatcher dispatcher) => _calls.Register(dispatcher);
 
     /// <summary>

@@ -57,7 +57,6 @@ internal sealed class TransactionService : IDisposable
 
     internal MarkerDelivery Markers { get; }
 
-    /// <summary>Registers the handlers for calls from other brokers.</summary>
     internal void Register(PeerCallDispatcher dispatcher)
     {
         _joins.Register(dispatcher);

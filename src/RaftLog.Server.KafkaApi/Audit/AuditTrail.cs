@@ -13,11 +13,8 @@ namespace RaftLog.Server.KafkaApi.Audit;
 /// The audit log: records authentications, denials and cluster changes in a dedicated log category. Each request is
 /// audited once, by the broker that the client is connected to, even if it is forwarded. Thread-safe; never blocks.
 /// </summary>
-/// <param name="loggers">Creates the audit logger.</param>
-/// <param name="time">The broker's clock.</param>
 internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IAuthenticationAudit
 {
-    /// <summary>The logger category of audit events.</summary>
     internal const string Category = "RaftLog.Audit";
 
     /// <summary>
@@ -63,7 +60,6 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     /// <summary>Writes the pending counts of omitted denials, before the broker stops.</summary>
     internal void Flush() => _omitted?.Flush();
 
-    /// <summary>Audits a successful authentication.</summary>
     public void Authenticated(ClientIdentity client, string mechanism)
     {
         if (ShouldLog(client, client.Id, client.Principal, mechanism, "", SuccessInterval))
@@ -98,7 +94,6 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     public void CertificateRejected(ClientIdentity client) =>
         AuthenticationFailed(client, user: null, "its certificate is missing or not accepted");
 
-    /// <summary>Audits an authorization denial.</summary>
     internal void Denied(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name)
     {
         var client = context.Client;
@@ -125,7 +120,6 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
             );
     }
 
-    /// <summary>Audits the auto-creation of a topic.</summary>
     internal void Created(RequestContext context, string topic) =>
         Write(context, $"topic {topic}", "created", ErrorCode.None);
 

@@ -14,7 +14,6 @@ internal static class AuditedChanges
     /// <summary>The maximum length of a change's description.</summary>
     internal const int TextCharsMax = 500;
 
-    /// <summary>True if the request must be audited.</summary>
     internal static bool IsAudited(IWireMessage request) =>
         request switch
         {
@@ -366,8 +365,5 @@ internal static class AuditedChanges
         errors.FirstOrDefault(static e => e != ErrorCode.None);
 
     /// <summary>One change.</summary>
-    /// <param name="Resource">The affected resource.</param>
-    /// <param name="Change">A description of the change.</param>
-    /// <param name="Error">The outcome.</param>
     internal readonly record struct Row(string Resource, string Change, ErrorCode Error);
 }

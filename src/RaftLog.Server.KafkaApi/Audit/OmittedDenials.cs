@@ -37,7 +37,6 @@ internal sealed class OmittedDenials(TimeProvider time, Action<OmittedDenials.De
             Flush();
     }
 
-    /// <summary>Reports the counts now.</summary>
     internal void Flush()
     {
         (Denial First, long Count)[] counts;

@@ -61,7 +61,6 @@ internal sealed class ClientConnection
         _lastActivityTimestamp = services.Time.GetTimestamp();
     }
 
-    /// <summary>The connected client.</summary>
     internal ClientIdentity Client { get; }
 
     /// <summary>The number of requests read whose responses are not yet written.</summary>
@@ -120,7 +119,6 @@ internal sealed class ClientConnection
     /// <summary>Unmutes the connection, even if the client is over a quota.</summary>
     internal void Unmute() => _responses.Unmute();
 
-    /// <summary>Aborts the connection.</summary>
     internal void Abort(ConnectionCloseReason reason)
     {
         SetCloseReason(reason);

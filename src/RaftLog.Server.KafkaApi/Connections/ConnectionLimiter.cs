@@ -17,7 +17,6 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
     private int? _connectionsPerIpMax = connectionsPerIpMax;
     private int _open;
 
-    /// <summary>Open connections.</summary>
     internal int Open
     {
         get

@@ -47,7 +47,6 @@ internal sealed class ConnectionRegistry : IDisposable
         );
     }
 
-    /// <summary>Open connections.</summary>
     internal int Count
     {
         get

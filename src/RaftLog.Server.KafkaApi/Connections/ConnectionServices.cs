@@ -14,7 +14,6 @@ internal sealed class ConnectionServices
 {
     private long _unsentBytes;
 
-    /// <summary>Creates the shared state for connections served by <paramref name="apis"/>.</summary>
     internal ConnectionServices(
         ConnectionOptions options,
         ApiTable apis,
@@ -51,7 +50,6 @@ internal sealed class ConnectionServices
 
     internal ILogger Logger { get; }
 
-    /// <summary>The memory budget for requests being read or processed.</summary>
     internal ByteBudget RequestMemory { get; }
 
     /// <summary>The memory of the unsent responses of all connections.</summary>
@@ -71,7 +69,6 @@ internal sealed class ConnectionServices
 
     internal ClientQuotas Quotas { get; }
 
-    /// <summary>Creates the connections' output writers.</summary>
     internal GatheringWriters Writers { get; }
 
     /// <summary>Injected faults; null except in client tests.</summary>
@@ -83,7 +80,6 @@ internal sealed class ConnectionServices
     /// <summary>The audit log; null if disabled.</summary>
     internal AuditTrail? Audit { get; init; }
 
-    /// <summary>The open connections.</summary>
     internal ConnectionRegistry Connections { get; }
 
     /// <summary>Adjusts the broker-wide count of unsent response bytes.</summary>

@@ -6,8 +6,6 @@ namespace RaftLog.Server.KafkaApi.Connections;
 /// Pauses reading from a client that has exceeded a quota. Responses are still sent and carry the throttle time
 /// (KIP-219). Clients that support KIP-219 stop sending; other clients' requests simply wait. Thread-safe.
 /// </summary>
-/// <param name="queue">The response queue of the connection to mute.</param>
-/// <param name="time">The broker's clock.</param>
 internal sealed class Mute(ResponseQueue queue, TimeProvider time)
 {
     private readonly Lock _lock = new();
@@ -46,7 +44,6 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
         }
     }
 
-    /// <summary>Unmutes the connection.</summary>
     internal void End()
     {
         lock (_lock)

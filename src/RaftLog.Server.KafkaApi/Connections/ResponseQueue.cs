@@ -109,7 +109,6 @@ internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
         return GetOrCreateMute().Extend(duration);
     }
 
-    /// <summary>Ends the current <see cref="Mute"/>.</summary>
     internal void Unmute() => _mute?.End();
 
     /// <summary>Ends the current mute and prevents further mutes.</summary>
@@ -125,7 +124,6 @@ internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
     internal long LastBusyTimestamp =>
         Math.Max(Interlocked.Read(ref _lastCompletedTimestamp), _mute?.EndTimestamp ?? 0);
 
-    /// <summary>Appends a request to the queue.</summary>
     internal void Enqueue(RequestContext request)
     {
         lock (_lock)

@@ -10,8 +10,6 @@ using RaftLog.Server.Security.Tls;
 namespace RaftLog.Server.KafkaApi.Connections;
 
 /// <summary>Runs a connection's TLS handshake before any Kafka request is read, and logs failures.</summary>
-/// <param name="tls">The listener's TLS settings.</param>
-/// <param name="services">The services shared by all connections.</param>
 internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
 {
     /// <summary>

@@ -17,7 +17,6 @@ internal readonly record struct FetchQuery(
     int BytesMax
 )
 {
-    /// <summary>The partition's key within a request or session.</summary>
     internal FetchKey Key => new(TopicName, TopicId, Partition);
 
     /// <summary>A cheaper form of <c>this == Of(topic, partition)</c>.</summary>

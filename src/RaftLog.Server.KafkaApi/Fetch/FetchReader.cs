@@ -27,7 +27,6 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     /// <summary>True to enforce the byte limit even for the first batch, as for a throttled client.</summary>
     internal bool HasHardByteLimit { get; init; }
 
-    /// <summary>Record bytes found.</summary>
     internal long Bytes { get; private set; }
 
     /// <summary>
@@ -45,7 +44,6 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     /// <summary>The fetch that reads evicted batches. If null, such batches are skipped like those on disk.</summary>
     internal FetchOperation? Operation { get; init; }
 
-    /// <summary>Reads one partition.</summary>
     internal void Read(FetchTarget target)
     {
         if (target.Partition is not { } partition)

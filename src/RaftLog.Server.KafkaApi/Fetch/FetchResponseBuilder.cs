@@ -36,13 +36,10 @@ internal sealed class FetchResponseBuilder(
     /// <summary>True if the consumer has a rack, so that it may be fetching from a follower.</summary>
     internal bool HasRack { private get; init; }
 
-    /// <summary>The leases on the response's record batches.</summary>
     internal BorrowedBatches Borrowed { get; } = new();
 
-    /// <summary>The first error in the response.</summary>
     internal ErrorCode FirstError { get; private set; }
 
-    /// <summary>Builds a response in which every partition fails.</summary>
     internal static FetchResponse Failed(FetchPlan plan, ErrorCode error)
     {
         var response = new FetchResponse { ErrorCode = error };

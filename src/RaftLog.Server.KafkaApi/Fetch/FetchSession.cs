@@ -27,7 +27,6 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
 
     internal bool UsesTopicIds => usesTopicIds;
 
-    /// <summary>The epoch of the next request.</summary>
     internal int NextEpoch { get; private set; } = 1;
 
     /// <summary>True while a request of the fetch session is in flight. Clients send one at a time.</summary>
@@ -131,7 +130,6 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
         return false;
     }
 
-    /// <summary>Removes partitions.</summary>
     internal void Forget(HashSet<FetchKey> keys)
     {
         foreach (var key in keys)

@@ -22,7 +22,6 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     private readonly ImplicitSessions _implicit = new(options.SessionPartitionsMax / ImplicitSessions.LimitDivisor);
     private int _partitions;
 
-    /// <summary>Open sessions.</summary>
     internal int Count
     {
         get

@@ -22,7 +22,6 @@ internal sealed class FetchTarget(FetchQuery query)
     // Kept beside the partition, so that checking the version of many partitions costs one cache miss each.
     private PublishedPartition? _published;
 
-    /// <summary>The fetch parameters.</summary>
     internal FetchQuery Query { get; set; } = query;
 
     /// <summary>The index in <see cref="FetchPlan.Requested"/>.</summary>
@@ -40,7 +39,6 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>The local replica. If null, <see cref="Error"/> gives the reason.</summary>
     internal Partition? Partition { get; private set; }
 
-    /// <summary>The partition-level error, if any.</summary>
     internal ErrorCode Error { get; private set; }
 
     /// <summary>The partition's status at the time of the read. Valid only if <see cref="Partition"/> is set.</summary>
@@ -70,7 +68,6 @@ internal sealed class FetchTarget(FetchQuery query)
     /// </summary>
     internal bool IsWithheld { get; set; }
 
-    /// <summary>Record bytes found.</summary>
     internal long Bytes => Batches?.TotalBytes ?? 0;
 
     /// <summary>Sets the replica to read, or the lookup error, at the start of a fetch.</summary>
@@ -126,7 +123,6 @@ internal sealed class FetchTarget(FetchQuery query)
     /// <summary>Records that the client's log has diverged.</summary>
     internal void SetDivergingEpoch(EpochEnd end) => Diverging = end;
 
-    /// <summary>Releases the batches.</summary>
     internal void Release()
     {
         Batches?.Dispose();

@@ -25,7 +25,6 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
     /// </summary>
     private const int FrameSizeBytes = sizeof(int);
 
-    /// <summary>Writes a request.</summary>
     internal static ReadOnlyMemory<byte> Write(ClientIdentity client, RequestHeader header, IWireMessage body)
     {
         var output = new ArrayBufferWriter<byte>(256);
@@ -87,7 +86,6 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
         }
     }
 
-    /// <summary>Encodes the response to <paramref name="context"/>.</summary>
     internal static ReadOnlyMemory<byte> WriteResponse(RequestContext context, IWireMessage response)
     {
         var output = new ArrayBufferWriter<byte>(256);

@@ -7,8 +7,6 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Forwarding;
 
 /// <summary>Handles, on the controller, the client requests that other brokers forward.</summary>
-/// <param name="apis">The supported APIs.</param>
-/// <param name="time">The broker's clock.</param>
 internal sealed class ForwardedRequests(ApiTable apis, TimeProvider time)
 {
     /// <summary>Handles one <see cref="PeerCall"/>. Authorizes the client, not the forwarding broker.</summary>

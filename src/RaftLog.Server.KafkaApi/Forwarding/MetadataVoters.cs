@@ -15,7 +15,6 @@ internal sealed class MetadataVoters(IClusterMetadata cluster, IMetadataQuorum q
     /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Decides to add a broker as a voter.</summary>
     internal Decision<MetadataResult> Add(MetadataMachine machine, NodeId node, Guid directoryId)
     {
         var voters = TargetVoters(machine.Image);

@@ -31,7 +31,6 @@ internal sealed class FetchHandler(
     private readonly FetchSessionCache _sessions = new(options, time);
     private readonly ReplicaSelector _selector = new(cluster, time);
 
-    /// <summary>Open fetch sessions.</summary>
     internal int Sessions => _sessions.Count;
 
     /// <inheritdoc/>

@@ -78,7 +78,6 @@ internal sealed record HandlerServices
     /// <summary>The URL of this broker's schema registry; null if its port is disabled.</summary>
     public string? SchemaRegistryUrl { get; init; }
 
-    /// <summary>Observers of produce and fetch traffic.</summary>
     public TrafficTaps Taps { get; } = new();
 
     /// <summary>Matches clients' regular expressions.</summary>

@@ -17,7 +17,6 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// </summary>
 internal static class ServedApis
 {
-    /// <summary>The table for a broker built from <paramref name="services"/>.</summary>
     internal static ApiTable Build(HandlerServices services)
     {
         var authorizer = services.Authorizer;

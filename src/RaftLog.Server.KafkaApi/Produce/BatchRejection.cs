@@ -5,8 +5,6 @@ using RaftLog.Records;
 namespace RaftLog.Server.KafkaApi.Produce;
 
 /// <summary>The reason that a batch was rejected.</summary>
-/// <param name="Error">The partition's error.</param>
-/// <param name="Message">The error message for the response.</param>
 internal sealed record BatchRejection(ErrorCode Error, string Message)
 {
     /// <summary>
@@ -109,7 +107,6 @@ internal sealed record BatchRejection(ErrorCode Error, string Message)
     /// <param name="Message">The error message for the response.</param>
     internal readonly record struct RecordError(int BatchIndex, string Message)
     {
-        /// <summary>Formats the error for the batch-level message.</summary>
         public override string ToString() => $"RecordError(batchIndex={BatchIndex}, message='{Message}')";
     }
 }

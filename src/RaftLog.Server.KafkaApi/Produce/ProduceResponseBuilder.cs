@@ -66,7 +66,6 @@ internal sealed class ProduceResponseBuilder
     /// </summary>
     internal int RecordErrorsLeft => BatchRejection.RecordErrorsMax - _recordErrors;
 
-    /// <summary>The first error in the response.</summary>
     internal ErrorCode FirstError { get; private set; }
 
     /// <summary>Records a slot's partition, for leader hints and traffic taps.</summary>
@@ -75,7 +74,6 @@ internal sealed class ProduceResponseBuilder
     /// <summary>The partition of a slot; null if it does not exist.</summary>
     internal RaftGroupId? GroupOf(int slot) => _groups[slot];
 
-    /// <summary>Records the partition's outcome for a batch.</summary>
     internal void Produced(int slot, in ProduceOutcome outcome)
     {
         var row = _slots[slot];

@@ -8,7 +8,6 @@ namespace RaftLog.Server.KafkaApi.Produce;
 /// <param name="payloads">The pool for copies of the records.</param>
 internal readonly ref struct ReceivedRecords(ReadOnlySpan<byte> bytes, Payload? frame, PayloadPool payloads)
 {
-    /// <summary>The records.</summary>
     internal ReadOnlySpan<byte> Bytes { get; } = bytes;
 
     /// <summary>The pool for copies of the records.</summary>

@@ -2,7 +2,6 @@ using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Server.KafkaApi.Quotas;
 
-/// <summary>The client quotas that a broker enforces.</summary>
 internal enum ClientQuota
 {
     /// <summary>Bytes per second in Produce requests.</summary>
@@ -21,7 +20,6 @@ internal enum ClientQuota
     Connections,
 }
 
-/// <summary>Kafka's names for the quotas.</summary>
 internal static class ClientQuotaNames
 {
     /// <summary>Every quota, in the order of <see cref="ClientQuota"/>.</summary>
@@ -34,6 +32,5 @@ internal static class ClientQuotaNames
         QuotaKeys.ConnectionCreationRate,
     ];
 
-    /// <summary>Returns a quota's Kafka name.</summary>
     internal static string Name(this ClientQuota quota) => All[(int)quota];
 }

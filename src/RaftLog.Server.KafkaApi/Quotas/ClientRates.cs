@@ -7,7 +7,6 @@ internal sealed class ClientRates
 {
     private readonly Dictionary<(QuotaName? User, QuotaName? ClientId), double> _rates = [];
 
-    /// <summary>Indexes the rates by entity.</summary>
     internal ClientRates(IEnumerable<KeyValuePair<QuotaEntity, double>> rates)
     {
         foreach (var (entity, rate) in rates)

@@ -22,7 +22,6 @@ internal sealed class QuotaBuckets
 
     internal int Count => _buckets.Count;
 
-    /// <summary>Gets or creates the bucket for a quota, user and client id.</summary>
     internal TokenBucket Of(ClientQuota quota, string? user, string? clientId, TimeSpan now)
     {
         var key = (quota, Truncate(user), Truncate(clientId));

@@ -13,7 +13,6 @@ internal sealed class ApiTable
 {
     private readonly ServedApi?[] _byKey;
 
-    /// <summary>A table of <paramref name="rows"/>, one per API.</summary>
     internal ApiTable(IEnumerable<ServedApi> rows)
     {
         All = [.. rows.OrderBy(static row => row.Key)];
@@ -28,14 +27,12 @@ internal sealed class ApiTable
     /// <summary>Every API served, by ascending key.</summary>
     internal IReadOnlyList<ServedApi> All { get; }
 
-    /// <summary>Finds an API; false when it is not served.</summary>
     internal bool TryGet(ApiKey key, [NotNullWhen(true)] out ServedApi? api)
     {
         api = (uint)(int)key < (uint)_byKey.Length ? _byKey[(int)key] : null;
         return api is not null;
     }
 
-    /// <summary>Returns the rows of an ApiVersions response.</summary>
     internal List<ApiVersionsResponse.ApiVersion> Advertised()
     {
         var rows = new List<ApiVersionsResponse.ApiVersion>(All.Count);

@@ -12,7 +12,6 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
-    /// <summary>The logger for failed requests.</summary>
     protected ILogger Logger => logger;
 
     /// <inheritdoc/>

@@ -1,6 +1,5 @@
 namespace RaftLog.Server.KafkaApi.Requests;
 
-/// <summary>The reason a connection closed.</summary>
 internal enum ConnectionCloseReason : byte
 {
     /// <summary>The client disconnected, or the network failed.</summary>

@@ -7,13 +7,11 @@ namespace RaftLog.Server.KafkaApi.Requests;
 /// </summary>
 internal interface IRequestMetrics
 {
-    /// <summary>A connection was accepted.</summary>
     void ConnectionOpened(string listener);
 
     /// <summary>A connection was rejected; <paramref name="limit"/> names the option that it exceeded.</summary>
     void ConnectionRejected(string listener, string limit);
 
-    /// <summary>An accepted connection closed.</summary>
     void ConnectionClosed(string listener, ConnectionCloseReason end);
 
     /// <summary>A connection reported its client library (KIP-511).</summary>

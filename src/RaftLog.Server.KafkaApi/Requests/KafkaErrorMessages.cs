@@ -11,7 +11,6 @@ internal static class KafkaErrorMessages
     /// <summary>The message for an unauthorized topic creation, used instead of the error's default.</summary>
     internal const string CreationNotAuthorized = "Authorization failed.";
 
-    /// <summary>Returns the message for <paramref name="error"/>, or null if it has none.</summary>
     internal static string? Of(ErrorCode error) =>
         error switch
         {

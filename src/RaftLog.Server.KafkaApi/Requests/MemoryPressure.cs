@@ -1,6 +1,5 @@
 namespace RaftLog.Server.KafkaApi.Requests;
 
-/// <summary>The level of memory pressure caused by unsent responses.</summary>
 internal enum MemoryPressure : byte
 {
     None,

@@ -29,16 +29,13 @@ internal sealed class RequestContext(
     private Func<IWireMessage>? _buildResponse;
     private IWireMessage? _response;
 
-    /// <summary>The requesting client.</summary>
     public ClientIdentity Client => client;
 
-    /// <summary>The API.</summary>
     public ApiKey Api { get; } = header.RequestApiKey;
 
     /// <inheritdoc/>
     public string? Route { get; init; }
 
-    /// <summary>The API version of the request and response.</summary>
     internal short Version { get; init; } = header.RequestApiVersion;
 
     internal int CorrelationId { get; } = header.CorrelationId;
@@ -64,7 +61,6 @@ internal sealed class RequestContext(
     /// <summary>The first error noted, for metrics.</summary>
     internal ErrorCode FirstError { get; private set; }
 
-    /// <summary>True once the request has been completed.</summary>
     internal bool IsCompleted => Volatile.Read(ref _isCompleted) != 0;
 
     // The following members are used by the response queue.
@@ -87,7 +83,6 @@ internal sealed class RequestContext(
     /// <summary>True once the queue may write the response; guarded by the queue's lock.</summary>
     internal bool IsReady { get; set; }
 
-    /// <summary>The next request of the connection.</summary>
     internal RequestContext? Next { get; set; }
 
     /// <summary>
@@ -133,7 +128,6 @@ internal sealed class RequestContext(
         queue.Hold(bytes);
     }
 
-    /// <summary>Pauses or resumes reading from the client.</summary>
     internal void PauseReading(bool isPaused) => queue.PauseReading(isPaused);
 
     /// <summary>Mutes a client that has exceeded a quota.</summary>

@@ -17,10 +17,8 @@ internal sealed class ShareSession(string groupId, string memberId, ClientIdenti
     /// <summary>The connection that opened the session. The session ends with it.</summary>
     internal ClientIdentity Connection => connection;
 
-    /// <summary>The epoch that the next request must have.</summary>
     internal int NextEpoch { get; set; } = 1;
 
-    /// <summary>The partitions to fetch.</summary>
     internal PartitionSet Partitions { get; set; } = PartitionSet.Empty;
 
     /// <summary>The number of fetches, by which the partitions take turns at being first.</summary>

@@ -21,7 +21,6 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
     );
     private BatchTally _batches;
 
-    /// <summary>The accepted batches.</summary>
     internal BatchTally Batches
     {
         get

@@ -37,14 +37,12 @@ internal sealed class TrafficTaps
             _open = Array.FindAll(_open, other => other != tap);
     }
 
-    /// <summary>Records an accepted batch.</summary>
     internal void Produced(RaftGroupId group, int bytes, in ProduceTimes times)
     {
         foreach (var tap in _open)
             tap.Produced(group, bytes, times);
     }
 
-    /// <summary>Records a rejected batch.</summary>
     internal void Rejected(RaftGroupId group, ErrorCode error, string? message)
     {
         foreach (var tap in _open)

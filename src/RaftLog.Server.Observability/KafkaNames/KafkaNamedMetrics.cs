@@ -26,7 +26,6 @@ internal sealed class KafkaNamedMetrics(
     private readonly ConsumerGroupSeries _groups = new(factory, perPartition);
     private volatile ILayoutSource? _layout;
 
-    /// <summary>Sets the source to read at each scrape.</summary>
     internal void ReadFrom(ILayoutSource layout) => _layout = layout;
 
     /// <summary>

@@ -8,7 +8,6 @@ internal sealed class SeriesSet(MetricFactory factory)
 {
     private readonly List<ExpiringGaugeSeries> _all = [];
 
-    /// <summary>A number as the value of a label.</summary>
     internal static string Label(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Converts a boolean to 1 or 0, because Kafka's metrics have no boolean values.</summary>

@@ -135,7 +135,6 @@ internal static class RegistryRoutes
         return (found, found.Segments.Zip(segments).ToDictionary());
     }
 
-    /// <summary>Returns the route's label in the metrics.</summary>
     internal static string LabelOf(string method, string target) =>
         Array.Find(RoutesOf(SegmentsOf(target)), route => route.Method == method)?.Template ?? "unknown";
 

@@ -29,7 +29,6 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, (int Count, long LastTimestamp)> _failures = [];
 
-    /// <summary>Returns the delay for the next authentication from an address.</summary>
     internal TimeSpan DelayOf(IPAddress address)
     {
         lock (_lock)
@@ -44,7 +43,6 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
         }
     }
 
-    /// <summary>Records a failed authentication from an address.</summary>
     internal void RecordFailure(IPAddress address)
     {
         var network = NetworkOf(address);

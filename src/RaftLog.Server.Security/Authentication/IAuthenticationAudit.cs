@@ -3,7 +3,6 @@ namespace RaftLog.Server.Security.Authentication;
 /// <summary>Receives authentication results for the audit log. Called on any thread.</summary>
 internal interface IAuthenticationAudit
 {
-    /// <summary>Records a successful authentication.</summary>
     void Authenticated(ClientIdentity client, string mechanism);
 
     /// <summary>Records a failed authentication. <paramref name="user"/> is null if the user is unknown.</summary>

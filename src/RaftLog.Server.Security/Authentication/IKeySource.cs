@@ -3,10 +3,8 @@ namespace RaftLog.Server.Security.Authentication;
 /// <summary>The source of a token issuer's signing keys.</summary>
 internal interface IKeySource
 {
-    /// <summary>The source's name, for log messages.</summary>
     string Name { get; }
 
-    /// <summary>The interval between periodic refreshes.</summary>
     TimeSpan RefreshInterval { get; }
 
     /// <summary>The minimum time between refreshes, even if tokens with unknown keys arrive.</summary>

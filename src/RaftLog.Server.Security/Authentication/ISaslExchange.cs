@@ -22,7 +22,6 @@ internal readonly record struct SaslStep(byte[] Token, string? User = null, Sasl
     /// <summary>The credential's remaining lifetime; null if only the listener's limit applies.</summary>
     internal TimeSpan? Lifetime { get; init; }
 
-    /// <summary>Creates a failed step.</summary>
     internal static SaslStep Fail(string reason, string? text = null, string? user = null) =>
         new([], Failure: new SaslFailure(reason, text, user));
 }

@@ -22,9 +22,6 @@ internal sealed class IssuerKeys : IDisposable
     private long? _readTimestamp;
     private ITimer? _timer;
 
-    /// <param name="source">The key source.</param>
-    /// <param name="time">The clock for refreshes.</param>
-    /// <param name="logger">Logs key changes and read failures.</param>
     internal IssuerKeys(IKeySource source, TimeProvider time, ILogger logger) =>
         (_source, _time, _logger) = (source, time, logger);
 

@@ -56,7 +56,6 @@ internal sealed class SaslAuthenticator(
     /// </summary>
     internal bool IsFailureUnacknowledged => _hasFailed && _state == State.Tokens && !_isAuthenticated;
 
-    /// <summary>The listener's enabled mechanisms.</summary>
     internal IReadOnlyList<string> Mechanisms => settings.Mechanisms;
 
     /// <summary>

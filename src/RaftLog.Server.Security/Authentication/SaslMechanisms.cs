@@ -11,7 +11,6 @@ internal static class SaslMechanisms
     internal const string ScramSha512 = "SCRAM-SHA-512";
     internal const string OAuthBearer = "OAUTHBEARER";
 
-    /// <summary>Returns the standard name of a configured mechanism.</summary>
     internal static string NameOf(ListenerSaslMechanism mechanism) =>
         mechanism switch
         {

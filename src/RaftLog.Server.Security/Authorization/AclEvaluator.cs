@@ -24,7 +24,6 @@ internal readonly struct AclEvaluator(
 {
     private readonly IPAddress _address = Normalize(address);
 
-    /// <summary>True if the operation is allowed on the named resource.</summary>
     internal bool Allows(string name)
     {
         var isAllowed = false;

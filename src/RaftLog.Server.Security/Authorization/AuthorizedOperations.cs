@@ -43,11 +43,9 @@ internal static class AuthorizedOperations
         AclOperation.AlterConfigs,
     ];
 
-    /// <summary>Returns the client's authorized operations on a topic.</summary>
     internal static int OnTopic(IAuthorizer authorizer, IAuthorizableRequest context, string topic) =>
         Collect(authorizer, context, OfTopics, AclResource.Topic, topic);
 
-    /// <summary>Returns the client's authorized operations on a group.</summary>
     internal static int OnGroup(IAuthorizer authorizer, IAuthorizableRequest context, string groupId) =>
         Collect(authorizer, context, OfGroups, AclResource.Group, groupId);
 

@@ -5,7 +5,6 @@ namespace RaftLog.Server.Security.Authorization;
 /// <summary>Shorthands for <see cref="IAuthorizer.Allows"/>.</summary>
 internal static class AuthorizerExtensions
 {
-    /// <summary>Authorizes an operation on the cluster.</summary>
     internal static bool AllowsCluster(
         this IAuthorizer authorizer,
         IAuthorizableRequest context,
@@ -13,7 +12,6 @@ internal static class AuthorizerExtensions
         OnDenial onDenial = OnDenial.Fail
     ) => authorizer.Allows(context, operation, AclResource.Cluster, IAuthorizer.ClusterName, onDenial);
 
-    /// <summary>Authorizes an operation on a topic.</summary>
     internal static bool AllowsTopic(
         this IAuthorizer authorizer,
         IAuthorizableRequest context,
@@ -22,7 +20,6 @@ internal static class AuthorizerExtensions
         OnDenial onDenial = OnDenial.Fail
     ) => authorizer.Allows(context, operation, AclResource.Topic, topic, onDenial);
 
-    /// <summary>Authorizes an operation on a consumer group.</summary>
     internal static bool AllowsGroup(
         this IAuthorizer authorizer,
         IAuthorizableRequest context,

@@ -7,10 +7,8 @@ namespace RaftLog.Server.Security.Authorization;
 /// </summary>
 internal interface IAuthorizableRequest
 {
-    /// <summary>The client that sent the request.</summary>
     ClientIdentity Client { get; }
 
-    /// <summary>The requested API.</summary>
     ApiKey Api { get; }
 
     /// <summary>

@@ -12,7 +12,6 @@ internal interface IAuthorizer
     /// <summary>True when ACLs are enabled. Otherwise the ACL APIs return SECURITY_DISABLED.</summary>
     bool HasAcls { get; }
 
-    /// <summary>True if the client of <paramref name="context"/> may perform the operation on the resource.</summary>
     bool Allows(
         IAuthorizableRequest context,
         AclOperation operation,

@@ -72,7 +72,6 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         return tls;
     }
 
-    /// <summary>Returns the name of the TLS section for a listener index.</summary>
     internal static string SectionOf(int index) => $"listeners.{index}.tls";
 
     /// <summary>Validates a section's files. Returns null if a broker can start with them.</summary>

@@ -47,7 +47,6 @@ internal sealed class PeerTls : IDisposable
     /// <summary>Polls the files until disposal, so that changes are detected even without new connections.</summary>
     internal void Watch() => _identity.Watch(CheckInterval);
 
-    /// <summary>Returns the handshake options for an inbound peer connection.</summary>
     internal SslServerAuthenticationOptions ServerOptions()
     {
         var credentials = _identity.Current();
@@ -63,7 +62,6 @@ internal sealed class PeerTls : IDisposable
         };
     }
 
-    /// <summary>Returns the handshake options for an outbound peer connection.</summary>
     internal SslClientAuthenticationOptions ClientOptions(PeerAddress address)
     {
         var credentials = _identity.Current();

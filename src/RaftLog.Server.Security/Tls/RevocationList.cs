@@ -19,7 +19,6 @@ internal sealed class RevocationList
 
     private RevocationList(string file) => File = file;
 
-    /// <summary>The file's path, for messages.</summary>
     internal string File { get; }
 
     /// <summary>
@@ -42,7 +41,6 @@ internal sealed class RevocationList
         return blocks > 0 || isEmpty ? revoked : throw new CryptographicException(UnsupportedContent);
     }
 
-    /// <summary>True if the certificate is revoked.</summary>
     internal bool Contains(X509Certificate2 certificate) =>
         _revoked.Contains(KeyOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
 

@@ -48,7 +48,6 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     /// <summary>The schema registry's port; null if it is disabled.</summary>
     internal RegistryListener? Registry { get; init; }
 
-    /// <summary>The services that all Kafka connections share.</summary>
     internal ConnectionServices Connections =>
         _connections ?? throw new InvalidOperationException("CreateServices must be called first.");
 

@@ -41,10 +41,8 @@ internal sealed class Endpoints : IAsyncDisposable
 
     internal SocketBlockPool SocketBlocks => _application.Services.GetRequiredService<SocketBlockPool>();
 
-    /// <summary>Access control for the admin endpoint.</summary>
     internal required AdminAccess AdminAccess { get; init; }
 
-    /// <summary>The admin API.</summary>
     internal required ApiEndpoint Api { get; init; }
 
     /// <summary>The services behind the listeners. They are disposed after the listeners close.</summary>

@@ -20,7 +20,6 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
             Of(options, "admin", options.Admin.Address, options.Admin.Port),
         ];
 
-    /// <summary>Returns the peer listener's address.</summary>
     internal static ListenAddress ForPeers(BrokerOptions options) =>
         // AddressOf does not return null: the options were validated at startup.
         Of(options, "cluster.listener", PeerListener.AddressOf(options)!, PeerListener.PortOf(options));

@@ -44,11 +44,9 @@ internal static class DiskErrors
             _ => new(Classify(exception.HResult), path, exception.Message, exception),
         };
 
-    /// <summary>The <see cref="DiskException"/> for the last system call's errno.</summary>
     public static DiskException FromLastError(string path, string call) =>
         FromError(Marshal.GetLastPInvokeError(), path, call);
 
-    /// <summary>The <see cref="DiskException"/> for an error number.</summary>
     public static DiskException FromError(int error, string path, string call) =>
         new(ClassifyErrno(error), path, $"{call} failed: {Marshal.GetPInvokeErrorMessage(error)} (error {error})");
 
@@ -56,7 +54,6 @@ internal static class DiskErrors
     public static bool IsSharingViolation(int hresult) =>
         OperatingSystem.IsWindows() ? (hresult & 0xFFFF) == 32 : hresult == WouldBlock;
 
-    /// <summary>True if the last system call failed with EWOULDBLOCK.</summary>
     public static bool IsLastErrorWouldBlock() => Marshal.GetLastPInvokeError() == WouldBlock;
 
     /// <summary>.NET puts the bare errno into HResult on Unix, and an HRESULT on Windows.</summary>

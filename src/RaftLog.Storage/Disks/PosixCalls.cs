@@ -25,20 +25,15 @@ internal static partial class PosixCalls
     /// </summary>
     public static int OpenDirectoryFlags => OperatingSystem.IsMacOS() ? OpenCloseOnExecMac : OpenCloseOnExecLinux;
 
-    /// <summary>fdatasync.</summary>
     public static int FDataSync(SafeFileHandle file) => RetryOnEintr(file, FDataSyncOnce);
 
-    /// <summary>fsync.</summary>
     public static int FSync(SafeFileHandle file) => RetryOnEintr(file, FSyncOnce);
 
-    /// <summary>syncfs.</summary>
     public static int SyncFs(SafeFileHandle file) => RetryOnEintr(file, SyncFsOnce);
 
-    /// <summary>flock.</summary>
     public static int FLock(SafeFileHandle file, int operation) =>
         RetryOnEintr((file, operation), static call => FLockOnce(call.file, call.operation));
 
-    /// <summary>open.</summary>
     public static int Open(string path, int flags) =>
         RetryOnEintr((path, flags), static call => OpenOnce(call.path, call.flags));
 
@@ -54,7 +49,6 @@ internal static partial class PosixCalls
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     public static partial int FAdvise(SafeFileHandle file, long offset, long length, int advice);
 
-    /// <summary>madvise.</summary>
     [LibraryImport("libc", EntryPoint = "madvise")]
     public static partial int MAdvise(nint address, nuint length, int advice);
 

@@ -26,7 +26,6 @@ internal sealed class HeaderSearch(IDiskFile file, SparseRow bad, uint segmentSe
     /// <summary>The position of the found entry, from which reading can resume.</summary>
     public SparseRow Found { get; private set; }
 
-    /// <summary>The found entry's term.</summary>
     public Term Term { get; private set; }
 
     /// <summary>True if the search has skipped an unreadable block, so it may have missed entries.</summary>

@@ -73,7 +73,6 @@ internal sealed class TruncateOperation(LogIndex from, Offset endOffset, Segment
     /// <summary>The log end offset that the pump expects after the truncation. The file must agree.</summary>
     public Offset EndOffset { get; } = endOffset;
 
-    /// <summary>The active segment after the truncation.</summary>
     public Segment Active { get; } = active;
 
     public override LogIndex LastIndexAfter => From - 1;

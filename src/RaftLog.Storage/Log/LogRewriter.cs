@@ -166,7 +166,6 @@ public sealed class LogRewriter
         }
     }
 
-    /// <summary>Ends the pass in progress, if there is one.</summary>
     internal void EndPass()
     {
         using (StepGate.EnterScope())

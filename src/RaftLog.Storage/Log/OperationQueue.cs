@@ -16,7 +16,6 @@ internal sealed class OperationQueue
 
     public bool IsEmpty => _operations.Count == 0;
 
-    /// <summary>True if the oldest operation is an append.</summary>
     public bool StartsWithAppend => _operations.First?.Value is AppendOperation;
 
     /// <summary>Bytes of entries not yet handed to the file system.</summary>

@@ -109,7 +109,6 @@ internal sealed class Segment
             LastUntimedMs = entry.AppendTimeMs;
     }
 
-    /// <summary>Copies the timestamps from the segment's scanned content.</summary>
     public void CopyTimestamps(SegmentContent content) =>
         (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs) = (
             content.MaxTimestampMs,

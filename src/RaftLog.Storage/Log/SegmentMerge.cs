@@ -105,7 +105,6 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         return reader.Header.EntryLength;
     }
 
-    /// <summary>Stops reading the current source.</summary>
     public void CloseSource()
     {
         _reader?.Dispose();

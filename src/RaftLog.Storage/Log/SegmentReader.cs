@@ -3,7 +3,6 @@ using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Log;
 
-/// <summary>The result of <see cref="SegmentReader.Next"/>.</summary>
 internal enum ReadStep : byte
 {
     Entry,
@@ -44,7 +43,6 @@ internal sealed class SegmentReader : IDisposable
         Chain = start.Chain;
     }
 
-    /// <summary>The current entry's header.</summary>
     public EntryHeader Header { get; private set; }
 
     /// <summary>

@@ -168,7 +168,6 @@ internal sealed partial class SegmentStore(
 
     public WalSegment DescribeActive(Func<bool> sync) => new(files.LogPath(Active), Active.ChainSeed, sync);
 
-    /// <summary>Records that the WAL has made everything written durable.</summary>
     public void RecordDurableInWal()
     {
         Pacer.RecordDurableInWal();
@@ -444,7 +443,6 @@ internal sealed partial class SegmentStore(
         }
     }
 
-    /// <summary>Records that all written data is durable.</summary>
     private void RecordSynced() => RecordSynced(CurrentCheckpoint());
 
     private LogCheckpoint CurrentCheckpoint()

@@ -24,7 +24,6 @@ internal sealed class SparseIndex
 
     public List<TimeRow> TimeRows => _timeRows;
 
-    /// <summary>Bytes the index takes on disk.</summary>
     public long EncodedBytes =>
         ((long)_rows.Count * IndexFile.RowLength) + ((long)_timeRows.Count * TimeIndexFile.RowLength);
 

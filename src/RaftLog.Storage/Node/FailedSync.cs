@@ -39,7 +39,6 @@ internal static class FailedSync
         }
     }
 
-    /// <summary>True if the file has a failed-fsync marker.</summary>
     public static bool IsMarked(IDisk disk, string path) => disk.FileExists(path + Suffix);
 
     /// <summary>Deletes the marker. Call after the file has been rewritten and synced.</summary>

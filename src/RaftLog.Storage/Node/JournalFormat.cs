@@ -4,13 +4,11 @@ using RaftLog.Records;
 
 namespace RaftLog.Storage.Node;
 
-/// <summary>The type of a journal record.</summary>
 internal enum JournalRecordKind : byte
 {
     /// <summary>The replica exists and this is its hard state.</summary>
     State = 1,
 
-    /// <summary>The replica was deleted.</summary>
     Deleted = 2,
 }
 

@@ -54,7 +54,6 @@ internal static class CertificateStores
         );
     }
 
-    /// <summary>Describes the store for error messages.</summary>
     internal static string Describe(CertificateStoreOptions options, string defaultName) =>
         $"the store {options.Location}/{options.Name ?? defaultName}";
 }

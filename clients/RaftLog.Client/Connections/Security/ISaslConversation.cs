@@ -3,7 +3,6 @@ namespace RaftLog.Client.Connections.Security;
 /// <summary>The client side of one SASL exchange, independent of the Kafka protocol.</summary>
 internal interface ISaslConversation
 {
-    /// <summary>The mechanism's registered name.</summary>
     string Mechanism { get; }
 
     /// <summary>The client's first token.</summary>

@@ -56,7 +56,6 @@ internal sealed class ScramConversation(
             : throw new SaslException("The SCRAM server signature is invalid, so the broker may be an impostor.");
     }
 
-    /// <summary>A nonce for one exchange.</summary>
     internal static string NewNonce() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(24));
 
     private byte[] CreateClientFinal(string serverFirst)

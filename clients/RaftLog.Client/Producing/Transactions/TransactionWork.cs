@@ -48,7 +48,6 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     /// <summary>Counts submitted records that are not in a batch yet.</summary>
     internal PendingCounter Admissions { get; } = new();
 
-    /// <summary>Counts in-flight requests.</summary>
     internal PendingCounter Requests { get; } = new();
 
     /// <summary>The partitions added to the transaction at the coordinator. Accessed only by the sender.</summary>
@@ -189,7 +188,6 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         }
     }
 
-    /// <summary>Completes <see cref="Ended"/>.</summary>
     internal void Finish() => _ended.SetResult();
 
     private void Enter(PendingCounter counter)

@@ -122,7 +122,6 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal bool IsLeader(string memberId) => LeaderId == memberId;
 
-    /// <summary>Validates a member id and, if given, its instance id.</summary>
     internal ErrorCode CheckMember(string memberId, string? instanceId)
     {
         if (instanceId is not null)

@@ -32,10 +32,8 @@ internal sealed class ClassicMember
     /// </summary>
     public bool IsNew { get; set; }
 
-    /// <summary>The pending JoinGroup request.</summary>
     public IRequestHandle? AwaitingJoin { get; set; }
 
-    /// <summary>The pending SyncGroup request.</summary>
     public IRequestHandle? AwaitingSync { get; set; }
 
     /// <summary>True if the member has exactly these protocols, with the same metadata.</summary>

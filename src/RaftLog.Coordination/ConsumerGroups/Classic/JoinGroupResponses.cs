@@ -3,7 +3,6 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups.Classic;
 
-/// <summary>Builds JoinGroup responses.</summary>
 internal static class JoinGroupResponses
 {
     private const int NoGeneration = -1;

@@ -94,7 +94,6 @@ internal sealed class RebalanceRules(GroupContext context)
         Prepare(group, GroupRebalanceReason.SyncTimedOut, now);
     }
 
-    /// <summary>Handles a member's session timeout.</summary>
     internal void SessionTimedOut(ClassicGroup group, string memberId, in DecisionTime now)
     {
         if (group.PendingMembers.Contains(memberId))
@@ -137,11 +136,9 @@ internal sealed class RebalanceRules(GroupContext context)
         context.Observer.MemberLeft(member.IdentityIn(group), departure, group.MembersCount);
     }
 
-    /// <summary>Restarts the member's session timer.</summary>
     internal void RestartSessionTimer(ClassicGroup group, ClassicMember member, in DecisionTime now) =>
         RestartSessionTimer(group, member, member.SessionTimeoutMs, now);
 
-    /// <summary>Restarts the member's session timer with the given timeout.</summary>
     internal void RestartSessionTimer(ClassicGroup group, ClassicMember member, int timeoutMs, in DecisionTime now) =>
         context.Timers.Set(SessionTimer(group, member.Id), now.UptimeMs + timeoutMs);
 
@@ -156,7 +153,6 @@ internal sealed class RebalanceRules(GroupContext context)
         context.Timers.Set(SessionTimer(group, memberId), now.UptimeMs + sessionTimeoutMs);
     }
 
-    /// <summary>Records that a member has sent SyncGroup.</summary>
     internal void SyncArrived(ClassicGroup group, string memberId)
     {
         group.PendingSync.Remove(memberId);

@@ -98,7 +98,6 @@ internal sealed class ConsumerGroup(string id) : Group(id)
             ? member.Metadata.Topics.Concat(resolved.Topics).Distinct(StringComparer.Ordinal)
             : member.Metadata.Topics;
 
-    /// <summary>Replays a record of this group.</summary>
     internal void Replay(GroupRecord record)
     {
         switch (record)

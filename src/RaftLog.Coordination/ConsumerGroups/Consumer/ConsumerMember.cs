@@ -6,7 +6,6 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// A consumer group member: its metadata, target assignment and current assignment. Immutable. Each part is stored as a
 /// separate record, which may be absent.
 /// </summary>
-/// <param name="Id">The member id.</param>
 internal sealed record ConsumerMember(string Id)
 {
     /// <summary>The epoch of a static member that has left and is expected back (KIP-848).</summary>

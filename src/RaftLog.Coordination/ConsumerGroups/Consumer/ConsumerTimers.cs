@@ -2,10 +2,8 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 
 namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
-/// <summary>The timers of consumer groups' members.</summary>
 internal sealed class ConsumerTimers(GroupContext context)
 {
-    /// <summary>Restarts the member's session timer.</summary>
     internal void RestartSessionTimer(ConsumerGroup group, ConsumerMember member, in DecisionTime now) =>
         Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(group, member), now);
 

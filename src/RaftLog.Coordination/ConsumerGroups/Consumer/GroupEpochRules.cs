@@ -14,7 +14,6 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// </remarks>
 internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timers)
 {
-    /// <summary>Adds a record to the decision and replays it.</summary>
     internal void Decide(ConsumerGroup group, GroupRecord record)
     {
         context.Decision.Append(record);

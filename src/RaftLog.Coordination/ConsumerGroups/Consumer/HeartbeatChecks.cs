@@ -41,7 +41,6 @@ internal static class HeartbeatChecks
         };
     }
 
-    /// <summary>The error for a group that has reached its maximum size.</summary>
     internal static GroupRequestError IsFull(int membersMax) =>
         new(
             ErrorCode.GroupMaxSizeReached,

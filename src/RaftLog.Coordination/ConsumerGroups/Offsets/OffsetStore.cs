@@ -18,10 +18,8 @@ internal sealed class OffsetStore
     private readonly PendingOffsets _pending = new();
     private long _replayed;
 
-    /// <summary>The number of stored offsets.</summary>
     internal int Count { get; private set; }
 
-    /// <summary>A committed offset; null when there is none.</summary>
     internal CommittedOffset? Find(string groupId, string topic, int partition) =>
         _groups.TryGetValue(groupId, out var topics)
         && topics.TryGetValue(topic, out var rows)
@@ -36,7 +34,6 @@ internal sealed class OffsetStore
     /// <summary>True if the group has any committed or pending offset.</summary>
     internal bool Has(string groupId) => _groups.ContainsKey(groupId) || _pending.Has(groupId);
 
-    /// <summary>True if an open transaction has pending offsets for the group.</summary>
     internal bool HasUnstable(string groupId) => _pending.Has(groupId);
 
     /// <summary>A group's committed offsets, sorted by topic (ordinal) and partition.</summary>
@@ -88,7 +85,6 @@ internal sealed class OffsetStore
             yield return pending.Committed;
     }
 
-    /// <summary>Replays a non-transactional record.</summary>
     internal void Replay(OffsetRecord record)
     {
         var key = new OffsetKey(record.GroupId, record.Topic, record.Partition);

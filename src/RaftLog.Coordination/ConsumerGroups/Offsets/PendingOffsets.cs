@@ -10,7 +10,6 @@ internal sealed class PendingOffsets
     );
     private readonly Dictionary<long, HashSet<OffsetKey>> _producers = [];
 
-    /// <summary>The groups that have pending offsets.</summary>
     internal IEnumerable<string> Groups => _groups.Keys;
 
     internal bool Has(string groupId) => _groups.ContainsKey(groupId);

@@ -86,7 +86,6 @@ internal static class QuotaAlterations
         return value % 1 > 1e-6 ? $"{name} cannot be a fractional value." : null;
     }
 
-    /// <summary>True if the value is greater than zero; false for NaN.</summary>
     private static bool IsPositive(double value) => value > 0;
 
     private static string TooSmall(string name) => $"Quota {name} must be greater than 0";

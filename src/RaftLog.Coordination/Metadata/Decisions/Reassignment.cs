@@ -140,7 +140,6 @@ internal sealed class Reassignment(MetadataImage image)
         }
     }
 
-    /// <summary>Returns the records for the accumulated changes.</summary>
     public ImmutableArray<MetadataRecord> Records()
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();

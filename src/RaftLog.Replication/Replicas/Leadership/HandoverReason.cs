@@ -1,9 +1,7 @@
 namespace RaftLog.Replication.Replicas.Leadership;
 
-/// <summary>The reason for a leadership transfer.</summary>
 internal enum HandoverReason : byte
 {
-    /// <summary>No transfer is needed.</summary>
     None,
 
     /// <summary>Another replica is preferred, and in sync.</summary>
@@ -21,7 +19,6 @@ internal enum HandoverReason : byte
     /// </summary>
     Stuck,
 
-    /// <summary>The disk is full.</summary>
     DiskFull,
 
     /// <summary>The disk hangs, or is much slower than those of the other brokers.</summary>

@@ -52,7 +52,6 @@ internal sealed class RepairAttempt(
             Scan(_first, []);
     }
 
-    /// <summary>Checks the timeouts.</summary>
     internal void Poll()
     {
         if (_awaitsRollSince is not { } since)

@@ -36,7 +36,6 @@ public sealed class ShareFetch(string groupId, Acquisition records, int bytesMax
 
     internal int RemainingBytes => bytesMax - records.Bytes;
 
-    /// <summary>The number of log reads so far.</summary>
     internal int Reads { get; set; }
 
     /// <summary>The number of reads that acquired nothing.</summary>

@@ -3,7 +3,6 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Shares.Delivery;
 
-/// <summary>The log messages of share delivery.</summary>
 internal static partial class ShareLog
 {
     [LoggerMessage(

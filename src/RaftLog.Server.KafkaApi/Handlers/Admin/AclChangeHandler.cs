@@ -36,9 +36,7 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(IAuthorizer author
         return ResponseOf(request, error, KafkaErrorMessages.Of(error));
     }
 
-    /// <summary>Applies the ACL changes.</summary>
     protected abstract Task<TResponse> ChangeAsync(RequestContext context, TRequest request);
 
-    /// <summary>Builds a response with the same error for every requested item.</summary>
     protected abstract TResponse ResponseOf(TRequest request, ErrorCode error, string? message);
 }

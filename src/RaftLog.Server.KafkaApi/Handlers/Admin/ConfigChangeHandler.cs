@@ -73,14 +73,12 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     /// <summary>Returns the change for each resource, in request order.</summary>
     protected abstract IEnumerable<(ConfigResource Resource, TChange Change)> ChangesOf(TRequest request);
 
-    /// <summary>Runs the controller's decision for the changes.</summary>
     protected abstract Decision<ImmutableArray<AlterConfigsResult>> Decide(
         MetadataMachine machine,
         TRequest request,
         ImmutableArray<TChange> changes
     );
 
-    /// <summary>Builds the response from the results.</summary>
     protected abstract TResponse ResponseOf(IEnumerable<AlterConfigsResult> results);
 
     private void LogChanges(MetadataImage before, MetadataImage after, ImmutableArray<AlterConfigsResult> altered)

@@ -60,7 +60,6 @@ internal sealed class FilteredOffsetCommit
     /// <summary>The part of the request for the coordinator, with both topic names and ids filled in.</summary>
     internal OffsetCommitRequest Accepted { get; }
 
-    /// <summary>Builds a response with the same error for every partition.</summary>
     internal static OffsetCommitResponse ErrorResponse(OffsetCommitRequest request, ErrorCode error) =>
         ResponseTo(request, _ => error);
 

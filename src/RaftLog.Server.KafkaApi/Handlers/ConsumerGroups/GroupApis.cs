@@ -12,7 +12,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// </remarks>
 internal static class GroupApis
 {
-    /// <summary>Returns the API table entries for the handlers in this folder.</summary>
     internal static IEnumerable<ServedApi> Rows(HandlerServices services)
     {
         var authorizer = services.Authorizer;

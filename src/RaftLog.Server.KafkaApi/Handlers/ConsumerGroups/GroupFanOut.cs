@@ -30,7 +30,6 @@ internal sealed class GroupFanOut<TRow>(
     /// <summary>Sets a row that needs no coordinator call.</summary>
     internal void SetResult(int index, TRow row) => Set(index, row);
 
-    /// <summary>Adds a call that gets a row from a group's coordinator.</summary>
     internal void AddCall(
         int index,
         string groupId,
@@ -39,7 +38,6 @@ internal sealed class GroupFanOut<TRow>(
         Func<TRow, TRow>? finish = null
     ) => _calls.Add(new Call(this, index, groupId, null, decide, errorRow, finish));
 
-    /// <summary>Adds a call that gets a row from a coordinator shard.</summary>
     internal void AddCall(
         int index,
         CoordinatorShard shard,

@@ -25,13 +25,11 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
         in DecisionTime now
     );
 
-    /// <summary>The group coordinator.</summary>
     protected GroupCoordinator Groups => coordinator;
 
     /// <summary>Returns the response's first error, for metrics.</summary>
     protected abstract ErrorCode ErrorOf(TResponse response);
 
-    /// <summary>Rejects the whole request.</summary>
     protected void Deny(RequestContext context, TRequest request, ErrorCode error)
     {
         context.RecordError(error);

@@ -13,7 +13,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 /// </remarks>
 internal static class TransactionApis
 {
-    /// <summary>Returns the API table entries for the handlers in this folder.</summary>
     internal static IEnumerable<ServedApi> Rows(HandlerServices services)
     {
         var authorizer = services.Authorizer;

@@ -32,7 +32,6 @@ internal sealed class LastSegmentRecovery(
     /// <inheritdoc cref="LogServices.BeforeTruncatingCorruptTail"/>
     public Action<LogCorruption>? BeforeTruncatingCorruptTail { get; init; }
 
-    /// <summary>The summary of the segment's entries.</summary>
     public SegmentContent Content { get; private set; } = new(segment);
 
     /// <summary>The size of the truncated torn tail; 0 if only preallocated zeros were removed.</summary>
