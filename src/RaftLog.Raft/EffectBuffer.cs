@@ -28,14 +28,6 @@ internal sealed class EffectBuffer<T>
         _items[_count++] = item;
     }
 
-    public void AddRange(ReadOnlySpan<T> items)
-    {
-        if (_count + items.Length > _items.Length)
-            Grow(_count + items.Length);
-        items.CopyTo(_items.AsSpan(_count));
-        _count += items.Length;
-    }
-
     /// <summary>Removes the items from the index onward. None of them may have been handed out.</summary>
     public void RemoveFrom(int index)
     {

@@ -65,7 +65,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private Offset? _unreadFrom;
     private int _servedTerm = -1;
     private readonly List<TaskCompletionSource> _loadWaiters = [];
-    private long _nextTimerMs = long.MaxValue;
     private long _loadingSinceMs;
     private MetadataImage? _appliedImage;
     private bool _isStopped;
@@ -85,9 +84,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     internal Partition Partition => _partition;
-
-    /// <summary>The next timer's deadline, in ms of uptime. Thread-safe.</summary>
-    internal long NextTimerMs => Volatile.Read(ref _nextTimerMs);
 
     /// <summary>
     /// The leader epoch for which the state was loaded. Records are appended only in this epoch. Use only in the
@@ -543,7 +539,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         // _machine is not null while the shard is active.
         var next = State == ShardState.Active ? _machine!.NextTimerMs ?? long.MaxValue : long.MaxValue;
-        Volatile.Write(ref _nextTimerMs, next);
         if (next == long.MaxValue)
             return;
         var delayMs = next - _services.Now.UptimeMs;

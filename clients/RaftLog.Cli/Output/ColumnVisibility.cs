@@ -7,6 +7,4 @@ internal enum ColumnVisibility
 
     /// <summary>Only with <c>--output wide</c>.</summary>
     Wide,
-
-    Never,
 }

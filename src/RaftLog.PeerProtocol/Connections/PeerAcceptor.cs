@@ -26,9 +26,6 @@ internal sealed class PeerAcceptor(
     private int _pending;
     private volatile bool _isStopped;
 
-    /// <summary>The number of connections that have completed the handshake.</summary>
-    internal int Count => _connections.Count;
-
     /// <summary>Serves one connection until it closes.</summary>
     internal async Task AcceptAsync(ConnectionContext transport)
     {

@@ -16,8 +16,6 @@ internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = 
 
     internal readonly long Remaining => _reader.Remaining;
 
-    internal readonly ReadOnlySequence<byte> Rest => _reader.UnreadSequence;
-
     internal bool TryByte(out byte value) => _reader.TryRead(out value);
 
     internal bool TryBytes(scoped Span<byte> destination)

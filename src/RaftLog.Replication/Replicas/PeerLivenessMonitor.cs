@@ -207,13 +207,6 @@ internal sealed class PeerLivenessMonitor
         }
     }
 
-    /// <summary>Checks that the digests match the tracked groups.</summary>
-    internal void Validate()
-    {
-        lock (_gate)
-            _groups.Validate();
-    }
-
     private void ExpireDisconnected()
     {
         var timeoutTicks = _options.DisconnectTimeoutTicks * Math.Max(1, _groups.TimeoutFactor / 2);

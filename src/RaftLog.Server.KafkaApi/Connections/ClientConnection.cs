@@ -63,9 +63,6 @@ internal sealed class ClientConnection
 
     internal ClientIdentity Client { get; }
 
-    /// <summary>The number of requests read whose responses are not yet written.</summary>
-    internal int InFlight => _responses.InFlight;
-
     /// <summary>Serves the connection until it closes, and returns the close reason.</summary>
     internal async Task<ConnectionCloseReason> RunAsync()
     {

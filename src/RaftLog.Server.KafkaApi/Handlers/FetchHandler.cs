@@ -31,8 +31,6 @@ internal sealed class FetchHandler(
     private readonly FetchSessionCache _sessions = new(options, time);
     private readonly ReplicaSelector _selector = new(cluster, time);
 
-    internal int Sessions => _sessions.Count;
-
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, FetchRequest request)
     {

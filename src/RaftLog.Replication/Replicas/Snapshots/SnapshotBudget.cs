@@ -8,8 +8,6 @@ internal sealed class SnapshotBudget(long bytesMax)
 {
     private long _taken;
 
-    internal long Taken => Interlocked.Read(ref _taken);
-
     /// <summary>Tries to reserve bytes. After success, the caller must release them with <c>Return</c>.</summary>
     internal bool TryTake(long bytes)
     {
