@@ -57,7 +57,7 @@ public sealed class BrokerFaults
     /// <param name="times">The number of requests.</param>
     /// <exception cref="ArgumentException">The API is unknown or unsupported.</exception>
     public void LoseNextAnswer(string api, int times = 1) =>
-        Requests.Add(ProtocolNames.Api(api, _broker.ServedApis), new(LosesAnswer: true), times);
+        Requests.Add(ProtocolNames.Api(api, _broker.ServedApis), new(DropsResponse: true), times);
 
     /// <summary>Returns the number of pending faults for an API. Zero means that all were triggered.</summary>
     /// <param name="api">The API name, such as <c>Produce</c>.</param>

@@ -293,27 +293,27 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>Handles the result of a quorum check that this broker still leads in the loaded term.</summary>
-    internal void Confirmed(UnconfirmedResponses.Round round)
+    internal void Confirmed(UnconfirmedResponses.QuorumCheck quorumCheck)
     {
-        if (!_unconfirmed.TryTake(round))
+        if (!_unconfirmed.TryTake(quorumCheck))
             return;
 
         // A broker cannot lose and regain leadership within one term. So if this broker still leads in the loaded term,
         // it received the confirmation as the leader, and not as a follower of another leader.
         var status = _partition.Status;
-        if (!round.IsConfirmed || !IsServable(status) || status.LeaderEpoch != _term)
+        if (!quorumCheck.IsConfirmed || !IsServable(status) || status.LeaderEpoch != _term)
         {
-            foreach (var pending in round.Responses)
+            foreach (var pending in quorumCheck.Responses)
                 ((ShardCall)pending.Handle).Fail(ErrorCode.NotCoordinator);
         }
-        else if (round.After is { } batch && _inFlight.All.Contains(batch))
+        else if (quorumCheck.After is { } batch && _inFlight.All.Contains(batch))
         {
-            foreach (var pending in round.Responses)
+            foreach (var pending in quorumCheck.Responses)
                 batch.AddResponse(pending);
         }
         else
         {
-            Deliver(round.Responses);
+            Deliver(quorumCheck.Responses);
         }
     }
 

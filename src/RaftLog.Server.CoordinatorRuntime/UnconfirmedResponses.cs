@@ -12,15 +12,15 @@ namespace RaftLog.Server.CoordinatorRuntime;
 /// <remarks>Not thread-safe; only the shard's drain loop calls it.</remarks>
 internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition partition)
 {
-    private readonly List<Round> _inFlight = [];
-    private Round? _open;
+    private readonly List<QuorumCheck> _inFlight = [];
+    private QuorumCheck? _open;
 
     /// <summary>
     /// Holds a response until <see cref="Confirm"/> succeeds and <paramref name="after"/> is committed.
     /// </summary>
     internal void Add(in CoordinatorResponse response, PendingAppend? after)
     {
-        _open ??= new Round(shard);
+        _open ??= new QuorumCheck(shard);
         _open.Responses.Add(response);
         _open.After = after;
     }
@@ -31,22 +31,22 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     /// </summary>
     internal void Confirm()
     {
-        if (_open is not { } round)
+        if (_open is not { } quorumCheck)
             return;
         _open = null;
-        _inFlight.Add(round);
-        round.Start(partition);
+        _inFlight.Add(quorumCheck);
+        quorumCheck.Start(partition);
     }
 
-    /// <summary>Removes a round whose quorum check has succeeded or failed.</summary>
+    /// <summary>Removes a quorum check that has succeeded or failed.</summary>
     /// <returns>False if its requests have already failed because leadership ended.</returns>
-    internal bool TryTake(Round round) => _inFlight.Remove(round);
+    internal bool TryTake(QuorumCheck quorumCheck) => _inFlight.Remove(quorumCheck);
 
     internal IReadOnlyList<CoordinatorResponse> TakeAll()
     {
         List<CoordinatorResponse> all =
         [
-            .. _inFlight.SelectMany(static round => round.Responses),
+            .. _inFlight.SelectMany(static quorumCheck => quorumCheck.Responses),
             .. _open?.Responses ?? [],
         ];
         _inFlight.Clear();
@@ -55,7 +55,7 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     }
 
     /// <summary>The responses covered by one quorum check.</summary>
-    internal sealed class Round(CoordinatorShard shard) : ShardOperation
+    internal sealed class QuorumCheck(CoordinatorShard shard) : ShardOperation
     {
         /// <summary>The responses, in decision order.</summary>
         internal List<CoordinatorResponse> Responses { get; } = [];

@@ -50,7 +50,7 @@ internal sealed class ReassignmentRunner
                 { "partition", move.Partition.Partition },
                 { "from", Cell.List(move.From) },
                 { "to", Cell.List(move.To) },
-                { "witness", move.MovesWitness ? move.Witness : null },
+                { "witness", move.ChangesWitness ? move.Witness : null },
                 { "copyBytes", Cell.Bytes(BytesOf(move)) },
             })
         );
@@ -135,12 +135,12 @@ internal sealed class ReassignmentRunner
     /// <summary>ListPartitionReassignments omits changes of witnesses, so this reads the live status.</summary>
     private async Task<TopicPartition?> FindMisplacedWitnessAsync(AdminClient admin, CancellationToken ct)
     {
-        if (!Reassignments.Any(static move => move.MovesWitness))
+        if (!Reassignments.Any(static move => move.ChangesWitness))
             return null;
         var status = await LiveStatus.ReadAsync(admin, new StatusQuery(), ct);
         return Reassignments
             .FirstOrDefault(move =>
-                move.MovesWitness
+                move.ChangesWitness
                 && status.Find(move.Partition) is { Witness: { } witness } live
                 && (live.IsMoving || witness != move.Witness)
             )

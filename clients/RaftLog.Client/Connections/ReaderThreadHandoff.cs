@@ -64,7 +64,7 @@ internal sealed class ReaderThreadHandoff
     /// response.
     /// </summary>
     /// <returns>Whether to start a new reader thread, and whether to schedule another check.</returns>
-    internal (bool IsOverdue, bool LookAgain) CheckOverdue()
+    internal (bool IsOverdue, bool NeedsRecheck) CheckOverdue()
     {
         var isNew = _inlineRuns != _inlineRunsSeen;
         _inlineRunsSeen = _inlineRuns;

@@ -96,7 +96,7 @@ internal sealed class PartitionBatchQueue(
     /// <param name="now">The current timestamp.</param>
     /// <returns>The record's delivery, a full batch for the caller to seal, and whether to notify the sender.</returns>
     /// <exception cref="ObjectDisposedException">The producer is closed.</exception>
-    internal (Delivery Delivery, ProducerBatch? Full, bool IsNews) Append(
+    internal (Delivery Delivery, ProducerBatch? Full, bool NotifiesSender) Append(
         SerializedRecord record,
         long timestampMs,
         ReadOnlySpan<RecordHeader> headers,
@@ -128,7 +128,7 @@ internal sealed class PartitionBatchQueue(
     /// <summary>
     /// Returns whether a batch is ready to send, assuming that there is a leader, and when to check again.
     /// </summary>
-    internal (BatchQueueState State, long LookAgainAt) GetState(long producerId, long now)
+    internal (BatchQueueState State, long RecheckAt) GetState(long producerId, long now)
     {
         lock (_gate)
         {

@@ -26,7 +26,7 @@ internal sealed class FetchSession
     private volatile int _id;
     private volatile bool _isClosed;
     private int _nextEpoch = ClosingEpoch;
-    private long _round;
+    private long _requestNumber;
 
     /// <summary>
     /// The highest API version for the last request. A session uses either topic ids or names throughout, even in a
@@ -69,7 +69,7 @@ internal sealed class FetchSession
             SessionId = _id,
             SessionEpoch = epoch,
         };
-        _round++;
+        _requestNumber++;
         _topicNames.Clear();
         FetchRequest.FetchTopic? topic = null;
         for (var i = 0; i < positions.Length; i++)
@@ -77,7 +77,7 @@ internal sealed class FetchSession
             var (name, topicId, offset) = positions[i];
             var entry = CollectionsMarshal.GetValueRefOrAddDefault(_partitions, name, out var isKnown) ??= new Entry();
             var isUnchanged = isKnown && entry.Offset == offset;
-            (entry.TopicId, entry.Offset, entry.Index, entry.Round) = (topicId, offset, i, _round);
+            (entry.TopicId, entry.Offset, entry.Index, entry.RequestNumber) = (topicId, offset, i, _requestNumber);
             (entry.IsReported, entry.HasRecords) = (false, false);
             _topicNames[topicId] = name.Topic;
             if (isUnchanged && epoch > OpeningEpoch)
@@ -204,7 +204,7 @@ internal sealed class FetchSession
         FetchRequest.ForgottenTopic? topic = null;
         foreach (var (name, entry) in _partitions)
         {
-            if (entry.Round == _round)
+            if (entry.RequestNumber == _requestNumber)
                 continue;
             _partitions.Remove(name);
             if (request.SessionEpoch <= OpeningEpoch)
@@ -238,7 +238,7 @@ internal sealed class FetchSession
         internal int Index { get; set; }
 
         /// <summary>The sequence number of the last request in which the partition was to be fetched.</summary>
-        internal long Round { get; set; }
+        internal long RequestNumber { get; set; }
 
         /// <summary>True if the last response had a row for the partition.</summary>
         internal bool IsReported { get; set; }

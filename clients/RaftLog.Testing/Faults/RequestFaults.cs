@@ -6,7 +6,7 @@ namespace RaftLog.Testing;
 /// <summary>The pending request faults, in one queue per API.</summary>
 internal sealed class RequestFaults : IRequestFaults
 {
-    private static readonly RequestFault Silence = new(LosesAnswer: true);
+    private static readonly RequestFault Silence = new(DropsResponse: true);
 
     private readonly Dictionary<ApiKey, Queue<Series>> _waiting = [];
     private volatile bool _isSilent;

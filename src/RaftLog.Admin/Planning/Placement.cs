@@ -59,7 +59,7 @@ internal sealed class Placement
             SetWitness(slot, slot.Before.Witness);
         }
 
-        _slots.RemoveAll(static slot => !slot.Before.IsMovable);
+        _slots.RemoveAll(static slot => !slot.Before.IsReassignable);
     }
 
     /// <summary>
@@ -73,9 +73,9 @@ internal sealed class Placement
             .Select(static slot => new PlannedReassignment(slot.Before.Name, slot.Before.Replicas, slot.Replicas)
             {
                 Witness = slot.Witness,
-                MovesWitness = slot.Witness is not null && slot.Witness != slot.Before.Witness,
+                ChangesWitness = slot.Witness is not null && slot.Witness != slot.Before.Witness,
             })
-            .Where(static planned => planned.MovesWitness || !planned.From.SequenceEqual(planned.To));
+            .Where(static planned => planned.ChangesWitness || !planned.From.SequenceEqual(planned.To));
 
     /// <summary>The largest difference between the replica counts of two eligible brokers.</summary>
     internal int CountSpread => _eligible.Count == 0 ? 0 : _eligible.Max(LoadOf) - _eligible.Min(LoadOf);
@@ -313,10 +313,10 @@ internal sealed class Placement
             slot.Replicas.Contains(from)
             && CanReceive(slot, to, usageMax)
             && KeepsRackSpread(slot, from, to)
-            && (slot.Before.Witness != to || !_eligible.Any(other => IsFreeRackMate(slot, other, to)))
+            && (slot.Before.Witness != to || !_eligible.Any(other => IsFreeInSameRack(slot, other, to)))
         );
 
-    private bool IsFreeRackMate(Slot slot, int broker, int other) =>
+    private bool IsFreeInSameRack(Slot slot, int broker, int other) =>
         !slot.Before.Replicas.Contains(broker) && _racks.RackMates(broker, [other]) > 0;
 
     private bool KeepsRackSpread(Slot slot, int from, int to)

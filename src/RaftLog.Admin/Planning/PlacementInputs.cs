@@ -37,7 +37,7 @@ internal sealed record PlacementPartition(TopicPartition Name, IReadOnlyList<int
     internal long Bytes { get; init; }
 
     /// <summary>False if the partition counts towards its brokers' load, but must not be changed.</summary>
-    internal bool IsMovable { get; init; } = true;
+    internal bool IsReassignable { get; init; } = true;
 
     /// <summary>A broker that must not get a replica of this partition.</summary>
     internal int? Avoid { get; init; }

@@ -10,7 +10,7 @@ internal sealed record PlannedReassignment(TopicPartition Partition, IReadOnlyLi
     internal int? Witness { get; init; }
 
     /// <summary>True if <see cref="Witness"/> is another broker than before.</summary>
-    internal bool MovesWitness { get; init; }
+    internal bool ChangesWitness { get; init; }
 
     internal int Copies => To.Except(From).Count();
 

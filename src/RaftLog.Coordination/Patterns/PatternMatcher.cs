@@ -9,10 +9,10 @@ namespace RaftLog.Coordination.Patterns;
 /// </remarks>
 internal sealed class PatternMatcher(PatternState[] states, long stepsMax)
 {
-    private readonly long[] _reachedInRound = new long[states.Length];
+    private readonly long[] _reachedInGeneration = new long[states.Length];
     private Stack<int> _current = new();
     private Stack<int> _next = new();
-    private long _round;
+    private long _generation;
     private long _steps;
 
     /// <summary>Returns whether the pattern matches the whole name, or null when the budget is exhausted.</summary>
@@ -26,7 +26,7 @@ internal sealed class PatternMatcher(PatternState[] states, long stepsMax)
             (_current, _next) = (_next, _current);
             Advance(name, position);
             if (position == name.Length)
-                return _reachedInRound[^1] == _round;
+                return _reachedInGeneration[^1] == _generation;
         }
 
         return false;
@@ -52,12 +52,12 @@ internal sealed class PatternMatcher(PatternState[] states, long stepsMax)
     /// </summary>
     private void Advance(string name, int position)
     {
-        _round++;
+        _generation++;
         while (_current.TryPop(out var index))
         {
-            if (_reachedInRound[index] == _round)
+            if (_reachedInGeneration[index] == _generation)
                 continue;
-            _reachedInRound[index] = _round;
+            _reachedInGeneration[index] = _generation;
             _steps++;
             var (kind, distance, characters) = states[index];
             if (characters is not null)

@@ -74,10 +74,10 @@ internal sealed partial class SocketPoller : IDisposable
     {
         using var nonBlocking = NonBlockingScope.Enter();
         var events = new int[EventsMax * Epoll.EventWords];
-        for (var round = default(Round); !round.IsInterrupted; )
+        for (var cursor = default(EventCursor); !cursor.IsInterrupted; )
         {
-            round = new Round { Count = _epoll.Wait(events) };
-            while (!TryHandleBatch(events, ref round) || round.Next < round.Count) { }
+            cursor = new EventCursor { Count = _epoll.Wait(events) };
+            while (!TryHandleBatch(events, ref cursor) || cursor.Next < cursor.Count) { }
         }
 
         if (Interlocked.Decrement(ref _runningThreads) == 0)
@@ -85,19 +85,19 @@ internal sealed partial class SocketPoller : IDisposable
     }
 
     /// <summary>Returns false after an exception, which may have left sends for another batch.</summary>
-    private bool TryHandleBatch(int[] events, ref Round round)
+    private bool TryHandleBatch(int[] events, ref EventCursor cursor)
     {
         try
         {
             using var batch = SendBatch.Begin();
-            var deadline = round.Count > 1 ? Stopwatch.GetTimestamp() + BatchTicksMax : 0;
-            while (round.Next < round.Count)
+            var deadline = cursor.Count > 1 ? Stopwatch.GetTimestamp() + BatchTicksMax : 0;
+            while (cursor.Next < cursor.Count)
             {
-                var (key, ready) = Epoll.Read(events, round.Next++);
-                round.IsInterrupted |= key == Epoll.InterruptKey;
+                var (key, ready) = Epoll.Read(events, cursor.Next++);
+                cursor.IsInterrupted |= key == Epoll.InterruptKey;
                 if (_sockets.TryGetValue(key, out var socket))
                     socket.Handle(ready);
-                if (round.Next < round.Count && Stopwatch.GetTimestamp() >= deadline)
+                if (cursor.Next < cursor.Count && Stopwatch.GetTimestamp() >= deadline)
                     return true;
             }
 
@@ -127,5 +127,5 @@ internal sealed partial class SocketPoller : IDisposable
     private static partial void LogWatchFailed(ILogger logger, string reason);
 
     /// <summary>A thread's progress through the events of one wait.</summary>
-    private record struct Round(int Count, int Next, bool IsInterrupted);
+    private record struct EventCursor(int Count, int Next, bool IsInterrupted);
 }

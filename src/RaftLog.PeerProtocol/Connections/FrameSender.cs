@@ -19,13 +19,13 @@ namespace RaftLog.PeerProtocol.Connections;
 internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 {
     /// <summary>
-    /// The approximate size of a frame of entries, and of the data in one write round. This bounds how long a vote can
+    /// The approximate size of a frame of entries, and of the data in one write. This bounds how long a vote can
     /// be delayed.
     /// </summary>
     internal const int FrameBytesTarget = 256 * 1024;
 
     private const int ControlMessagesPerPing = 2048;
-    private const int InlineRoundsMax = 4;
+    private const int InlineWritesMax = 4;
     private const int BeatBytes = 24;
     private static readonly long IdleTicks = Stopwatch.Frequency / 5000;
 
@@ -36,12 +36,12 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private readonly IFrameSenderOwner _owner;
     private readonly PeerCounters _counters;
     private readonly Queue<FrameBuffer> _data = new();
-    private readonly List<FrameBuffer> _round = [];
+    private readonly List<FrameBuffer> _buffersInWrite = [];
     private readonly List<ArraySegment<byte>> _segments = [];
     private readonly BeatCodec _beatCodec = new();
     private InFlightWindow _window;
     private BeatTable _beats = new();
-    private BeatTable _roundBeats = new();
+    private BeatTable _beatsInWrite = new();
     private FrameBuffer? _control;
     private FrameBuffer? _openData;
     private NodeHeartbeat? _heartbeat;
@@ -51,7 +51,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private bool _isWriting;
     private bool _isClosed;
     private bool _wasHalfFull;
-    private bool _roundHasBeats;
+    private bool _writeHasBeats;
 
     internal FrameSender(
         SenderLimits limits,
@@ -316,9 +316,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         }
     }
 
-    void IThreadPoolWorkItem.Execute() => _ = WriteRoundsAsync(isInline: false);
+    void IThreadPoolWorkItem.Execute() => _ = WriteQueuedAsync(isInline: false);
 
-    void IBatchedSend.Send() => _ = WriteRoundsAsync(isInline: true);
+    void IBatchedSend.Send() => _ = WriteQueuedAsync(isInline: true);
 
     private bool TrySendCall(ulong id, byte kind, bool failed, Payload bytes, bool isResponse)
     {
@@ -399,20 +399,20 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         if (SendBatch.TryDefer(this))
             return;
         if (mayWriteInline && Stopwatch.GetTimestamp() - Volatile.Read(ref _lastWriteAt) > IdleTicks)
-            _ = WriteRoundsAsync(isInline: true);
+            _ = WriteQueuedAsync(isInline: true);
         else
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     /// <summary>
-    /// Writes until the queues are empty. When run inline on a caller's thread, writes a few small rounds or one large
-    /// round, and leaves the rest to the thread pool.
+    /// Writes until the queues are empty. When run inline on a caller's thread, does a few small writes or one large
+    /// write, and leaves the rest to the thread pool.
     /// </summary>
-    private async Task WriteRoundsAsync(bool isInline)
+    private async Task WriteQueuedAsync(bool isInline)
     {
         try
         {
-            for (var rounds = 1; TryTakeRound(out var regainedCapacity); rounds++)
+            for (var writeCount = 1; TryTakeNextWrite(out var regainedCapacity); writeCount++)
             {
                 if (regainedCapacity)
                     _owner.OnCapacityAvailable();
@@ -420,9 +420,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
                 var bytes = Gather();
                 await _output.WriteAsync(_segments);
                 _counters.AddSent(bytes);
-                ReleaseRound();
+                ReleaseWrittenBuffers();
                 Volatile.Write(ref _lastWriteAt, Stopwatch.GetTimestamp());
-                if (!isInline || (rounds < InlineRoundsMax && bytes < FrameBytesTarget) || !HasMore())
+                if (!isInline || (writeCount < InlineWritesMax && bytes < FrameBytesTarget) || !HasMore())
                     continue;
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                 return;
@@ -432,7 +432,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         catch (Exception exception)
 #pragma warning restore CA1031
         {
-            ReleaseRound();
+            ReleaseWrittenBuffers();
             lock (_gate)
             {
                 _isClosed = true;
@@ -450,7 +450,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             return !_isClosed && (_control is not null || _beats.Count > 0 || _heartbeat is not null || HasData);
     }
 
-    private bool TryTakeRound(out bool regainedCapacity)
+    private bool TryTakeNextWrite(out bool regainedCapacity)
     {
         regainedCapacity = false;
         lock (_gate)
@@ -481,11 +481,11 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         if (_heartbeat is { } heartbeat)
             FrameEncoder.WriteNodeHeartbeat(control, heartbeat);
         _heartbeat = null;
-        _round.Add(control);
+        _buffersInWrite.Add(control);
         _control = null;
-        _roundHasBeats = _beats.Count > 0;
-        if (_roundHasBeats)
-            (_beats, _roundBeats) = (_roundBeats, _beats);
+        _writeHasBeats = _beats.Count > 0;
+        if (_writeHasBeats)
+            (_beats, _beatsInWrite) = (_beatsInWrite, _beats);
     }
 
     private void TakeData()
@@ -493,38 +493,38 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         var bytes = 0;
         for (; bytes < FrameBytesTarget && _data.TryDequeue(out var next); bytes += next.Length)
         {
-            _round.Add(next);
+            _buffersInWrite.Add(next);
             _queuedBytes -= next.Length;
         }
 
         if (bytes < FrameBytesTarget && _openData is not null)
         {
             FrameEncoder.CloseOpen(_openData);
-            _round.Add(_openData);
+            _buffersInWrite.Add(_openData);
             bytes += _openData.Length;
             _openData = null;
         }
 
         if (_window.Write(bytes) is { } number)
-            FrameEncoder.WritePing(_round[^1], number);
+            FrameEncoder.WritePing(_buffersInWrite[^1], number);
     }
 
     /// <summary>
-    /// Encodes the round's heartbeat rows. Runs outside the lock, because a thousand rows are slow to encode.
+    /// Encodes the write's heartbeat rows. Runs outside the lock, because a thousand rows are slow to encode.
     /// </summary>
     private void EncodeBeats()
     {
-        if (!_roundHasBeats)
+        if (!_writeHasBeats)
             return;
-        _roundHasBeats = false;
-        _beatCodec.Write(_round[0], _roundBeats.Rows);
-        _roundBeats.Clear();
+        _writeHasBeats = false;
+        _beatCodec.Write(_buffersInWrite[0], _beatsInWrite.Rows);
+        _beatsInWrite.Clear();
     }
 
     private long Gather()
     {
         var bytes = 0L;
-        foreach (var buffer in _round)
+        foreach (var buffer in _buffersInWrite)
         {
             foreach (var segment in buffer.Segments)
             {
@@ -536,11 +536,11 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         return bytes;
     }
 
-    private void ReleaseRound()
+    private void ReleaseWrittenBuffers()
     {
-        foreach (var buffer in _round)
+        foreach (var buffer in _buffersInWrite)
             _buffers.Return(buffer);
-        _round.Clear();
+        _buffersInWrite.Clear();
         _segments.Clear();
     }
 

@@ -11,7 +11,7 @@ internal enum BeatKind : byte
     None = 0,
     Acknowledgement = 1,
     Heartbeat = 2,
-    HeartbeatAnswer = 3,
+    HeartbeatResponse = 3,
 }
 
 /// <summary>
@@ -42,7 +42,7 @@ internal struct Beat
         {
             RaftMessageKind.AppendEntriesResponse => BeatKind.Acknowledgement,
             RaftMessageKind.Heartbeat => BeatKind.Heartbeat,
-            RaftMessageKind.HeartbeatResponse => BeatKind.HeartbeatAnswer,
+            RaftMessageKind.HeartbeatResponse => BeatKind.HeartbeatResponse,
             _ => BeatKind.None,
         };
         if (beat.Kind == BeatKind.None)

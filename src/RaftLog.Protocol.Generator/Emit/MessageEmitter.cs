@@ -20,7 +20,7 @@ internal static class MessageEmitter
         source.Open(
             $"sealed partial class {message.Name} : {Root}{contract}<{message.Name}>{(isThrottled ? $", {Root}IThrottledResponse" : "")}"
         );
-        EmitFacts(source, message);
+        EmitDescriptorMembers(source, message);
         EmitBody(source, message, message.Body, isMessage: true);
         foreach (var row in message.Rows)
         {
@@ -34,7 +34,7 @@ internal static class MessageEmitter
         return source.ToString();
     }
 
-    private static void EmitFacts(SourceText source, MessageModel message)
+    private static void EmitDescriptorMembers(SourceText source, MessageModel message)
     {
         var flexible = message.NeverFlexible ? "short.MaxValue" : $"{message.FlexibleFrom}";
         if (message.RecordType >= 0)

@@ -26,7 +26,7 @@ internal sealed class ProduceAnalysis(DiagnosticSnapshot snapshot, string? topic
         BatchTally.Of(snapshot.Observations.Values.Select(static observation => observation.Produces.Batches));
 
     /// <summary>The rejected produces in topics that the caller may describe, with the topic names.</summary>
-    internal IEnumerable<(string Topic, ProduceRejection Refusal)> Rejections =>
+    internal IEnumerable<(string Topic, ProduceRejection Rejection)> Rejections =>
         from rejection in snapshot.Observations.Values.SelectMany(static observation => observation.Produces.Refusals)
         let name = NameOf(rejection.Partition)
         where name is not null
@@ -37,7 +37,7 @@ internal sealed class ProduceAnalysis(DiagnosticSnapshot snapshot, string? topic
     {
         var stuck = snapshot.Observations.Values.SelectMany(static observation => observation.Produces.Stuck);
         var rejecting = Rejections
-            .Select(static each => each.Refusal)
+            .Select(static each => each.Rejection)
             .Where(static each =>
                 each.Error
                     is ErrorCode.NotEnoughReplicas

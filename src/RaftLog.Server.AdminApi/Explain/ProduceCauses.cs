@@ -43,7 +43,7 @@ internal static class ProduceCauses
         causes.AddRange(BrokerCauses.Of(snapshot, [.. snapshot.Image.Brokers.Keys]));
         foreach (
             var topic in produces
-                .Rejections.GroupBy(static each => each.Topic, static each => each.Refusal)
+                .Rejections.GroupBy(static each => each.Topic, static each => each.Rejection)
                 .Take(ListedMax)
         )
             causes.AddRange(ProduceErrorCauses.Of(topic.Key, topic, causes));

@@ -149,14 +149,14 @@ internal sealed class QueueAnalysis(
             Severity.Warning,
             "workersBehind",
             "The backlog is not shrinking.",
-            StandingBacklog,
+            UnexplainedBacklog,
             "Undelivered",
             "Add workers or raise their concurrency. A share group can have more members than partitions."
         );
     }
 
     /// <summary>Returns the backlog that no other cause explains, if it exceeds one second of production.</summary>
-    private long StandingBacklog(GroupPosition position) =>
+    private long UnexplainedBacklog(GroupPosition position) =>
         position is { Member: not null, Queue: { IsWaitingFull: false, IsInFlightFull: false, Unstable: 0 } queue }
         && Earlier(position).Queue?.Backlog is > 0 and var earlier
         && queue.Backlog >= earlier

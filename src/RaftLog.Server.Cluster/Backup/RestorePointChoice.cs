@@ -16,7 +16,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
     private long IntervalMs => metadata.Progress?.IntervalMs ?? (long)storage.Options.UploadInterval.TotalMilliseconds;
 
     /// <summary>A working cluster has uploaded the records that were committed before this time.</summary>
-    private long PromisedMs => metadata.TimeMs - IntervalMs - MarginMs;
+    private long ExpectedCompleteMs => metadata.TimeMs - IntervalMs - MarginMs;
 
     internal async Task<RestorePoint> ChooseAsync(RestorePoint point)
     {
@@ -39,7 +39,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
         point = point with { Problems = corrupt, Origins = points.Origins };
         return incomplete.Count > 0 ? ChooseDespiteLoss(point, incomplete, complete)
             : complete is not null
-                ? JudgeAge(point with { Backup = complete }, complete, hasCorruptSuccessor: corrupt.Count > 0)
+                ? WithAgeProblems(point with { Backup = complete }, complete, hasCorruptSuccessor: corrupt.Count > 0)
             : BeforeMs is { } beforeMs
                 ? point.WithProblem(
                     $"No manifest from before {Format(beforeMs)} is left, so the partition is restored empty.{metadata.PreviousFolderHint}"
@@ -65,7 +65,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
     {
         var (newest, isLastUpload) = (
             incomplete[0],
-            incomplete is [var only] && only.TimeMs >= (BeforeMs ?? PromisedMs)
+            incomplete is [var only] && only.TimeMs >= (BeforeMs ?? ExpectedCompleteMs)
         );
         if (complete is null || complete.EndOffset <= complete.StartOffset || !(isLastUpload || point.Downloads))
             return point.WithProblem($"{newest.Loss} A restore skips those offsets.") with
@@ -84,7 +84,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
         };
     }
 
-    private RestorePoint JudgeAge(RestorePoint point, PartitionBackup backup, bool hasCorruptSuccessor)
+    private RestorePoint WithAgeProblems(RestorePoint point, PartitionBackup backup, bool hasCorruptSuccessor)
     {
         var recorded = metadata.Progress?.Of(backup.Group);
         if (BeforeMs is not null || !point.IsUploaded)
@@ -100,7 +100,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
 
         // A transaction that is open during one upload waits for the next.
         point = point with { CompleteMs = CompleteMsOf(backup) };
-        return point.CompleteMs < PromisedMs - IntervalMs
+        return point.CompleteMs < ExpectedCompleteMs - IntervalMs
             ? point.WithProblem(
                 $"Its uploads had stopped: records after {Format(Math.Max(point.CompleteMs, 0))} may be missing."
             )
@@ -113,7 +113,7 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
             backup.CompleteMs,
             metadata.Progress?.Of(backup.Group) switch
             {
-                null => backup.PendingRecords == 0 ? PromisedMs : 0,
+                null => backup.PendingRecords == 0 ? ExpectedCompleteMs : 0,
                 { } recorded => recorded.EndOffset <= backup.EndOffset.Value ? recorded.CompleteMs : 0,
             }
         );

@@ -28,7 +28,7 @@ internal sealed record RestoreReport(
 /// </summary>
 internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluster, TimeProvider time)
 {
-    private const string UnawareSource =
+    private const string EarlierReleaseWarning =
         "The backup's cluster ran release 0.2.0, which deletes objects that other clusters need, and ignores a take-over."
         + " If that cluster still runs, copy the records now: raftlog cluster detach";
 
@@ -86,7 +86,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
         var planned = await DecideAsync(machine => decide(machine, order) with { Records = [] });
         var report = new RestoreReport(survey, survey.FindUnaccepted(acceptance), planned.KeptDefaults)
         {
-            Warnings = survey.Metadata.Image.Backup is { Revision.Number: 0 } ? [UnawareSource] : [],
+            Warnings = survey.Metadata.Image.Backup is { Revision.Number: 0 } ? [EarlierReleaseWarning] : [],
         };
         if (isDryRun)
             return report;

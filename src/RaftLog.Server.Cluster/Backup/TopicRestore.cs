@@ -75,7 +75,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             choice.ChooseAsync
         );
         if (isLive && order.BeforeMs is null)
-            points = await JudgeLiveAsync(points, uploads, isReplaced: existing?.Id == topic.Id);
+            points = await WithLiveProblemsAsync(points, uploads, isReplaced: existing?.Id == topic.Id);
         var survey = Survey(order, metadata, points);
         var report = await start.RunAsync(
             survey,
@@ -146,7 +146,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             : (await backup.BackUpAsync(new UploadOrder(Partitions: led), CancellationToken.None)).Incomplete;
     }
 
-    private async Task<RestorePoint[]> JudgeLiveAsync(
+    private async Task<RestorePoint[]> WithLiveProblemsAsync(
         RestorePoint[] points,
         IReadOnlyList<PartitionUpload> uploads,
         bool isReplaced

@@ -147,7 +147,7 @@ internal sealed class Balancer(
                 continue;
             if (!each.From.SequenceEqual(each.To))
                 BalancerLog.Reassigns(logger, topic, partition, each.From, each.To);
-            if (each is { MovesWitness: true, Witness: { } witness })
+            if (each is { ChangesWitness: true, Witness: { } witness })
                 BalancerLog.ReassignsWitness(logger, topic, partition, witness);
         }
     }

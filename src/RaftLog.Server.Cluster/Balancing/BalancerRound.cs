@@ -227,7 +227,7 @@ internal sealed class BalancerRound(
             : Idle(BalancerStatus.Balanced, "Replicas, disk usage and preferred leaders are balanced.");
     }
 
-    private Placement NewPlacement(int copiesMax, Func<PartitionImage, bool> isMovable)
+    private Placement NewPlacement(int copiesMax, Func<PartitionImage, bool> isReassignable)
     {
         var partitions = _partitions.Select(each => new PlacementPartition(
             new(each.Topic.Name, each.Partition.Index),
@@ -239,7 +239,7 @@ internal sealed class BalancerRound(
                 loads.GetValueOrDefault(broker.Value)?.Sizes.GetValueOrDefault(each.Topic.GroupOf(each.Partition.Index))
                 ?? 0
             ),
-            IsMovable = isMovable(each.Partition),
+            IsReassignable = isReassignable(each.Partition),
 
             // A witness must leave the group before its broker can get a replica, which costs a vote during the copy.
             Avoid = each.Partition.State.Voters.FindWitness()?.Node.Value,

@@ -23,7 +23,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     /// </summary>
     private const int ErrorsMax = 20;
 
-    private const string LoginAction = "Login";
+    private const string AuthenticationAction = "Login";
 
     /// <summary>
     /// The deduplication interval for successful authentications, which metrics scrapers repeat often. It also applies
@@ -63,7 +63,16 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     public void Authenticated(ClientIdentity client, string mechanism)
     {
         if (ShouldLog(client, client.Id, client.Principal, mechanism, "", SuccessInterval))
-            Write(client, client.Id, client.Principal, LoginAction, "", mechanism, ErrorCode.None, isChange: false);
+            Write(
+                client,
+                client.Id,
+                client.Principal,
+                AuthenticationAction,
+                "",
+                mechanism,
+                ErrorCode.None,
+                isChange: false
+            );
     }
 
     /// <summary>Audits a failed authentication.</summary>
@@ -82,7 +91,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
                 client,
                 client.Id,
                 principal,
-                LoginAction,
+                AuthenticationAction,
                 "",
                 reason,
                 ErrorCode.SaslAuthenticationFailed,

@@ -26,9 +26,9 @@ internal interface IRequestFaults
 /// <param name="Delay">
 /// The time to delay the finished response, which also delays later responses on the connection.
 /// </param>
-/// <param name="LosesAnswer">True to close the connection instead of responding.</param>
+/// <param name="DropsResponse">True to close the connection instead of responding.</param>
 internal sealed record RequestFault(
     ErrorCode Error = ErrorCode.None,
     TimeSpan Delay = default,
-    bool LosesAnswer = false
+    bool DropsResponse = false
 );

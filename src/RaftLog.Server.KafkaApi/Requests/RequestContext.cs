@@ -249,7 +249,7 @@ internal sealed class RequestContext(
         (_response, _buildResponse) = (response, buildResponse);
         Borrowed = borrowed;
         Completed?.Invoke(response);
-        ClosesConnection = closes || Fault is { LosesAnswer: true };
+        ClosesConnection = closes || Fault is { DropsResponse: true };
         if (Fault is { } fault && fault.Delay > TimeSpan.Zero)
             _ = CompleteLaterAsync(fault.Delay);
         else

@@ -15,7 +15,7 @@ internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
     /// <returns>
     /// The corruption, and the next entry's position, which is null if this segment has no further intact entry.
     /// </returns>
-    public (LogCorruption Damage, SparseRow? Behind) Examine(
+    public (LogCorruption Corruption, SparseRow? Behind) Examine(
         Segment segment,
         IDiskFile file,
         SegmentReader reader,

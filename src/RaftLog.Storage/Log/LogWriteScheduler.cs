@@ -17,9 +17,9 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
     private readonly BackgroundSync _backgroundSync = new(writer, flushGate);
     private bool _isInCommitQueue;
 
-    // The number of threads that hold or await the flush lock, and that check _hasMissedRound afterwards.
+    // The number of threads that hold or await the flush lock, and that check _hasMissedCommit afterwards.
     private int _flushes;
-    private bool _hasMissedRound;
+    private bool _hasMissedCommit;
 
     internal LogWriter Writer => writer;
 
@@ -61,8 +61,8 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
     /// <summary>
     /// Writes the next append to the segment file and to the frame, without waiting for another thread.
     /// </summary>
-    /// <returns>The segment, in which case <see cref="LeaveRound"/> must follow; null if nothing was written.</returns>
-    internal WalSegment? TryJoinRound(WalFrame frame, EntryEncoder encoder)
+    /// <returns>The segment (<see cref="LeaveGroupCommit"/> must follow), or null if nothing was written.</returns>
+    internal WalSegment? TryJoinGroupCommit(WalFrame frame, EntryEncoder encoder)
     {
         var hasLock = flushGate.TryEnter();
         if (hasLock && writer.TryWriteForWal(frame, encoder, SyncForCheckpoint) is { } segment)
@@ -72,14 +72,14 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
         Interlocked.Exchange(ref _isInCommitQueue, false);
 
         // Let a running flush requeue the log. Scheduling another flush would keep a busy log out of the WAL for ever.
-        Interlocked.Exchange(ref _hasMissedRound, true);
-        if (Volatile.Read(ref _flushes) == 0 && Interlocked.Exchange(ref _hasMissedRound, false) && writer.HasWork)
+        Interlocked.Exchange(ref _hasMissedCommit, true);
+        if (Volatile.Read(ref _flushes) == 0 && Interlocked.Exchange(ref _hasMissedCommit, false) && writer.HasWork)
             services.Scheduler.Schedule(log);
         return null;
     }
 
-    /// <summary>Releases the flush lock, and schedules what the round has left undone.</summary>
-    internal void LeaveRound()
+    /// <summary>Releases the flush lock, and schedules what the group commit has left undone.</summary>
+    internal void LeaveGroupCommit()
     {
         flushGate.Exit();
         Interlocked.Exchange(ref _isInCommitQueue, false);
@@ -107,10 +107,10 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
         return isSynced;
     }
 
-    /// <summary>Returns true if the log missed a round of the committer, and must be scheduled again.</summary>
+    /// <summary>Returns true if the log missed a group commit, and must be scheduled again.</summary>
     private bool EndFlush()
     {
         Interlocked.Decrement(ref _flushes);
-        return Interlocked.Exchange(ref _hasMissedRound, false);
+        return Interlocked.Exchange(ref _hasMissedCommit, false);
     }
 }

@@ -71,7 +71,7 @@ internal sealed partial class LogWriter
         }
         catch (Exception exception)
         {
-            // As in Flush, an unexpected error fails this log instead of the other logs of the round.
+            // As in Flush, an unexpected error fails this log instead of the other logs of the group commit.
             Fail(exception);
         }
 

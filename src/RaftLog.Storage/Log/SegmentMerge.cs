@@ -150,6 +150,6 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         var end = Next.Start with { Position = source.WrittenBytes };
         return new CorruptRangeFinder(files, pool)
             .Examine(source, _smallFile ?? _largeFiles[^1], reader, known: null, end)
-            .Damage;
+            .Corruption;
     }
 }

@@ -404,7 +404,7 @@ internal sealed partial class SegmentStore(
             ? IDiskFile.BlockBytes
             : (long)Math.Clamp(BitOperations.RoundUpToPowerOf2((ulong)end) / 2, GrowthBytesMin, GrowthBytesMax);
 
-        // Evenly loaded partitions would all grow in the same WAL rounds, and stall them. So each has its own phase.
+        // Evenly loaded partitions would all grow in the same WAL frames, and stall them. So each has its own phase.
         var phase = isInWal ? (long)Active.ChainSeed * GrowthBytesMin % growth : 0;
         Active.FileBytes = ((end + phase + growth - 1) / growth * growth) - phase;
         encoder.AddPadding((int)(Active.FileBytes - end));

@@ -33,7 +33,7 @@ public sealed class FsyncScheduler(
     /// <summary>
     /// The fastest fsync measurement expires after this time, to adapt to a disk that has become slower.
     /// </summary>
-    private static readonly TimeSpan QuickestAgeMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FastestSyncAgeMax = TimeSpan.FromSeconds(5);
 
     private readonly object _gate = new();
     private readonly long _origin = time.GetTimestamp();
@@ -42,7 +42,7 @@ public sealed class FsyncScheduler(
     private long _lowVolumeBegun;
     private long _lowVolumeEnded;
     private int _waiters;
-    private (TimeSpan Took, TimeSpan At)? _quickest;
+    private (TimeSpan Took, TimeSpan At)? _fastestSync;
     private volatile int _sliceBytes = sliceBytesMin;
 
     /// <summary>The maximum number of bytes that one fsync should currently cover.</summary>
@@ -52,7 +52,7 @@ public sealed class FsyncScheduler(
     internal TimeSpan Now => time.GetElapsedTime(_origin);
 
     private TimeSpan SliceDuration =>
-        _quickest?.Took * SyncsPerSlice is { } turn && turn > SliceDurationMin ? turn : SliceDurationMin;
+        _fastestSync?.Took * SyncsPerSlice is { } turn && turn > SliceDurationMin ? turn : SliceDurationMin;
 
     /// <summary>Called when a low-volume log starts an fsync.</summary>
     internal void BeginLowVolumeSync() => Interlocked.Increment(ref _lowVolumeBegun);
@@ -63,8 +63,8 @@ public sealed class FsyncScheduler(
         var now = Now;
         lock (_gate)
         {
-            if (_quickest is not var (took, at) || now - began < took || now - at > QuickestAgeMax)
-                _quickest = (now - began, now);
+            if (_fastestSync is not var (took, at) || now - began < took || now - at > FastestSyncAgeMax)
+                _fastestSync = (now - began, now);
             Volatile.Write(ref _sharedUntilTicks, (now + LowVolumeWindow).Ticks);
             _lowVolumeEnded++;
             if (_waiters > 0)
