@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Hosting;
 using RaftLog.Replication.Partitions;
@@ -15,10 +12,8 @@ using RaftLog.Replication.Replicas.Recovery;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.Shares.Delivery;
-using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Time;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication;

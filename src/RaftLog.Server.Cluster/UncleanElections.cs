@@ -6,9 +6,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Raft;
-using RaftLog.Replication;
 using RaftLog.Replication.Hosting;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster.Network;
 

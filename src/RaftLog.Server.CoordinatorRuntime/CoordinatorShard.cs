@@ -4,7 +4,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;

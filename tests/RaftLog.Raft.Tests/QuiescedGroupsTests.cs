@@ -261,11 +261,11 @@ public class QuiescedGroupsTests
         return digest;
     }
 
-    private static QuiescedGroups Following(int groups, QuiescenceOptions? options = null)
+    private static QuiescedGroups Following(int count, QuiescenceOptions? options = null)
     {
         var groups = new QuiescedGroups(options ?? new QuiescenceOptions(), new SeededRandom(1));
         groups.OnHeartbeat(Leader, First, default);
-        for (var group = 0; group < groups; group++)
+        for (var group = 0; group < count; group++)
             Assert.True(groups.TryAddFollower(Leader, First, Point(group)));
         return groups;
     }

@@ -1,5 +1,4 @@
 using RaftLog.Replication;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Settings;
 using RaftLog.Server.Configuration;
 

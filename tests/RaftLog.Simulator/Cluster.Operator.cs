@@ -1,4 +1,3 @@
-using RaftLog.Replication;
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;
 

@@ -1,5 +1,4 @@
 using RaftLog.Raft;
-using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;

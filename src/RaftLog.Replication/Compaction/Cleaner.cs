@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Disks;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Recovery;

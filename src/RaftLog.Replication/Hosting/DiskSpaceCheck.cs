@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol;
 using RaftLog.Replication.Replicas.Disks;
 using RaftLog.Replication.Replicas.Recovery;
 using RaftLog.Storage.Disks;

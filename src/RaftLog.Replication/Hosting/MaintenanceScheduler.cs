@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;

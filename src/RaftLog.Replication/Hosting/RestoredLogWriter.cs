@@ -1,7 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;

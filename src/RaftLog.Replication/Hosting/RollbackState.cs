@@ -1,5 +1,4 @@
 using RaftLog.Replication.Replicas;
-using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Hosting;

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 

@@ -1,10 +1,7 @@
-using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Recovery;
-using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Hosting;
 

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 

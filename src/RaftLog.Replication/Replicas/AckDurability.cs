@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
-using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas;
 

@@ -1,6 +1,5 @@
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
-using RaftLog.Replication.Tiering.Uploads;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;

@@ -1,4 +1,3 @@
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas.Disks;
@@ -6,7 +5,6 @@ using RaftLog.Replication.Replicas.Leadership;
 using RaftLog.Replication.Replicas.Quiescence;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Replicas.Snapshots;
-using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 

@@ -94,7 +94,7 @@ internal sealed class ReplicaPump(Action<ReplicaOperation> runRound, int roundsM
         ThreadPool.UnsafeQueueUserWorkItem(static pump => pump.Drain(first: null), this, preferLocal: false);
     }
 
-    private bool MayTruncate(ReplicaOperation? operation)
+    private static bool MayTruncate(ReplicaOperation? operation)
     {
         while (operation is not null && !operation.MayTruncate)
             operation = operation.Next;

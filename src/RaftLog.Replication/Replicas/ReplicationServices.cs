@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
@@ -6,7 +5,6 @@ using RaftLog.Raft;
 using RaftLog.Replication.Replicas.Disks;
 using RaftLog.Replication.Replicas.Leadership;
 using RaftLog.Replication.Replicas.Snapshots;
-using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas;

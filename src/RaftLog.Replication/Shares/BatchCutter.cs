@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Shares;
 

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Shares;
 

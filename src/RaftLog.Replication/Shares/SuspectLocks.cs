@@ -1,5 +1,3 @@
-using RaftLog.Raft;
-
 namespace RaftLog.Replication.Shares;
 
 /// <summary>How strongly a record is suspected of crashing its workers. The numbers are sent between brokers.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tiering;
 

@@ -1,5 +1,4 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.State;
 
 namespace RaftLog.Replication.Tiering;
 

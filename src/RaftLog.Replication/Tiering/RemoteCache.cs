@@ -1,5 +1,4 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Objects;

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Settings;
-using RaftLog.Replication.State;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tiering;

@@ -1,5 +1,3 @@
-using RaftLog.Raft;
-
 namespace RaftLog.Replication.Writing;
 
 /// <summary>The point at which a produce is acknowledged (Kafka's <c>acks</c>).</summary>

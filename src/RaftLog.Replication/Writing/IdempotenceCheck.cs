@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Records;
 using RaftLog.Replication.Producers;
 using RaftLog.Replication.Replicas;
 

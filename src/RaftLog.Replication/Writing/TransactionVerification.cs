@@ -1,5 +1,4 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Writing;
 

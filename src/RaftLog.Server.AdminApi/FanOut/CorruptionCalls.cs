@@ -4,7 +4,6 @@ using RaftLog.Admin.Models;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;

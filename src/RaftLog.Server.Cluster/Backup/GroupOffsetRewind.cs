@@ -1,7 +1,6 @@
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;

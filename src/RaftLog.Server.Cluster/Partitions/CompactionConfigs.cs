@@ -1,7 +1,6 @@
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication;
-using RaftLog.Replication.Settings;
 
 namespace RaftLog.Server.Cluster.Partitions;
 

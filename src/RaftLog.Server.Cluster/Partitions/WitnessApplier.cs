@@ -3,7 +3,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
-using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Cluster.Partitions;
 

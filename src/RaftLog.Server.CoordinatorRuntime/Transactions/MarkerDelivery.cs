@@ -4,7 +4,6 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Replication;
 using RaftLog.Replication.Writing;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;

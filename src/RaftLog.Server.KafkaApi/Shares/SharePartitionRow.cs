@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Shares;
 
 namespace RaftLog.Server.KafkaApi.Shares;

@@ -1,6 +1,5 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Reading;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Transactions;
 using RaftLog.Replication.Writing;

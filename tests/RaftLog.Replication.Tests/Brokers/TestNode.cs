@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
 using RaftLog.Simulation;
 using RaftLog.Storage.Log;

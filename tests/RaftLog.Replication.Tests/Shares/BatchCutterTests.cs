@@ -1,5 +1,4 @@
 using RaftLog.Records;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Shares;
 
 namespace RaftLog.Replication.Tests.Shares;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Backup;
 
 namespace RaftLog.Simulator.Backups;

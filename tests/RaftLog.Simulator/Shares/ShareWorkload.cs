@@ -1,6 +1,5 @@
 using RaftLog.Protocol;
 using RaftLog.Replication.Reading;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Simulator.Transactions;

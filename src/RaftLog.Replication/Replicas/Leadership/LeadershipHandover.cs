@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 

@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
-using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas.Repair;
 

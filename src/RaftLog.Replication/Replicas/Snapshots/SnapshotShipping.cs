@@ -1,4 +1,3 @@
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;

@@ -1,5 +1,4 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Transactions;
 

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Raft;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;

@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 

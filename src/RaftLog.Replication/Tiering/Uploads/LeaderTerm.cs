@@ -1,10 +1,7 @@
-using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Settings;
-using RaftLog.Replication.State;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 

@@ -1,8 +1,6 @@
 using RaftLog.Primitives;
-using RaftLog.Raft;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Settings;
-using RaftLog.Replication.State;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Objects;
 

@@ -5,7 +5,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication;
-using RaftLog.Replication.Replicas.Leadership;
 using RaftLog.Replication.Settings;
 using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
