@@ -331,7 +331,7 @@ public static class TopicConfigs
             Long(
                     "file.delete.delay.ms",
                     60_000,
-                    "How long files of deleted segments and partitions stay in the trash before they are removed, in ms.",
+                    "How long Kafka keeps the files of a deleted segment, in ms." + StoredOnly,
                     0
                 )
                 .From("log.segment.delete.delay.ms"),
