@@ -56,6 +56,28 @@ public class SamePlanTests(LiveCluster live)
         Assert.Equal("to 10, skipped 0, repeated 10", ResetOf(cli, "to"));
     }
 
+    [Fact]
+    public async Task A_copy_reads_the_logs_that_are_online()
+    {
+        await using var own = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(own);
+        await scene.DoAsync("topic create orders -p 3 -r 1");
+        for (var partition = 0; partition < 3; partition++)
+            await scene.DoAsync($"produce orders -p {partition}", string.Concat(Enumerable.Repeat("order\n", 100)));
+        await scene.DoAsync("group seek billing --topic orders --to start --yes");
+        await scene.DoAsync("group seek payments --topic orders --to @80 --yes");
+        await scene.DoAsync("topic trim orders --before @60 --yes");
+        await own.Cluster[3].StopAsync();
+        await Waiting.UntilAsync(async () =>
+            (await own.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions.Any(static p => p.Leader < 0)
+        );
+
+        var preview = await scene.DoAsync("group seek billing --to-group payments --dry-run -o json");
+
+        // The deleted records of the offline partition are unknown.
+        Assert.Equal(20 + 20 + 80, preview.Items[0].GetProperty("skipped").GetInt64());
+    }
+
     [Theory]
     [InlineData("@10", "offset", 10, "60 0")]
     [InlineData("@75", "offset", 75, "75 15")]

@@ -154,24 +154,25 @@ internal sealed class GroupSeek : Verb
             .Where(offset => !run.Has(_partitions) || run.Get(_partitions).Contains(offset.Key.Partition))
             .OrderBy(static offset => offset.Key.Topic, StringComparer.Ordinal)
             .ThenBy(static offset => offset.Key.Partition);
-        List<OffsetReset> resets = [];
-        foreach (var topic in offsets.GroupBy(static offset => offset.Key.Topic))
-        {
-            // Only the counts depend on the log, so a copy also works while a partition is offline.
-            var logs = await BestEffortQuery.RunAsync(run, $"the offsets of topic {topic.Key}", ct =>
-                Partitions.ReadRangesAsync(admin, topic.Key, ct)
-            );
-            foreach (var (name, position) in topic)
-                resets.Add(
-                    new(
-                        name,
-                        logs?[name.Partition] ?? new(0, long.MaxValue),
-                        committed.GetValueOrDefault(name),
-                        position.Offset
-                    )
-                );
-        }
-
+        var client = await run.ConnectAsync();
+        var topics = await Task.WhenAll(
+            offsets
+                .GroupBy(static offset => offset.Key.Topic)
+                .Select(async topic =>
+                {
+                    // Only the counts depend on the log, so a copy also works while a partition is offline.
+                    var logs = await TopicOffsets.ReadAsync(run, client, topic.Key);
+                    return topic.Select(offset =>
+                        OffsetReset.Copy(
+                            offset.Key,
+                            logs?.RangeOf(offset.Key.Partition),
+                            committed.GetValueOrDefault(offset.Key),
+                            offset.Value.Offset
+                        )
+                    );
+                })
+        );
+        var resets = topics.SelectMany(static topic => topic).ToList();
         return resets.Count > 0
             ? resets
             : throw new CliException(

@@ -1,3 +1,4 @@
+using RaftLog.Admin.Planning;
 using RaftLog.Client.Reading;
 
 namespace RaftLog.Cli.Topics;
@@ -13,6 +14,15 @@ internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts
         Enumerable
             .Range(0, partitions)
             .Aggregate((long?)0, (sum, partition) => sum + EndOf(partition) - StartOf(partition));
+
+    /// <summary>Returns null if the topic cannot be described.</summary>
+    internal static async Task<TopicOffsets?> ReadAsync(Invocation run, RaftLogClient client, string name) =>
+        await BestEffortQuery.RunAsync(run, $"the partitions of topic {name}", ct =>
+            client.Admin.DescribeTopicAsync(name, ct)
+        )
+            is { } topic
+            ? await ReadAsync(run, client, topic)
+            : null;
 
     internal static async Task<TopicOffsets> ReadAsync(Invocation run, RaftLogClient client, TopicDescription topic)
     {
@@ -45,6 +55,9 @@ internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts
             OffsetLookup.FindAsync(client.Core, topic.Name, position, ct, withLeader)
         );
     }
+
+    internal LogRange? RangeOf(int partition) =>
+        (StartOf(partition), EndOf(partition)) is ({ } start, { } end) ? new(start, end) : null;
 
     internal long? StartOf(int partition) => starts?.TryGetValue(partition, out var offset) == true ? offset : null;
 

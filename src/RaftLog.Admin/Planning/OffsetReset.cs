@@ -28,4 +28,11 @@ internal sealed record OffsetReset(TopicPartition Name, LogRange Log, GroupOffse
     /// <summary>Plans a reset to the readable offset that is nearest to <paramref name="wanted"/>.</summary>
     internal static OffsetReset Plan(TopicPartition name, LogRange log, GroupOffset? from, Int128 wanted) =>
         new(name, log, from, log.Clamp(wanted));
+
+    /// <summary>
+    /// Plans a reset to another group's offset, even if it is not readable. Without <paramref name="log"/>, the counts
+    /// assume the shortest log that holds both offsets and the unfinished records.
+    /// </summary>
+    internal static OffsetReset Copy(TopicPartition name, LogRange? log, GroupOffset? from, long to) =>
+        new(name, log ?? new(0, Math.Max(to, from is null ? 0 : from.Offset + (from.Unfinished ?? 0))), from, to);
 }
