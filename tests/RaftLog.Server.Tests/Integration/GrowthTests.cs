@@ -64,7 +64,12 @@ public sealed class GrowthTests
         await cluster.KillAsync(2);
         await cluster.StartAllAsync(3);
 
-        Assert.Equal(4, await cluster.ControllerAsync());
+        // Only broker 4 can tell broker 3 of the new voters. Once it has, either of them may win a later election.
+        await TestCluster.EventuallyAsync(() =>
+            cluster[3].Member.Metadata.Status.Configuration is { IsJoint: false } members
+            && members.Voters.Select(static voter => voter.Node.Value).Order().SequenceEqual([2, 3, 4])
+        );
+        Assert.InRange(await cluster.ControllerAsync(), 3, 4);
     }
 
     [Theory]
