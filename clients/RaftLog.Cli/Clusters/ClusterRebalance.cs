@@ -47,7 +47,6 @@ internal sealed class ClusterRebalance : Verb
         foreach (var topic in topics)
             await admin.DescribeTopicAsync(topic, run.Token);
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
-        snapshot = await snapshot.WaitForStableBrokersAsync(run, admin);
         snapshot.RequireController();
         await RebalanceAsync(run, admin, snapshot);
     }

@@ -41,8 +41,7 @@ internal sealed record ClusterStateSnapshot(
         {
             IsDown = IsDown(broker),
             IsExcluded = Status?.Excluded?.Contains(broker.Id) == true,
-            IsInMaintenance = broker.Id == BrokerInMaintenance,
-            IsUnstable = Status.FindBroker(broker.Id)?.StableIn > TimeSpan.Zero,
+            MayStopSoon = broker.Id == BrokerInMaintenance || Status.FindBroker(broker.Id)?.HasJustStarted == true,
         });
 
     internal IEnumerable<(TopicPartition Name, PartitionDescription State)> Partitions =>
@@ -104,28 +103,6 @@ internal sealed record ClusterStateSnapshot(
         {
             Status = status,
         };
-    }
-
-    /// <summary>
-    /// Waits once for the brokers that have just started, so that a plan can use them. A broker that has restarted in
-    /// the meantime stays unstable.
-    /// </summary>
-    internal async Task<ClusterStateSnapshot> WaitForStableBrokersAsync(Invocation run, AdminClient admin)
-    {
-        if (Status?.Brokers.MaxBy(static broker => broker.StableIn) is not { StableIn.Ticks: > 0 } newest)
-            return this;
-        var wait = TimeSpan.FromSeconds(Math.Ceiling(newest.StableIn.TotalSeconds));
-        run.Terminal.WriteInfo(
-            $"Waiting {DisplayFormat.Duration(wait)} until broker {newest.Id}, which has just started, is stable."
-        );
-        await Task.Delay(wait, run.Token);
-        var snapshot = await TakeAsync(admin, run.Token);
-        run.Terminal.WriteInfo(
-            from broker in snapshot.PlacementBrokers
-            where broker.IsUnstable
-            select $"warning: Broker {broker.Id} is not stable, so it gets no replicas or votes. Check it for a crash loop."
-        );
-        return snapshot;
     }
 
     /// <summary>True if the broker is fenced, or the other brokers cannot reach it.</summary>

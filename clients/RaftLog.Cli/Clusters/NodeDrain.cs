@@ -20,7 +20,6 @@ internal sealed class NodeDrain()
     )
     {
         var id = broker.Id;
-        snapshot = await snapshot.WaitForStableBrokersAsync(run, admin);
         var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
         snapshot.RequireAllTopics();
         var placement = PlanDrain(snapshot, broker);
@@ -67,7 +66,7 @@ internal sealed class NodeDrain()
                 if (vote is null)
                     return;
                 var now = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
-                if (VoterPlanner.Plan(await now.WaitForStableBrokersAsync(run, admin), id) is { } removal)
+                if (VoterPlanner.Plan(now, id) is { } removal)
                     await removal.RunAsync(admin, run.Token);
             }
         );

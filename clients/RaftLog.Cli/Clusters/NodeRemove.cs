@@ -51,8 +51,6 @@ internal sealed class NodeRemove : NodeVerb
                 "Stop it, and run the command again with --wait."
             );
         snapshot.RequireAllTopics();
-        if (snapshot.RequireController().Voters.Any(voter => voter.Id == id))
-            snapshot = await snapshot.WaitForStableBrokersAsync(run, admin);
         var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
 
         var abandoned = replicas > 0 ? $", abandoning {DisplayFormat.Count(replicas, "replica")}" : "";

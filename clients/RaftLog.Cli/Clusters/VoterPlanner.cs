@@ -46,7 +46,7 @@ internal static class VoterPlanner
         var successor =
             staying.Count % 2 == 1
                 ? null
-                : PlacementOf(snapshot).PickSuccessor(staying.ConvertAll(static voter => voter.Id));
+                : PlacementOf(snapshot).PickSuccessorNow(staying.ConvertAll(static voter => voter.Id));
         var replacement = quorum.Observers.FirstOrDefault(observer => observer.Id == successor);
         if (replacement is not null)
             staying.Add(replacement);

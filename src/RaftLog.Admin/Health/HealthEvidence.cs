@@ -50,9 +50,7 @@ internal sealed record HeldFormatLevel(int Level, int Supported)
 /// </param>
 /// <param name="AdviceIfLost">The result of <see cref="LostBrokerAdvice"/> for a broker that is down.</param>
 /// <param name="IsInMaintenance">True if the broker is in maintenance mode.</param>
-/// <param name="StableIn">
-/// The time until a broker that has just started is stable; zero afterwards, or if unknown.
-/// </param>
+/// <param name="HasJustStarted">True if the broker is not stable yet.</param>
 internal sealed record BrokerEvidence(
     int Id,
     bool IsDown,
@@ -62,7 +60,7 @@ internal sealed record BrokerEvidence(
     string? UnderMinInSync = null,
     string? AdviceIfLost = null,
     bool IsInMaintenance = false,
-    TimeSpan StableIn = default
+    bool HasJustStarted = false
 );
 
 /// <summary>A data directory. Unknown sizes are null.</summary>

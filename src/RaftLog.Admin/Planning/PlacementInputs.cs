@@ -7,10 +7,8 @@ internal sealed record PlacementBroker(int Id, string? Rack = null)
 {
     internal bool IsExcluded { get; init; }
 
-    internal bool IsInMaintenance { get; init; }
-
-    /// <summary>True if the broker has just started, and so may be in a crash loop.</summary>
-    internal bool IsUnstable { get; init; }
+    /// <summary>True if the broker is in maintenance mode, or has just started and so may be in a crash loop.</summary>
+    internal bool MayStopSoon { get; init; }
 
     /// <summary>True if the broker is down. It is then the first to lose a surplus replica.</summary>
     internal bool IsDown { get; init; }
@@ -21,8 +19,8 @@ internal sealed record PlacementBroker(int Id, string? Rack = null)
     /// <summary>The number of replicas that the broker has memory for.</summary>
     internal int ReplicasMax { get; init; } = int.MaxValue;
 
-    /// <summary>False if the broker keeps its replicas, but gets no new replicas, witnesses or votes.</summary>
-    internal bool IsEligible => !(IsDown || IsExcluded || IsInMaintenance || IsUnstable);
+    /// <summary>False if the broker keeps its replicas, but gets no new ones.</summary>
+    internal bool IsEligible => !(IsDown || IsExcluded);
 }
 
 /// <summary>A partition, as <see cref="Placement"/> sees it.</summary>

@@ -32,7 +32,7 @@ internal sealed record BrokerReport(
 /// <param name="MetadataTerm">The broker's term in the metadata group.</param>
 /// <param name="MetadataLastIndex">The last index of the broker's metadata log.</param>
 /// <param name="Balancer">The state of the balancer; null except on the controller.</param>
-/// <param name="StableIn">The time until the broker is stable.</param>
+/// <param name="HasJustStarted">True if the broker is not stable yet.</param>
 internal sealed record BrokerStatusReport(
     string Version,
     Traffic Traffic,
@@ -44,7 +44,7 @@ internal sealed record BrokerStatusReport(
     int MetadataTerm,
     long MetadataLastIndex,
     BalancerStatus? Balancer = null,
-    TimeSpan StableIn = default
+    bool HasJustStarted = false
 );
 
 /// <summary>One broker's contribution to a page of consumer groups.</summary>

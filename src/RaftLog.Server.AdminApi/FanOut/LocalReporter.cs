@@ -100,7 +100,7 @@ internal sealed class LocalReporter(
             metadata.Term.Value,
             metadata.LastIndex.Value,
             member.Balancer.Status,
-            member.Balancer.StableIn
+            member.Balancer.HasJustStarted
         );
     }
 

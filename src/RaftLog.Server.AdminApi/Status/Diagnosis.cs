@@ -58,7 +58,7 @@ internal static class Diagnosis
                 report?.UnderMinInSync,
                 cluster.IsDown(id) ? LostBrokerAdvice.For(id, cluster.Controller is not null, running, hosted) : null,
                 cluster.Image.BrokerInMaintenance().Value == id,
-                report?.StableIn ?? default
+                report?.HasJustStarted == true
             );
         }
     }

@@ -48,8 +48,8 @@ internal sealed class Balancer(
         : BalancerSettings.Of(cluster.Configs, cluster.Image).IsEnabled ? _status
         : new(BalancerStatus.Off, "Replicas are reassigned only on request.");
 
-    /// <summary>The time until this broker is stable; zero afterwards. Thread-safe.</summary>
-    internal TimeSpan StableIn => TimeSpan.FromTicks(Math.Max(0, (settleTime - time.GetElapsedTime(_startedAt)).Ticks));
+    /// <summary>True until this broker is stable. Thread-safe.</summary>
+    internal bool HasJustStarted => time.GetElapsedTime(_startedAt) < settleTime;
 
     internal void Register(PeerCallDispatcher calls) =>
         calls.Register(PeerCallKind.DescribeLoad, (_, _, token) => new(Task.Run(() => LocalLoad().Encode(), token)));

@@ -48,9 +48,11 @@ internal sealed class BalancerRound(
         let load = loads.GetValueOrDefault(broker.Id.Value)
         select new PlacementBroker(broker.Id.Value, broker.Rack)
         {
-            IsExcluded = image.IsExcludedFromBalancing(broker.Id),
-            IsInMaintenance = broker.Id == image.BrokerInMaintenance(),
-            IsUnstable = Unstable.Contains(broker.Id.Value),
+            // Unlike an operator's command, the balancer can wait for a broker that may stop soon.
+            IsExcluded =
+                image.IsExcludedFromBalancing(broker.Id)
+                || broker.Id == image.BrokerInMaintenance()
+                || Unstable.Contains(broker.Id.Value),
             IsDown = load is null,
             CapacityBytes = load is null ? 0 : long.CreateSaturating((Int128)load.FreeBytes + load.Sizes.Values.Sum()),
             ReplicasMax = load?.ReplicasMax ?? 0,

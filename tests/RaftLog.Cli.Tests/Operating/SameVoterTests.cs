@@ -43,13 +43,28 @@ public class SameVoterTests
         Assert.Equal((2, successor), (plan?.Leaving.Id, plan?.Replacement?.Id));
     }
 
-    [Fact]
-    public void A_drain_gives_an_unstable_broker_no_replica()
+    [Theory]
+    [InlineData("unstable")]
+    [InlineData("excluded")]
+    [InlineData("in maintenance")]
+    public void The_balancer_waits_for_the_only_successor_but_a_drain_uses_it(string fourth)
     {
-        var placement = new Model("aaaaa", "unstable", Lost: []).ForCli().NewPlacement();
+        var cluster = new Model("abccc", fourth, Lost: [3, 5]);
+
+        Assert.Null(cluster.ForBalancer().PlanVoterChange());
+        Assert.Equal(4, VoterPlanner.Plan(cluster.ForCli(), 3)?.Replacement?.Id);
+    }
+
+    [Theory]
+    [InlineData("unstable", 0)]
+    [InlineData("in maintenance", 0)]
+    [InlineData("excluded", 2)]
+    public void A_drain_gives_replicas_to_any_broker_that_is_not_excluded(string fourth, int stuck)
+    {
+        var placement = new Model("aaaaa", fourth, Lost: []).ForCli().NewPlacement();
 
         // Only broker 4 is left for the replicas.
-        Assert.Equal(2, placement.Drain(1, 2, 3, 5).Count);
+        Assert.Equal(stuck, placement.Drain(1, 2, 3, 5).Count);
     }
 
     [Fact]
@@ -59,7 +74,7 @@ public class SameVoterTests
 
         var snapshot = await ClusterStateSnapshot.TakeAsync(live.Client.Admin, TestContext.Current.CancellationToken);
 
-        Assert.True(Assert.Single(snapshot.PlacementBrokers).IsUnstable);
+        Assert.True(Assert.Single(snapshot.PlacementBrokers).MayStopSoon);
     }
 
     /// <param name="Racks">One rack per broker.</param>
@@ -161,7 +176,7 @@ public class SameVoterTests
             var fourth = new BrokerEvidence(4, IsDown: false, RequestFailure: null, Disks: [], Checks: [])
             {
                 IsInMaintenance = Fourth == "in maintenance",
-                StableIn = TimeSpan.FromSeconds(Fourth == "unstable" ? 5 : 0),
+                HasJustStarted = Fourth == "unstable",
             };
             return new(
                 cluster,
