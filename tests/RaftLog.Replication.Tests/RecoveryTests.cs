@@ -136,6 +136,12 @@ public class RecoveryTests
         first.Distrust();
         disk.Crash(CrashMode.LosingAllUnsynced);
 
+        // A sole voter fsyncs its first entry, but a follower can lose that too.
+        const int segmentHeaderBytes = 128;
+        var folder = disk.ListDirectories("").Single(d => d.StartsWith("orders-0.", StringComparison.Ordinal));
+        using (var file = disk.Open($"{folder}/00000000000000000001.log", DiskOpenMode.ReadWrite))
+            file.SetLength(segmentHeaderBytes);
+
         using var second = new Broker(disk);
 
         Assert.Equal(ReplicaHealth.Healthy, second.Open(settings).Status.Health);

@@ -82,6 +82,7 @@ public sealed class TruncationTests
         cluster[1].Kill(isNoticed: true, crash);
         cluster[1].Start();
 
+        Assert.Equal(ReplicaHealth.Healthy, cluster[1].Partition().Status.Health);
         Assert.False(cluster[1].Partition().IsRefilling);
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }

@@ -316,17 +316,25 @@ public sealed class RangeRepairTests : IDisposable
             4000,
             "another leader"
         );
+
+        // The new leader's first entry has no offset. A batch of two records aligns the offsets of both logs again, so
+        // that only the term tells their next entries apart.
+        _cluster.Leader()!.Partition().Produce(_cluster.Batch(records: 2), AckLevel.None, null, 0);
         Fill(_cluster, 10);
         _cluster[3].Kill(isNoticed: true);
-        Corrupt(2, Batches + 1);
+        Corrupt(2, Batches + 2);
 
-        // The stale replica receives the request, but no message that would truncate its log.
+        // The stale replica is seen alive and receives the request, but no message that would truncate its log.
+        _cluster.Heal();
+        _cluster.Cut(2, 1);
         _cluster.Run(3000);
         _cluster.Heal();
         Scrub(_cluster[2]);
         _cluster.Settle();
 
-        Assert.NotNull(_cluster[2].Partition().Corruption);
+        Assert.Contains(nameof(RaftMessageKind.RepairResponse), _cluster.Traffic.Keys);
+        var range = Assert.Single(_cluster.Await(_cluster[2].Partition().DescribeCorruptionAsync()));
+        Assert.Equal(CorruptRangeStatus.AwaitingReplicas, range.Status);
         _cluster[3].Start();
         AllHeal();
     }
