@@ -66,7 +66,7 @@ internal sealed class NodeDrain()
                 if (vote is null)
                     return;
                 var now = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
-                if (VoterPlanner.Plan(now, id) is { } removal)
+                if (VoterPlanner.PlanAgain(now, vote) is { } removal)
                     await removal.RunAsync(admin, run.Token);
             }
         );

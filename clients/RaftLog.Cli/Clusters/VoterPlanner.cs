@@ -59,6 +59,22 @@ internal static class VoterPlanner
             );
     }
 
+    /// <summary>Plans a confirmed removal again, for the current voters.</summary>
+    /// <exception cref="CliException">Fewer voters would remain than the operator has confirmed.</exception>
+    internal static VoterRemovalPlan? PlanAgain(ClusterStateSnapshot snapshot, VoterRemovalPlan confirmed)
+    {
+        var id = confirmed.Leaving.Id;
+        var plan = Plan(snapshot, id);
+        return plan is null || plan.Voters >= confirmed.Voters
+            ? plan
+            : throw new CliException(
+                ExitCode.Conflict,
+                $"Broker {id} has no replicas left, but is still a metadata voter.",
+                $"The metadata quorum would now have {DisplayFormat.Count(plan.Voters, "voter")} instead of the planned {confirmed.Voters}.",
+                $"Start the brokers that are down, and run again: raftlog cluster node drain {id}"
+            );
+    }
+
     /// <summary>Plans the replacement of one voter that shares a rack needlessly; null if there is none.</summary>
     internal static VoterRemovalPlan? PlanRackSpread(ClusterStateSnapshot snapshot)
     {

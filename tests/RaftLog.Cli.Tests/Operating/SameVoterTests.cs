@@ -55,6 +55,20 @@ public class SameVoterTests
         Assert.Equal(4, VoterPlanner.Plan(cluster.ForCli(), 3)?.Replacement?.Id);
     }
 
+    [Fact]
+    public void A_drain_keeps_the_vote_if_its_confirmed_successor_is_gone()
+    {
+        var confirmed = VoterPlanner.Plan(new Model("abccc", "ready", Lost: []).ForCli(), 3)!;
+
+        var other = VoterPlanner.PlanAgain(new Model("abccc", "ready", Lost: [4]).ForCli(), confirmed);
+        var error = Assert.Throws<CliException>(() =>
+            VoterPlanner.PlanAgain(new Model("abccc", "ready", Lost: [4, 5]).ForCli(), confirmed)
+        );
+
+        Assert.Equal(5, other?.Replacement?.Id);
+        Assert.Contains("still a metadata voter", error.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("unstable", 0)]
     [InlineData("in maintenance", 0)]
@@ -173,7 +187,7 @@ public class SameVoterTests
                 Voters = [.. Voters.Select(Member)],
                 Observers = [.. Brokers.Except(Voters).Select(Member)],
             };
-            var fourth = new BrokerEvidence(4, IsDown: false, RequestFailure: null, Disks: [], Checks: [])
+            var fourth = new BrokerEvidence(4, Lost.Contains(4), RequestFailure: null, Disks: [], Checks: [])
             {
                 IsInMaintenance = Fourth == "in maintenance",
                 HasJustStarted = Fourth == "unstable",
