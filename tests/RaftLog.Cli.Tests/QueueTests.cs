@@ -235,6 +235,24 @@ public class QueueTests(LiveCluster live)
             (preview.GetProperty("skipped").GetInt32(), preview.GetProperty("repeated").GetInt32())
         );
         Assert.Equal(1, lags.Sum(static row => row.GetProperty("lag").GetInt32()));
+
+        // Offset 1 lies between the waiting record and a finished one.
+        var reset = new
+        {
+            topic = scene.Orders,
+            to = "offset",
+            value = 1,
+            dryRun = true,
+        };
+        var effect = await live.PostAsync($"groups/{scene.Own("mailers")}/offsets", reset);
+        Assert.Equal(
+            ["0 False", "0 False", "1 True"],
+            effect
+                .GetProperty("partitions")
+                .EnumerateArray()
+                .Select(static p => $"{p.GetProperty("lagBefore")} {p.GetProperty("isUpperBound")}")
+                .Order()
+        );
     }
 
     [Fact]

@@ -1,6 +1,3 @@
-using System.Net.Http.Headers;
-using System.Net.Http.Json;
-using System.Text;
 using System.Text.Json;
 using RaftLog.Primitives;
 
@@ -107,18 +104,8 @@ public class SamePlanTests(LiveCluster live)
     private static async Task<JsonElement> PreviewAsync(CliScenario scene, string command) =>
         (await scene.DoAsync($"{command} --dry-run -o json")).Items[0].GetProperty("partitions")[0];
 
-    private async Task<JsonElement> PreviewAsync(string path, object body)
-    {
-        using var http = new HttpClient { BaseAddress = new Uri($"{live.AdminUrl}/api/v1/") };
-        var credentials = Encoding.UTF8.GetBytes($"{LiveCluster.User}:{LiveCluster.Password}");
-        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
-            "Basic",
-            Convert.ToBase64String(credentials)
-        );
-        using var response = await http.PostAsJsonAsync(path, body, Ct);
-        var preview = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(Ct);
-        return preview.GetProperty("partitions")[0];
-    }
+    private async Task<JsonElement> PreviewAsync(string path, object body) =>
+        (await live.PostAsync(path, body)).GetProperty("partitions")[0];
 
     private async Task<CliScenario> WithOffsets60To100Async()
     {

@@ -63,6 +63,10 @@ internal sealed record MoveEffect(bool IsApplied, string? Obstacle, IReadOnlyLis
 /// <param name="LagAfter">The lag after the reset.</param>
 /// <param name="Skipped">The number of unread records that the group will skip.</param>
 /// <param name="Repeated">The number of records that the group will read again.</param>
+/// <param name="IsUpperBound">
+/// True if both counts are upper bounds, because a share group's finished records may lie on either side of the new
+/// offset.
+/// </param>
 internal sealed record MovedOffset(
     int Partition,
     Int64Text? Before,
@@ -72,5 +76,6 @@ internal sealed record MovedOffset(
     long? LagBefore,
     long LagAfter,
     long Skipped,
-    long Repeated
+    long Repeated,
+    bool IsUpperBound
 );

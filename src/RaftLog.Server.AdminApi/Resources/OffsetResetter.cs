@@ -148,10 +148,11 @@ internal static class OffsetResetter
                 planned.To,
                 log.Start,
                 log.End,
-                NullableMath.Lag(before, log.End),
+                from?.Unfinished ?? NullableMath.Lag(before, log.End),
                 log.End - planned.To,
                 planned.Skipped,
-                planned.Repeated
+                planned.Repeated,
+                planned.IsUpperBound
             );
         });
 

@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
 using RaftLog.Cli.Tests;
 using RaftLog.Server.Configuration;
 using RaftLog.Testing;
@@ -64,6 +67,17 @@ public sealed class LiveCluster : IAsyncLifetime
         };
         await live.InitializeAsync();
         return live;
+    }
+
+    /// <summary>Posts to the admin API as the administrator, and returns the successful response.</summary>
+    internal async Task<JsonElement> PostAsync(string path, object body)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        using var http = new HttpClient { BaseAddress = new Uri($"{AdminUrl}/api/v1/") };
+        var credentials = Encoding.UTF8.GetBytes($"{User}:{Password}");
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(credentials));
+        using var response = await http.PostAsJsonAsync(path, body, ct);
+        return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(ct);
     }
 
     public async ValueTask InitializeAsync()

@@ -181,7 +181,8 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
             6,
             10 - after,
             Math.Max(0, after - 4),
-            Math.Max(0, 4 - after)
+            Math.Max(0, 4 - after),
+            IsUpperBound: false
         );
 
         var preview = await cluster

@@ -275,6 +275,7 @@ export interface OffsetReset {
         lagAfter: number;
         skipped: number;
         repeated: number;
+        isUpperBound: boolean;
     }[];
 }
 

@@ -112,10 +112,12 @@ function effectOf({ partitions }: OffsetReset): string {
     const [skipped, repeated] = [sum(partitions, (one) => one.skipped), sum(partitions, (one) => one.repeated)];
     // Without a committed offset, auto.offset.reset decides whether the group would have read these records.
     const passed = sum(partitions, (one) => (one.before === null ? Number(BigInt(one.after) - BigInt(one.startOffset)) : 0));
+    const bound = partitions.some((one) => one.isUpperBound) ? 'at most ' : '';
     const effects = [
-        skipped && `${plural(skipped, 'record')} will be skipped`,
-        repeated && `${plural(repeated, 'record')} will be read again`,
+        skipped && `${bound}${plural(skipped, 'record')} will be skipped`,
+        repeated && `${bound}${plural(repeated, 'record')} will be read again`,
         passed && `${plural(passed, 'record')} will not be read in partitions without a committed offset`,
     ];
-    return `${effects.filter(Boolean).join(', and ') || 'No records will be skipped or read again'}.`;
+    const text = effects.filter(Boolean).join(', and ') || 'No records will be skipped or read again';
+    return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
