@@ -425,8 +425,10 @@ internal sealed class LeaderRules
         {
             if (peer.IsProbing)
                 return;
+            var probed = peer.HasProbedWithEntries ? peer.Next - 1 : Limit(peer);
             peer.IsProbing = true;
-            SendAppend(peer, Limit(peer), urgent: true);
+            peer.HasProbedWithEntries |= probed >= peer.Next;
+            SendAppend(peer, probed, urgent: true);
             return;
         }
 

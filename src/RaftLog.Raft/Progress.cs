@@ -49,6 +49,12 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// </summary>
     public bool IsProbing { get; set; }
 
+    /// <summary>
+    /// True once a probe has carried the entries at <see cref="Next"/>. On a slow link, that probe is still on its way
+    /// when the next heartbeat response arrives, so further probes are empty.
+    /// </summary>
+    public bool HasProbedWithEntries { get; set; }
+
     /// <summary>The highest commit index sent to the member.</summary>
     public LogIndex SentCommit { get; set; }
 
@@ -168,7 +174,7 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     {
         State = ProgressState.Probe;
         Next = LogIndex.Max(next, Match + 1);
-        IsProbing = false;
+        IsProbing = HasProbedWithEntries = false;
         Snapshot = null;
         SnapshotSentAt = null;
         _windowCount = 0;

@@ -32,6 +32,27 @@ public class LogReplicationTests
     }
 
     [Fact]
+    public void A_probe_that_heartbeats_overtake_is_not_repeated_with_its_entries()
+    {
+        var cluster = new RaftTestCluster(3).Elect(1);
+        cluster[1].Node.PeerUnreachable(new NodeId(2));
+        cluster.Propose(1, "a");
+
+        for (var tick = 0; tick < 8; tick++)
+        {
+            cluster.Tick(settle: false);
+            cluster.Settle(static message => message.Kind != RaftMessageKind.AppendEntries);
+        }
+
+        var probes = cluster.Network.FindAll(static packet => packet.Message.To.Value == 2);
+        Assert.InRange(probes.Count, 2, 8);
+        Assert.Equal(1, probes.Sum(static packet => packet.Entries.Length));
+        cluster.Network.Remove(probes[0]);
+        cluster.Settle();
+        Assert.Equal(["a"], cluster[2].AppliedTexts());
+    }
+
+    [Fact]
     public void A_follower_rejects_a_mismatched_previous_entry_and_returns_a_hint()
     {
         var cluster = new RaftTestCluster(3);
