@@ -22,6 +22,20 @@ public class WatcherTests
     }
 
     [Fact]
+    public void A_watcher_is_notified_before_the_producer_gets_its_response()
+    {
+        using var broker = new Broker(new MemoryDisk());
+        var partition = broker.Open();
+        var (responses, responsesAtNotification) = (new RecordingProduceObserver(), -1);
+        partition.Watch(new Watcher { OnMoved = _ => responsesAtNotification = responses.Count });
+
+        partition.Produce(broker.Batch(), AckLevel.All, responses, 0);
+        broker.Flushes.FlushAll();
+
+        Assert.Equal((0, 1), (responsesAtNotification, responses.Count));
+    }
+
+    [Fact]
     public void A_removed_watcher_is_not_notified()
     {
         using var broker = new Broker(new MemoryDisk());

@@ -480,8 +480,10 @@ public sealed class Partition : IReplicaListener
         if (!_hasChanged)
             return;
         _hasChanged = false;
+
+        // A fetch session skips a partition until it is notified, so that must precede the producers' responses.
         if (_watchers.NotificationOf(this) is { } notification)
-            _pump.Defer(notification);
+            _pump.DeferFirst(notification);
     }
 
     private ProduceQueue CreateProduceQueue(RaftOptions raft)

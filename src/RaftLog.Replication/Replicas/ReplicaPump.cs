@@ -67,16 +67,21 @@ internal sealed class ReplicaPump(Action<ReplicaOperation> runRound, int roundsM
     internal void Defer(Action callback) => Defer(new DelegateDeferred(callback));
 
     /// <summary>Queues a callback to run after the current round. Pump only.</summary>
-    internal void Defer(IDeferred response)
+    internal void Defer(IDeferred response) => Deferred().Add(response);
+
+    /// <summary>Like <see cref="Defer(IDeferred)"/>, but runs before the callbacks that are already queued.</summary>
+    internal void DeferFirst(IDeferred notification) => Deferred().Insert(0, notification);
+
+    /// <summary>Throws unless the calling thread is running the pump.</summary>
+    internal void CheckOnPumpThread() => Invariant.Check(_thread == Environment.CurrentManagedThreadId);
+
+    private List<IDeferred> Deferred()
     {
         CheckOnPumpThread();
         if (_deferred is null)
             (_deferred, SpareList) = (SpareList ?? [], null);
-        _deferred.Add(response);
+        return _deferred;
     }
-
-    /// <summary>Throws unless the calling thread is running the pump.</summary>
-    internal void CheckOnPumpThread() => Invariant.Check(_thread == Environment.CurrentManagedThreadId);
 
     /// <summary>Runs rounds. The operation that found the pump idle is passed directly, without the mailbox.</summary>
     private void Drain(ReplicaOperation? first)
