@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol.Connections;
 using RaftLog.PeerProtocol.Handshake;
 using RaftLog.Primitives;
 
@@ -17,7 +18,7 @@ internal static partial class Log
         ILogger logger,
         NodeId peer,
         PeerAddress address,
-        PeerLane lane,
+        LaneKind lane,
         int version
     );
 

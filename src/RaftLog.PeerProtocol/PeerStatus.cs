@@ -10,7 +10,7 @@ namespace RaftLog.PeerProtocol;
 /// <param name="Address">The address of the broker's peer listener.</param>
 public sealed record PeerStatus(NodeId Node, PeerAddress Address)
 {
-    /// <summary>True if the urgent lane is connected and carries Raft messages.</summary>
+    /// <summary>True if all lanes for Raft messages are connected, apart from the bulk lane.</summary>
     public bool IsConnected { get; init; }
 
     /// <summary>True if the bulk lane is connected.</summary>
@@ -24,7 +24,7 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
     /// <summary>The protocol version on the urgent lane; 0 while disconnected.</summary>
     public int Version { get; init; }
 
-    /// <summary>Bytes sent on both lanes.</summary>
+    /// <summary>Bytes sent on all lanes.</summary>
     public long BytesSent { get; init; }
 
     /// <summary>Bytes received from the peer on all connections.</summary>
@@ -45,7 +45,7 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
     /// <summary>The number of socket writes. Messages per write shows how well messages are batched.</summary>
     public long Writes { get; init; }
 
-    /// <summary>The latest round-trip time measured on either lane; null before the first measurement.</summary>
+    /// <summary>The latest round-trip time measured on the urgent lane; null before the first measurement.</summary>
     public TimeSpan? RoundTrip { get; init; }
 
     /// <summary>The reason for the last connection failure or disconnect; null if there has been none.</summary>

@@ -7,15 +7,17 @@ using RaftLog.Raft;
 namespace RaftLog.PeerProtocol;
 
 /// <summary>
-/// The peer protocol over TCP (docs/internals/replication-protocol.md). A broker opens two connections (lanes) to each
-/// peer. The urgent lane carries votes, heartbeats, acknowledgements and entries from memory. The bulk lane carries
-/// snapshots, entries read from disk and RPCs. Thread-safe unless noted otherwise.
+/// The peer protocol over TCP (docs/internals/replication-protocol.md). A broker opens several connections to each
+/// peer, one for each lane (<see cref="LaneKind"/>). Thread-safe unless noted otherwise.
 /// </summary>
 public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 {
+    /// <summary>The urgent, heartbeat and bulk lanes.</summary>
+    private const int OtherLanes = 3;
+
     private readonly TransportContext _context;
     private readonly SocketBlockPool _blocks = new();
-    private readonly CatchUpReader _reader = new();
+    private readonly CatchUpReader _reader;
     private readonly PeerAcceptor _acceptor;
     private readonly Lock _gate = new();
     private readonly PeerCounters _unknownPeerCounters = new();
@@ -35,7 +37,8 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(receiver);
         ArgumentNullException.ThrowIfNull(calls);
         options.Validate();
-        _context = new TransportContext(options, _blocks, receiver, calls);
+        _reader = new CatchUpReader(threads: options.ReplicationLanes);
+        _context = new TransportContext(options, _blocks, _reader, receiver, calls);
         _acceptor = new PeerAcceptor(_context, OnPeerConnected, CountersOf);
     }
 
@@ -62,7 +65,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
                     continue;
                 }
 
-                link = new PeerLink(_context, node, address, _reader);
+                link = new PeerLink(_context, node, address, ReplicationLanesFor(peers.Count));
                 links.Add(node.Value, link);
                 if (_timer is not null)
                     link.Start();
@@ -106,10 +109,10 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         }
 
         _acceptor.RetireCallsOnly();
-        foreach (var link in Links.Values)
+        foreach (var lane in Lanes)
         {
-            RetireCallsOnly(link.Urgent);
-            RetireCallsOnly(link.Bulk);
+            if (lane.Current is { Handshake.IsCallsOnly: true } current)
+                current.Retire();
         }
     }
 
@@ -120,11 +123,9 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     public void ApplySharedSecrets()
     {
         _acceptor.CheckSecrets();
-        foreach (
-            var connection in Links.Values.SelectMany(static link => new[] { link.Urgent.Current, link.Bulk.Current })
-        )
+        foreach (var lane in Lanes)
         {
-            if (connection is not null)
+            if (lane.Current is { } connection)
                 _context.CheckSecret(connection.Handshake, connection.Retire, connection.Close);
         }
     }
@@ -246,19 +247,16 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 
     private Dictionary<int, PeerLink> Links => Volatile.Read(ref _links);
 
-    private static void RetireCallsOnly(OutboundLane lane)
-    {
-        if (lane.Current is { Handshake.IsCallsOnly: true } current)
-            current.Retire();
-    }
+    private IEnumerable<OutboundLane> Lanes => Links.Values.SelectMany(static link => link.Lanes);
+
+    /// <summary>Leaves half of the connections for reconnects, and for brokers that join later.</summary>
+    private int ReplicationLanesFor(int peers) =>
+        Math.Clamp((_context.Options.ConnectionsMax / 2 / peers) - OtherLanes, 1, _context.Options.ReplicationLanes);
 
     private void Tick()
     {
-        foreach (var link in Links.Values)
-        {
-            link.Urgent.Tick();
-            link.Bulk.Tick();
-        }
+        foreach (var lane in Lanes)
+            lane.Tick();
 
         _acceptor.Tick();
     }
@@ -267,8 +265,8 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     {
         if (!Links.TryGetValue(peer.Node.Value, out var link))
             return;
-        link.Urgent.OnPeerConnected(peer);
-        link.Bulk.OnPeerConnected(peer);
+        foreach (var lane in link.Lanes)
+            lane.OnPeerConnected(peer);
     }
 
     private PeerCounters CountersOf(NodeId peer) =>

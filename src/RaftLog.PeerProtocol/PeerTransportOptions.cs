@@ -55,25 +55,26 @@ public sealed record PeerTransportOptions
     /// </summary>
     public PeerVersionRange Versions { get; init; } = PeerVersionRange.Supported;
 
+    /// <summary>The number of connections to each peer over which the groups' appends are spread.</summary>
+    public int ReplicationLanes { get; init; } = 1;
+
     /// <summary>
-    /// The maximum entry bytes queued on a peer's urgent lane. Above the limit, messages are dropped and leaders probe
-    /// again.
+    /// The limit on outbound connections. A large cluster gets fewer replication lanes, but at least one.
+    /// </summary>
+    public int ConnectionsMax { get; init; } = int.MaxValue;
+
+    /// <summary>
+    /// The maximum entry bytes held in memory for a slow peer. Further entries are read again when they are due.
     /// </summary>
     public long AppendQueueBytesMax { get; init; } = 32 << 20;
 
     /// <summary>
-    /// The maximum entry bytes written to a peer's urgent lane but not yet read by the peer. This bounds the data ahead
-    /// of a heartbeat. The lane's throughput is at most this value per round trip.
-    /// </summary>
-    public long AppendsInFlightBytesMax { get; init; } = 2 << 20;
-
-    /// <summary>
-    /// The maximum bytes of control messages, such as votes and heartbeats, queued on a peer's urgent lane.
+    /// The maximum bytes of control messages, such as votes and heartbeats, queued on a connection.
     /// </summary>
     public long ControlQueueBytesMax { get; init; } = 8 << 20;
 
     /// <summary>
-    /// The maximum bytes of snapshots, RPCs and catch-up entries queued on a peer's bulk lane. A single request may
+    /// The maximum bytes of snapshots, repairs and RPCs queued on a peer's bulk lane. A single request may
     /// exceed it.
     /// </summary>
     public long BulkQueueBytesMax { get; init; } = 16 << 20;
@@ -112,7 +113,7 @@ public sealed record PeerTransportOptions
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The maximum number of concurrent inbound handshakes. Further connections are rejected.</summary>
-    public int PendingHandshakesMax { get; init; } = 64;
+    public int PendingHandshakesMax { get; init; } = 256;
 
     /// <summary>The maximum number of concurrently handled RPCs from one peer. Further requests are rejected.</summary>
     public int CallsInProgressMax { get; init; } = 256;
@@ -137,7 +138,7 @@ public sealed record PeerTransportOptions
             AppendQueueBytesMax > 0 && ControlQueueBytesMax > 0 && BulkQueueBytesMax > 0,
             nameof(AppendQueueBytesMax)
         );
-        Require(AppendsInFlightBytesMax >= 4, nameof(AppendsInFlightBytesMax));
+        Require(ReplicationLanes > 0 && ConnectionsMax > 0, nameof(ReplicationLanes));
         Require(AppendBytesMax > 0 && FrameBytesMax >= 1 << 16, nameof(FrameBytesMax));
         Require(ReconnectDelayMin > TimeSpan.Zero && ReconnectDelayMax >= ReconnectDelayMin, nameof(ReconnectDelayMax));
         Require(PingInterval > TimeSpan.Zero && SilenceMax > PingInterval, nameof(SilenceMax));

@@ -51,8 +51,9 @@ public class LinkTests
     }
 
     [Fact]
-    public async Task A_peer_that_does_not_read_uses_only_its_budget_and_groups_are_not_notified_per_message()
+    public async Task A_peer_that_does_not_read_uses_only_its_budget_and_then_gets_every_entry_once()
     {
+        const int Entries = 1000;
         await using var a = await TestPeer.StartAsync(1, configure: static options =>
             options with
             {
@@ -64,25 +65,109 @@ public class LinkTests
         using var mayGoOn = new ManualResetEventSlim();
         b.OnDeliver = _ => mayGoOn.Wait();
         var log = new FakeLog(a.Options.Payloads, 64 * 1024);
-        var sent = 0;
 
-        // The kernel and pipe buffers fill first. On a busy machine, the sender may outrun its writer even earlier.
-        while (a.Status.MessagesDropped < 1000)
-        {
-            a.Transport.Send(Group, FakeLog.Append(a, b, sent, sent + 1), log);
-            sent++;
-        }
-
-        await a.Pulse.UntilAsync(() => a.Unreachable > 0, "the word that messages were dropped");
-        Assert.InRange(a.Unreachable, 1, 100);
-        Assert.InRange(a.Status.QueueBytes, 0, (1 << 20) + (128 * 1024));
-        var dropped = a.Status.MessagesDropped;
+        for (var i = 0; i < Entries; i++)
+            a.Transport.Send(Group, FakeLog.Append(a, b, i, i + 1), log);
+        var queued = a.Status.QueueBytes;
         mayGoOn.Set();
-        await b.UntilReceivedAsync((int)(sent - dropped));
+        await b.Pulse.UntilAsync(
+            () => b.Received.LastOrDefault()?.Message.LastIndex.Value == Entries,
+            "the last entry"
+        );
 
-        var arrived = b.Received.Select(static received => received.Message.PrevIndex.Value).ToArray();
-        Assert.Equal(sent - dropped, arrived.Length);
-        Assert.Equal(arrived.Order(), arrived);
+        Assert.InRange(queued, 0, 3 << 20);
+        Assert.Equal(
+            Enumerable.Range(1, Entries).Select(static i => (long)i),
+            b.Received.SelectMany(static received => received.Entries).Select(static entry => entry.Index.Value)
+        );
+        Assert.Equal((0, 0), (a.Status.MessagesDropped, a.Unreachable));
+    }
+
+    [Fact]
+    public async Task Groups_are_spread_over_the_replication_lanes_and_each_stays_in_order()
+    {
+        const int Groups = 64,
+            Appends = 20;
+        await using var a = await TestPeer.StartAsync(1, configure: static options =>
+            options with
+            {
+                ReplicationLanes = 4,
+            }
+        );
+        await using var b = await TestPeer.StartAsync(2);
+        await TestPeer.ConnectAsync(a, b);
+        var log = new FakeLog(a.Options.Payloads, 100);
+        using var mayGoOn = new ManualResetEventSlim();
+        b.OnDeliver = message =>
+        {
+            if (message.Sequence == 1)
+                mayGoOn.Wait();
+        };
+
+        // The first append blocks its lane.
+        a.Transport.Send(Group with { Partition = -1 }, FakeLog.Append(a, b, 0, 1, sequence: 1), log);
+        for (var i = 0; i < Groups * Appends; i++)
+            a.Transport.Send(
+                Group with
+                {
+                    Partition = 3 * (i % Groups),
+                },
+                FakeLog.Append(a, b, i / Groups, (i / Groups) + 1),
+                log
+            );
+        await b.UntilReceivedAsync(1);
+        mayGoOn.Set();
+        await b.UntilReceivedAsync((Groups * Appends) + 1);
+
+        Assert.Equal(
+            4,
+            a.Logs.Lines.Count(static line => line.Text.Contains("(Replication)", StringComparison.Ordinal))
+        );
+        Assert.All(
+            b.Received.GroupBy(static received => received.Group, static received => received.Message.PrevIndex.Value),
+            static indexes => Assert.Equal(indexes.Order(), indexes)
+        );
+    }
+
+    [Fact]
+    public async Task Every_other_heartbeat_arrives_while_one_connection_is_stalled()
+    {
+        await using var a = await TestPeer.StartAsync(1);
+        await using var b = await TestPeer.StartAsync(2);
+        await TestPeer.ConnectAsync(a, b);
+        using var mayGoOn = new ManualResetEventSlim();
+        var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        b.OnDeliver = _ =>
+        {
+            stalled.SetResult();
+            mayGoOn.Wait();
+        };
+        var vote = FakeLog.Append(a, b, 0, 0) with { Kind = RaftMessageKind.VoteRequest };
+        a.Transport.Send(Group, vote, new FakeLog(a.Options.Payloads, 0));
+        await stalled.Task;
+
+        a.Transport.SendHeartbeat(b.Node, default);
+        a.Transport.SendHeartbeat(b.Node, default);
+
+        await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "one of two heartbeats");
+        mayGoOn.Set();
+        await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 2, "the other heartbeat");
+    }
+
+    [Fact]
+    public async Task A_low_connection_limit_leaves_one_replication_lane()
+    {
+        await using var a = await TestPeer.StartAsync(1, configure: static options =>
+            options with
+            {
+                ReplicationLanes = 8,
+                ConnectionsMax = 4,
+            }
+        );
+        await using var b = await TestPeer.StartAsync(2);
+        await TestPeer.ConnectAsync(a, b);
+
+        Assert.Single(a.Logs.Lines, static line => line.Text.Contains("(Replication)", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -99,7 +184,7 @@ public class LinkTests
         proxy.Refuse();
         await a.Pulse.UntilAsync(
             () => !a.Status.IsConnected && !a.Status.IsBulkConnected && a.Unreachable >= 2,
-            "the end of both lanes"
+            "the end of the lanes"
         );
         a.Transport.SendHeartbeat(b.Node, default);
         Assert.True(a.Status.MessagesDropped >= 1);
@@ -228,17 +313,19 @@ public class LinkTests
         await again.Pulse.UntilAsync(() => again.Heartbeats.Length == 1, "a heartbeat for the present self");
     }
 
-    [Fact]
-    public async Task A_hundred_megabytes_of_catch_up_delay_no_heartbeat_and_no_vote()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_hundred_megabytes_of_entries_delay_no_heartbeat_and_no_vote(bool isInMemory)
     {
         const int entries = 100;
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
-        var log = new FakeLog(a.Options.Payloads, 1 << 20) { MemoryFrom = long.MaxValue };
+        var log = new FakeLog(a.Options.Payloads, 1 << 20) { MemoryFrom = isInMemory ? 1 : long.MaxValue };
         using var mayGoOn = new ManualResetEventSlim();
 
-        // Blocks the bulk lane at its third message.
+        // Blocks the replication lane at its third message.
         b.OnDeliver = message =>
         {
             if (message.Kind == RaftMessageKind.AppendEntries && message.PrevIndex.Value == 2)
@@ -248,10 +335,10 @@ public class LinkTests
         await b.UntilReceivedAsync(2);
         a.Transport.SendHeartbeat(b.Node, default);
         a.Transport.Send(Group, FakeLog.Append(a, b, 0, 0) with { Kind = RaftMessageKind.VoteRequest }, log);
-        await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat beside the bulk lane");
+        await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "a heartbeat beside the entries");
         await b.Pulse.UntilAsync(
             () => b.Received.Any(static received => received.Message.Kind == RaftMessageKind.VoteRequest),
-            "a vote beside the bulk lane"
+            "a vote beside the entries"
         );
         Assert.Equal(3, b.Received.Length);
 
@@ -281,34 +368,12 @@ public class LinkTests
         await b.UntilReceivedAsync(1);
         Assert.Equal(other, b.Received[0].Group);
         mayRead.Set();
-        await b.UntilReceivedAsync(4);
+        await b.UntilReceivedAsync(2);
 
-        Assert.Equal([0, 10, 20], b.Received.Skip(1).Select(static received => received.Message.PrevIndex.Value));
-        Assert.Equal(10, b.Received[1].Entries.Length);
-        Assert.Empty(b.Received[3].Entries);
-    }
-
-    [Fact]
-    public async Task A_huge_entry_holds_up_only_the_later_appends_of_its_group()
-    {
-        await using var a = await TestPeer.StartAsync(1);
-        await using var b = await TestPeer.StartAsync(2);
-        await TestPeer.ConnectAsync(a, b);
-        using var mayRead = new ManualResetEventSlim();
-        var huge = new FakeLog(a.Options.Payloads, 5 << 20) { OnRead = mayRead.Wait };
-        var small = new FakeLog(a.Options.Payloads, 100);
-        var other = Group with { Partition = 8 };
-
-        a.Transport.Send(Group, FakeLog.Append(a, b, 0, 1), huge);
-        a.Transport.Send(Group, FakeLog.Append(a, b, 1, 2), small);
-        a.Transport.Send(other, FakeLog.Append(a, b, 7, 8), small);
-        await b.UntilReceivedAsync(1);
-        mayRead.Set();
-        await b.UntilReceivedAsync(3);
-
+        await b.Pulse.UntilAsync(() => b.Received[^1].Message.LastIndex.Value == 20, "the last append");
         Assert.Equal(
-            [(other, 7), (Group, 0), (Group, 1)],
-            b.Received.Select(static received => (received.Group, received.Message.PrevIndex.Value))
+            Enumerable.Range(1, 20).Select(static i => (long)i),
+            b.Received.Skip(1).SelectMany(static received => received.Entries).Select(static entry => entry.Index.Value)
         );
     }
 

@@ -3,10 +3,10 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Connections;
 
-/// <summary>A pool of frame buffers. An idle buffer holds no block. Thread-safe.</summary>
+/// <summary>One connection's frame buffers. An idle buffer holds no block. Thread-safe.</summary>
 internal sealed class FrameBufferPool(MemoryPool<byte> blocks)
 {
-    private const int IdleMax = 256;
+    private const int IdleMax = 8;
 
     private readonly Lock _gate = new();
 

@@ -19,10 +19,13 @@ namespace RaftLog.PeerProtocol.Connections;
 internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 {
     /// <summary>
-    /// The approximate size of a frame of entries, and of the data in one write. This bounds how long a vote can
-    /// be delayed.
+    /// The approximate size of a frame of entries, and of the data in one write. This bounds the data ahead of an
+    /// acknowledgement.
     /// </summary>
     internal const int FrameBytesTarget = 256 * 1024;
+
+    /// <summary>The number of a ping or pong that only shows liveness. Timed pings are numbered from 1.</summary>
+    internal const ulong KeepAliveNumber = 0;
 
     private const int ControlMessagesPerPing = 2048;
     private const int InlineWritesMax = 4;
@@ -39,7 +42,6 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private readonly List<FrameBuffer> _buffersInWrite = [];
     private readonly List<ArraySegment<byte>> _segments = [];
     private readonly BeatCodec _beatCodec = new();
-    private InFlightWindow _window;
     private BeatTable _beats = new();
     private BeatTable _beatsInWrite = new();
     private FrameBuffer? _control;
@@ -62,7 +64,6 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     )
     {
         _limits = limits;
-        _window = new InFlightWindow(limits.InFlightBytesMax);
         _buffers = buffers;
         _output = output;
         _owner = owner;
@@ -91,8 +92,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     private long DataBytes => _queuedBytes + (_openData?.Length ?? 0);
 
-    /// <summary>True when there is data that may be written now.</summary>
-    private bool HasData => !_isClosed && DataBytes > 0 && _window.IsOpen;
+    private bool HasData => DataBytes > 0;
 
     private long ControlBytes => (_control?.Length ?? 0) + ((long)_beats.Count * BeatBytes);
 
@@ -129,17 +129,14 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     /// <summary>
     /// Queues an AppendEntries and takes ownership of the entries' payload references. Returns false if it was dropped.
+    /// The caller observes <see cref="HasDataCapacity"/>.
     /// </summary>
     internal bool TryAppend(RaftGroupId group, in RaftMessage message, List<LogEntry> entries)
     {
         bool isFirst;
         lock (_gate)
         {
-            if (
-                _isClosed
-                || DataBytes >= _limits.DataBytesMax
-                || EntryCodec.EstimateBytes(entries) > _limits.FrameBytesMax - FrameBytesTarget
-            )
+            if (_isClosed || EntryCodec.EstimateBytes(entries) > _limits.FrameBytesMax - FrameBytesTarget)
             {
                 EntryCodec.Release(CollectionsMarshal.AsSpan(entries));
                 return Reject();
@@ -150,7 +147,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             EntryCodec.Write(data, message, entries);
             data.Count++;
             Queued(data);
-            isFirst = _window.IsOpen && BeginWriting();
+            isFirst = BeginWriting();
         }
 
         if (isFirst)
@@ -172,7 +169,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             RaftMessageCodec.Write(data, group, message);
             data.Count++;
             Queued(data);
-            isFirst = _window.IsOpen && BeginWriting();
+            isFirst = BeginWriting();
         }
 
         if (isFirst)
@@ -230,66 +227,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     }
 
     /// <summary>Sends a ping, to which the peer responds with a <see cref="FrameType.Pong"/>.</summary>
-    /// <param name="number">The number that the pong echoes.</param>
-    /// <param name="behindData">
-    /// True to send the ping after all queued data, so that the pong confirms receipt of that data.
-    /// </param>
-    internal void SendPing(ulong number, bool behindData = false)
-    {
-        bool isFirst;
-        lock (_gate)
-        {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
-                return;
-            if (behindData)
-            {
-                var data = _openData ?? (_data.Count > 0 ? _openData = _buffers.Rent() : null) ?? Control();
-                FrameEncoder.WritePing(data, number);
-            }
-            else
-            {
-                FrameEncoder.WritePing(Control(), number);
-            }
+    internal void SendPing(ulong number) => SendControl(FrameEncoder.WritePing, number);
 
-            isFirst = BeginWriting();
-        }
-
-        if (isFirst)
-            Write(mayWriteInline: !behindData);
-    }
-
-    internal void SendPong(ulong number)
-    {
-        bool isFirst;
-        lock (_gate)
-        {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
-                return;
-            FrameEncoder.WritePong(Control(), number);
-            isFirst = BeginWriting();
-        }
-
-        if (isFirst)
-            Write(mayWriteInline: true);
-    }
-
-    /// <summary>
-    /// Handles a pong. Returns false if it does not belong to one of this sender's flow-control pings.
-    /// </summary>
-    internal bool TryTakePong(ulong number)
-    {
-        bool isFirst;
-        lock (_gate)
-        {
-            if (!_window.TryAcknowledge(number))
-                return false;
-            isFirst = HasData && BeginWriting();
-        }
-
-        if (isFirst)
-            Write(mayWriteInline: true);
-        return true;
-    }
+    internal void SendPong(ulong number) => SendControl(FrameEncoder.WritePong, number);
 
     internal void SendGoAway()
     {
@@ -320,6 +260,21 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
     void IBatchedSend.Send() => _ = WriteQueuedAsync(isInline: true);
 
+    private void SendControl(Action<FrameBuffer, ulong> encode, ulong number)
+    {
+        bool isFirst;
+        lock (_gate)
+        {
+            if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
+                return;
+            encode(Control(), number);
+            isFirst = BeginWriting();
+        }
+
+        if (isFirst)
+            Write(mayWriteInline: true);
+    }
+
     private bool TrySendCall(ulong id, byte kind, bool failed, Payload bytes, bool isResponse)
     {
         bool isFirst;
@@ -338,7 +293,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             else
                 FrameEncoder.WriteCallRequest(data, id, kind, bytes);
             Queued(data);
-            isFirst = _window.IsOpen && BeginWriting();
+            isFirst = BeginWriting();
         }
 
         if (isFirst)
@@ -364,7 +319,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private void CountControlMessage()
     {
         if (++_controlMessages % ControlMessagesPerPing == 0)
-            FrameEncoder.WritePing(Control(), InFlightWindow.KeepAliveNumber);
+            FrameEncoder.WritePing(Control(), KeepAliveNumber);
     }
 
     private FrameBuffer Data(FrameType type)
@@ -501,12 +456,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         {
             FrameEncoder.CloseOpen(_openData);
             _buffersInWrite.Add(_openData);
-            bytes += _openData.Length;
             _openData = null;
         }
-
-        if (_window.Write(bytes) is { } number)
-            FrameEncoder.WritePing(_buffersInWrite[^1], number);
     }
 
     /// <summary>

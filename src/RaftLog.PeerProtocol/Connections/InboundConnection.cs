@@ -22,6 +22,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     private readonly CancellationTokenSource _closed = new();
     private int _callsInProgress;
     private int _isClosed;
+    private bool _wasPinged = true;
     private string? _reason;
 
     internal InboundConnection(
@@ -43,7 +44,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         var options = context.Options;
         _sender = new FrameSender(
             new SenderLimits(options.ControlQueueBytesMax, options.BulkQueueBytesMax, options.FrameBytesMax),
-            context.Buffers,
+            new FrameBufferPool(context.Blocks),
             output,
             this,
             counters
@@ -104,6 +105,9 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     /// </summary>
     internal void Tick()
     {
+        // On a slow link, the peer's pings wait behind a large frame for longer than its read timeout.
+        if (!Interlocked.Exchange(ref _wasPinged, false) && _liveness.WasActive)
+            _sender.SendPong(FrameSender.KeepAliveNumber);
         if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax))
             Close($"read timeout: no data received for {_context.ReadTimeout.TotalMilliseconds:F0} ms");
     }
@@ -155,7 +159,11 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         _context.Receiver.QuiesceReceived(Peer.Node, Peer.Incarnation, step, point);
     }
 
-    void IFrameSink.OnPing(ulong number) => _sender.SendPong(number);
+    void IFrameSink.OnPing(ulong number)
+    {
+        Volatile.Write(ref _wasPinged, true);
+        _sender.SendPong(number);
+    }
 
     void IFrameSink.OnPong(ulong number)
     {

@@ -8,6 +8,9 @@ internal sealed class Liveness
 {
     private int _idleTicks;
 
+    /// <summary>True if there was a sign of life since the last tick.</summary>
+    internal bool WasActive => Volatile.Read(ref _idleTicks) == 0;
+
     /// <summary>
     /// Records a sign of life: bytes arrived, or a large write completed. Completed large writes show that the peer is
     /// reading, because the kernel buffers would otherwise soon be full.

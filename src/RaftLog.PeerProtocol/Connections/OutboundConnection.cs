@@ -51,16 +51,14 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         _liveness = liveness;
         _counters = lane.Counters;
         var options = context.Options;
-        var limits =
-            handshake.Lane == PeerLane.Urgent
-                ? new SenderLimits(
-                    options.ControlQueueBytesMax,
-                    options.AppendQueueBytesMax,
-                    options.FrameBytesMax,
-                    options.AppendsInFlightBytesMax
-                )
-                : new SenderLimits(options.ControlQueueBytesMax, options.BulkQueueBytesMax, options.FrameBytesMax);
-        Sender = new FrameSender(limits, context.Buffers, output, this, _counters);
+        var dataBytesMax = lane.Kind == LaneKind.Bulk ? options.BulkQueueBytesMax : 2 * FrameSender.FrameBytesTarget;
+        Sender = new FrameSender(
+            new SenderLimits(options.ControlQueueBytesMax, dataBytesMax, options.FrameBytesMax),
+            new FrameBufferPool(context.Blocks),
+            output,
+            this,
+            _counters
+        );
     }
 
     internal HandshakeResult Handshake { get; }
@@ -132,17 +130,6 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     }
 
     /// <summary>
-    /// Sends a ping after all queued data. The pong confirms receipt of that data and is passed to
-    /// <see cref="OutboundLane.PongReceived"/>.
-    /// </summary>
-    internal ulong SendFence()
-    {
-        var number = NextPing();
-        Sender.SendPing(number, behindData: true);
-        return number;
-    }
-
-    /// <summary>
     /// Drains the connection: takes it out of use, and closes it once the pending responses have arrived.
     /// </summary>
     internal void Retire()
@@ -174,18 +161,14 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     void IFrameSink.OnPong(ulong number)
     {
-        if (Sender.TryTakePong(number))
-            return;
-
         // A later ping's pong also ends the wait, because a full queue may have dropped the timed ping.
-        if (Volatile.Read(ref _timedPing) is > 0 and var timed && number >= timed)
-        {
+        if (Volatile.Read(ref _timedPing) is not (> 0 and var timed) || number < timed)
+            return;
+        // On the other lanes, a ping waits behind data.
+        if (_lane.Kind == LaneKind.Urgent)
             Volatile.Write(ref _counters.RoundTripTicks, _context.Options.Time.GetElapsedTime(_timedPingAt).Ticks);
-            Volatile.Write(ref _timedPing, 0);
-            _context.LanesChanged?.Invoke();
-        }
-
-        _lane.PongReceived(this, number);
+        Volatile.Write(ref _timedPing, 0);
+        _context.LanesChanged?.Invoke();
     }
 
     void IFrameSink.OnCallResponse(ulong id, bool failed, in ReadOnlySequence<byte> response)
@@ -221,7 +204,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     /// </summary>
     private ulong TimePing()
     {
-        var number = NextPing();
+        var number = Interlocked.Increment(ref _lastPing);
         if (Volatile.Read(ref _timedPing) == 0)
         {
             _timedPingAt = _context.Options.Time.GetTimestamp();
@@ -230,6 +213,4 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
         return number;
     }
-
-    private ulong NextPing() => Interlocked.Increment(ref _lastPing);
 }

@@ -24,15 +24,18 @@ internal sealed class OutboundLane : IAsyncDisposable
     private Task _loop = Task.CompletedTask;
     private int _failures;
 
-    internal OutboundLane(TransportContext context, PeerLink link, PeerLane lane)
+    internal OutboundLane(TransportContext context, PeerLink link, LaneKind kind)
     {
         _context = context;
         _link = link;
         _dialler = new PeerDialler(context);
-        Lane = lane;
+        Kind = kind;
     }
 
-    internal PeerLane Lane { get; }
+    internal LaneKind Kind { get; }
+
+    /// <summary>Set for a replication lane, before it starts.</summary>
+    internal AppendSender? Appends { get; set; }
 
     internal PeerCounters Counters => _link.Counters;
 
@@ -86,13 +89,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         }
     }
 
-    internal void OnCapacityAvailable() => _link.OnCapacityAvailable(Lane);
-
-    internal void PongReceived(OutboundConnection connection, ulong number)
-    {
-        if (Lane == PeerLane.Bulk && connection == Current)
-            _link.CatchUp.OnPong(number);
-    }
+    internal void OnCapacityAvailable() => _link.OnCapacityAvailable(this);
 
     /// <summary>Closes the connections and waits for the reconnect loop to stop.</summary>
     public async ValueTask DisposeAsync()
@@ -200,7 +197,7 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     private async Task ServeAsync(OutboundConnection connection)
     {
-        Log.Connected(_context.Logger, _link.Node, _link.Address, Lane, connection.Handshake.Version);
+        Log.Connected(_context.Logger, _link.Node, _link.Address, Kind, connection.Handshake.Version);
         Interlocked.Increment(ref Counters.Connects);
         var reading = connection.RunAsync();
         lock (_gate)
@@ -216,7 +213,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         // The handshake may have started just before this node joined its cluster.
         if (connection.Handshake.IsBeforeCluster && _context.ClusterId is not null)
             connection.Retire();
-        _link.OnConnected(this, connection);
+        _link.OnConnected(connection);
         if (connection.Handshake.RememberedAge > 0)
             _ = HandleRollbackAsync(connection);
         else if (!connection.Handshake.IsBeforeCluster)

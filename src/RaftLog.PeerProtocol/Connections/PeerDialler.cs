@@ -94,7 +94,7 @@ internal sealed class PeerDialler(TransportContext context)
                 var result = await HandshakeAsync(
                     new HandshakeStream(input, output),
                     peer,
-                    lane.Lane,
+                    lane.Kind == LaneKind.Bulk ? PeerLane.Bulk : PeerLane.Urgent,
                     isSecured: tls is not null,
                     either.Token
                 );

@@ -1,35 +1,42 @@
-using System.Runtime.InteropServices;
-using RaftLog.PeerProtocol.Handshake;
-using RaftLog.PeerProtocol.Wire;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>
-/// The outbound link to one peer: two lanes and the catch-up queue. Notifies the Raft groups when messages are lost.
+/// The outbound link to one peer: its lanes, and the choice between them. Notifies the Raft groups when messages are
+/// lost.
 /// </summary>
 internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 {
-    /// <summary>
-    /// A larger append takes the bulk lane. An entry cannot be split, so on the urgent lane it would hold up the
-    /// heartbeats of all groups, and could cause elections.
-    /// </summary>
-    private const int UrgentAppendBytesMax = 4 << 20;
-
     private readonly TransportContext _context;
-    private List<LogEntry>? _spareEntries;
+    private readonly OutboundLane _heartbeat;
+    private readonly OutboundLane[] _replication;
+    private volatile bool _usesHeartbeatLane;
     private int _isOverBudget;
     private int _droppedWhileDown;
 
-    internal PeerLink(TransportContext context, NodeId node, PeerAddress address, CatchUpReader reader)
+    internal PeerLink(TransportContext context, NodeId node, PeerAddress address, int replicationLanes)
     {
         _context = context;
         Node = node;
         Address = address;
-        Urgent = new OutboundLane(context, this, PeerLane.Urgent);
-        Bulk = new OutboundLane(context, this, PeerLane.Bulk);
-        CatchUp = new CatchUpQueue(this, context, reader);
+        Urgent = new OutboundLane(context, this, LaneKind.Urgent);
+        _heartbeat = new OutboundLane(context, this, LaneKind.Heartbeat);
+        Bulk = new OutboundLane(context, this, LaneKind.Bulk);
+        _replication = new OutboundLane[replicationLanes];
+        for (var i = 0; i < replicationLanes; i++)
+        {
+            var lane = _replication[i] = new OutboundLane(context, this, LaneKind.Replication);
+            lane.Appends = new AppendSender(
+                context,
+                this,
+                lane,
+                context.Options.AppendQueueBytesMax / replicationLanes
+            );
+        }
+
+        Lanes = [Urgent, _heartbeat, Bulk, .. _replication];
     }
 
     internal NodeId Node { get; }
@@ -42,22 +49,24 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     internal OutboundLane Bulk { get; }
 
-    internal CatchUpQueue CatchUp { get; }
+    internal OutboundLane[] Lanes { get; }
 
     internal LinkFailure? LastFailure { get; set; }
 
+    private OutboundLane CurrentHeartbeatLane =>
+        _usesHeartbeatLane && _heartbeat.RaftConnection is not null ? _heartbeat : Urgent;
+
     internal void Start()
     {
-        Urgent.Start();
-        Bulk.Start();
+        foreach (var lane in Lanes)
+            lane.Start();
     }
 
-    /// <summary>Closes both lanes and waits for them to stop.</summary>
+    /// <summary>Closes the lanes and waits for them to stop.</summary>
     public async ValueTask DisposeAsync()
     {
-        CatchUp.Stop();
-        await Urgent.DisposeAsync();
-        await Bulk.DisposeAsync();
+        foreach (var lane in Lanes)
+            await lane.DisposeAsync();
     }
 
     internal void Send(RaftGroupId group, in RaftMessage message, IEntrySource source)
@@ -65,7 +74,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         switch (message.Kind)
         {
             case RaftMessageKind.AppendEntries:
-                SendAppend(group, message, source);
+                // Appends is not null: the constructor sets it for each replication lane.
+                LaneOf(group).Appends!.Send(group, message, source);
                 break;
             case RaftMessageKind.InstallSnapshot or RaftMessageKind.RepairResponse:
                 if (Bulk.RaftConnection is not { } bulk)
@@ -74,9 +84,15 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                     OnDropped();
                 break;
             default:
-                if (Urgent.RaftConnection is not { } urgent)
+                var lane = message.Kind switch
+                {
+                    RaftMessageKind.AppendEntriesResponse => LaneOf(group),
+                    RaftMessageKind.Heartbeat or RaftMessageKind.HeartbeatResponse => CurrentHeartbeatLane,
+                    _ => Urgent,
+                };
+                if (lane.RaftConnection is not { } connection)
                     CountDropped(1);
-                else if (!urgent.Sender.TrySend(group, message))
+                else if (!connection.Sender.TrySend(group, message))
                     OnDropped();
                 break;
         }
@@ -84,7 +100,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     internal void SendHeartbeat(NodeHeartbeat heartbeat)
     {
-        if (Urgent.RaftConnection is not { } urgent || !urgent.Sender.TrySendHeartbeat(heartbeat))
+        _usesHeartbeatLane = !_usesHeartbeatLane;
+        if (CurrentHeartbeatLane.RaftConnection?.Sender.TrySendHeartbeat(heartbeat) != true)
             CountDropped(1);
     }
 
@@ -125,13 +142,11 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     /// <summary>
     /// Called when a lane connects. If messages were dropped, notifies the groups so that leaders probe and resend.
     /// </summary>
-    internal void OnConnected(OutboundLane lane, OutboundConnection connection)
+    internal void OnConnected(OutboundConnection connection)
     {
         _context.LanesChanged?.Invoke();
         if (connection.Handshake.IsCallsOnly)
             return;
-        if (lane.Lane == PeerLane.Bulk)
-            CatchUp.Schedule();
         if (Interlocked.Exchange(ref _droppedWhileDown, 0) == 1)
             NotifyUnreachable();
     }
@@ -140,19 +155,17 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     internal void OnDisconnected(OutboundLane lane, OutboundConnection connection)
     {
         _context.LanesChanged?.Invoke();
-        if (lane.Lane == PeerLane.Bulk)
-            CatchUp.Clear();
+        lane.Appends?.Drain();
         Volatile.Write(ref _isOverBudget, 0);
         if (!connection.Handshake.IsCallsOnly)
             NotifyUnreachable();
     }
 
     /// <summary>Called when a lane's queue has room again. The next overflow then notifies the groups again.</summary>
-    internal void OnCapacityAvailable(PeerLane lane)
+    internal void OnCapacityAvailable(OutboundLane lane)
     {
         Volatile.Write(ref _isOverBudget, 0);
-        if (lane == PeerLane.Bulk)
-            CatchUp.Schedule();
+        lane.Appends?.Drain();
     }
 
     /// <summary>
@@ -183,16 +196,18 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         var failure = LastFailure;
         return new PeerStatus(Node, Address)
         {
-            IsConnected = Urgent.RaftConnection is not null,
+            IsConnected = Lanes.All(lane => lane == Bulk || lane.RaftConnection is not null),
             IsBulkConnected = bulk is not null,
             IsCallsOnly = bulk is { Handshake.IsCallsOnly: true },
             Version = urgent?.Handshake.Version ?? 0,
             BytesSent = Interlocked.Read(ref Counters.BytesSent),
             BytesReceived = Interlocked.Read(ref Counters.BytesReceived),
-            QueueBytes = (urgent?.Sender.QueueBytes ?? 0) + (bulk?.Sender.QueueBytes ?? 0),
+            QueueBytes = Lanes.Sum(static lane =>
+                (lane.Current?.Sender.QueueBytes ?? 0) + (lane.Appends?.BacklogBytes ?? 0)
+            ),
             MessagesDropped = Interlocked.Read(ref Counters.Dropped),
             MessagesSuperseded = Interlocked.Read(ref Counters.Superseded),
-            Reconnects = Math.Max(0, Interlocked.Read(ref Counters.Connects) - 2),
+            Reconnects = Math.Max(0, Interlocked.Read(ref Counters.Connects) - Lanes.Length),
             Writes = Interlocked.Read(ref Counters.Writes),
             RoundTrip = roundTrip < 0 ? null : TimeSpan.FromTicks(roundTrip),
             LastFailure = failure?.Reason,
@@ -230,76 +245,10 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
     }
 
-    private void SendAppend(RaftGroupId group, in RaftMessage message, IEntrySource source)
-    {
-        if (Urgent.RaftConnection is not { } connection)
-        {
-            CountDropped(1);
-            return;
-        }
-
-        var rest = message;
-        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source))
-            return;
-        if (Bulk.RaftConnection is null)
-            CountDropped(1);
-        else if (!CatchUp.TryAdd(group, rest, source))
-            OnDropped();
-    }
-
     /// <summary>
-    /// Sends the entries that are in memory. Returns false if <paramref name="rest"/> must take the bulk lane.
+    /// Spreads a topic's partitions over the lanes. A broker leads every n-th partition, so their numbers are
+    /// scrambled.
     /// </summary>
-    private bool TrySendFromMemory(
-        OutboundConnection connection,
-        RaftGroupId group,
-        ref RaftMessage rest,
-        IEntrySource source
-    )
-    {
-        var entries = Interlocked.Exchange(ref _spareEntries, null) ?? [];
-        try
-        {
-            while (rest.LastIndex > rest.PrevIndex)
-            {
-                entries.Clear();
-                if (
-                    !source.TryReadFromMemory(
-                        rest.PrevIndex + 1,
-                        rest.LastIndex,
-                        _context.Options.AppendBytesMax,
-                        entries
-                    )
-                    || entries.Count == 0
-                )
-                    return false;
-                if (EntryCodec.EstimateBytes(entries) > UrgentAppendBytesMax)
-                {
-                    EntryCodec.Release(CollectionsMarshal.AsSpan(entries));
-                    return false;
-                }
-
-                var (last, lastTerm) = (entries[^1].LastIndex, entries[^1].Term);
-                if (!connection.Sender.TryAppend(group, rest with { LastIndex = last }, entries))
-                {
-                    OnDropped();
-                    return true;
-                }
-
-                if (last >= rest.LastIndex)
-                    return true;
-                rest = rest with { PrevIndex = last, PrevTerm = lastTerm };
-            }
-
-            entries.Clear();
-            if (!connection.Sender.TryAppend(group, rest, entries))
-                OnDropped();
-            return true;
-        }
-        finally
-        {
-            entries.Clear();
-            Volatile.Write(ref _spareEntries, entries);
-        }
-    }
+    private OutboundLane LaneOf(RaftGroupId group) =>
+        _replication[(uint)HashCode.Combine(group) % (uint)_replication.Length];
 }

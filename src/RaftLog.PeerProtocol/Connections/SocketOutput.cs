@@ -21,7 +21,7 @@ internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSe
     private long _windowStartMs;
     private long _windowBytes;
 
-    /// <summary>Ensures that a vote does not queue for long in the kernel.</summary>
+    /// <summary>Keeps the backlog in the sender, where small messages can overtake it.</summary>
     internal static void LimitUnsentBytes(Socket socket, int bytes = SlowCallBytes) =>
         LinuxSockets.LimitUnsentBytes(socket, bytes);
 

@@ -13,13 +13,14 @@ internal sealed class TransportContext
     internal TransportContext(
         PeerTransportOptions options,
         MemoryPool<byte> blocks,
+        CatchUpReader catchUpReader,
         IPeerReceiver receiver,
         IPeerCallHandler calls
     )
     {
         Options = options;
         Blocks = blocks;
-        Buffers = new FrameBufferPool(blocks);
+        CatchUpReader = catchUpReader;
         Receiver = receiver;
         CallHandler = calls;
         // Scripts and log filters depend on this category name.
@@ -30,7 +31,7 @@ internal sealed class TransportContext
 
     internal MemoryPool<byte> Blocks { get; }
 
-    internal FrameBufferPool Buffers { get; }
+    internal CatchUpReader CatchUpReader { get; }
 
     internal IPeerReceiver Receiver { get; }
 

@@ -3,10 +3,10 @@ namespace RaftLog.PeerProtocol.Handshake;
 /// <summary>The kind of traffic that a connection carries. The values are part of the wire format.</summary>
 internal enum PeerLane : byte
 {
-    /// <summary>Votes, heartbeats, appends from memory and acknowledgements.</summary>
+    /// <summary>Votes and heartbeats, or appends and acknowledgements.</summary>
     Urgent = 1,
 
-    /// <summary>Snapshots, appends read from disk, and RPC requests and responses.</summary>
+    /// <summary>Snapshots, repairs, and RPC requests and responses.</summary>
     Bulk = 2,
 }
 

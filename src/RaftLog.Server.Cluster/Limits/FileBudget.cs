@@ -20,7 +20,7 @@ internal readonly record struct FileBudget(int Limit)
     /// The maximum number of inbound connections from other brokers. The same number of file descriptors is left free
     /// for outbound connections to brokers.
     /// </summary>
-    internal int PeerConnections => Math.Clamp(Limit / 16, PoolMin, 512);
+    internal int PeerConnections => Math.Clamp(Limit / 8, 2 * PoolMin, 2048);
 
     internal int SegmentFiles => Math.Max(PoolMin, Remainder * 2 / 5);
 

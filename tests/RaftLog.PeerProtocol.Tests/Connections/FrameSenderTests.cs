@@ -55,7 +55,6 @@ public sealed class FrameSenderTests : IDisposable
             [FrameType.Messages, FrameType.Ping, FrameType.Messages, FrameType.Ping, FrameType.Messages],
             GatedOutput.TypesOf(_output.Writes[0])
         );
-        Assert.True(sender.TryTakePong(LastPing()));
     }
 
     [Fact]
@@ -103,17 +102,17 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     [Fact]
-    public async Task Over_budget_messages_are_dropped_until_half_of_it_is_free()
+    public async Task A_full_data_queue_reports_when_half_of_it_is_free()
     {
         var sender = New(new SenderLimits(1 << 20, 1_000_000, 1 << 24));
         sender.TrySend(Frames.Group, Heartbeat(1));
         await UntilAsync(() => _output.Begun == 1);
         var taken = 0;
-        while (Append(sender, taken, 100_000))
-            taken++;
+        while (sender.HasDataCapacity)
+            Append(sender, taken++, 100_000);
 
         Assert.Equal(10, taken);
-        Assert.False(sender.HasDataCapacity);
+        Assert.False(sender.TrySendData(Frames.Group, Vote));
         Assert.True(sender.TrySend(Frames.Group, Vote));
         Assert.Equal(0, _owner.Rooms);
         _output.Let(1000);
@@ -139,49 +138,6 @@ public sealed class FrameSenderTests : IDisposable
         Assert.False(sender.TrySend(Frames.Group, Vote));
         Assert.Equal(0, sender.QueueBytes);
         _output.Let(1000);
-    }
-
-    [Fact]
-    public async Task A_response_to_a_fence_comes_after_the_data_queued_before_it()
-    {
-        var sender = New();
-        sender.TrySend(Frames.Group, Heartbeat(1));
-        await UntilAsync(() => _output.Begun == 1);
-        Append(sender, 0, 300_000);
-        Append(sender, 1, 100);
-        sender.SendPing(7, behindData: true);
-        Append(sender, 2, 100);
-        _output.Let(1000);
-        await UntilAsync(() => sender.QueueBytes == 0 && AppendsWritten() == 3);
-
-        var types = _output.Writes.Skip(1).SelectMany(GatedOutput.TypesOf).ToArray();
-        Assert.Equal([FrameType.Appends, FrameType.Appends, FrameType.Ping, FrameType.Appends], types);
-    }
-
-    [Fact]
-    public async Task Entries_wait_for_flow_control_and_votes_do_not()
-    {
-        const int AppendBytes = 100_000,
-            InFlightBytesMax = 4 * AppendBytes,
-            Appends = 40;
-        var sender = New(new SenderLimits(1 << 20, 64 << 20, 1 << 24, InFlightBytesMax));
-        _output.Let(1000);
-        for (var i = 0; i < Appends; i++)
-            Assert.True(Append(sender, i, AppendBytes));
-        await UntilAsync(() => Written().Sum(static write => write.Length) >= InFlightBytesMax);
-        var before = Written().Length;
-
-        sender.TrySend(Frames.Group, Vote);
-        await UntilAsync(() => _output.Count > before);
-
-        Assert.Equal([FrameType.Messages], GatedOutput.TypesOf(Written()[before]));
-        Assert.InRange(AppendsWritten(), 4, 7);
-        Assert.False(sender.TryTakePong(7));
-        while (AppendsWritten() is var written and < Appends)
-        {
-            Assert.True(sender.TryTakePong(LastPing()));
-            await UntilAsync(() => AppendsWritten() > written);
-        }
     }
 
     [Fact]
@@ -267,14 +223,6 @@ public sealed class FrameSenderTests : IDisposable
             .Sum(static write =>
                 Decode(write).Messages.Count(static received => received.Message.Kind == RaftMessageKind.AppendEntries)
             );
-
-    private ulong LastPing() =>
-        ulong.Parse(
-            Written()
-                .SelectMany(static write => Decode(write).Others)
-                .Last(static other => other.StartsWith("ping ", StringComparison.Ordinal))["ping ".Length..],
-            null
-        );
 
     private bool Append(FrameSender sender, long prev, int bytes) =>
         sender.TryAppend(Frames.Group, AppendMessage(prev), [Entry(prev + 1, _payloads.Rent(bytes))]);
