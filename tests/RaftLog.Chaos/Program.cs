@@ -14,7 +14,7 @@ using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|upgrade|downgrade|record-fixtures";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|thin-link|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|upgrade|downgrade|record-fixtures";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -116,6 +116,9 @@ try
             break;
         case "slow-disk":
             await new SlowDiskSuite(broker, verdict).RunAsync();
+            break;
+        case "thin-link":
+            await new ThinLinkSuite(broker, verdict).RunAsync();
             break;
         case "power-control":
             await new PowerControlSuite(broker, verdict).RunAsync();

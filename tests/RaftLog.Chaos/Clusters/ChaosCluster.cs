@@ -86,6 +86,19 @@ internal sealed class ChaosCluster : IDisposable
     internal Uri AdminOf(int broker) =>
         new(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{_adminPorts[broker]}"));
 
+    /// <summary>Sums a metric's series over the running brokers.</summary>
+    internal async Task<double> SumAsync(string series)
+    {
+        using var http = new HttpClient();
+        var pages = await Task.WhenAll(
+            Running.Select(broker => http.GetStringAsync(new Uri(AdminOf(broker), "metrics")))
+        );
+        return pages
+            .SelectMany(static page => page.Split('\n'))
+            .Where(line => line.StartsWith(series, StringComparison.Ordinal))
+            .Sum(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+    }
+
     internal BrokerProcess ProcessOf(int broker) =>
         _processes[broker] ?? throw new InvalidOperationException($"Broker {broker + 1} does not run.");
 

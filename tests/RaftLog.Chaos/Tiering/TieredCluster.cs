@@ -104,17 +104,6 @@ internal sealed class TieredCluster : IDisposable
         return status == 200 ? JsonElement.Parse(text) : throw new InvalidOperationException($"{path}: {text}");
     }
 
-    /// <summary>Sums a series over the running brokers.</summary>
-    internal async Task<double> SumAsync(string series) =>
-        (
-            await Task.WhenAll(
-                Brokers.Running.Select(broker => _http.GetStringAsync(new Uri(Brokers.AdminOf(broker), "metrics")))
-            )
-        )
-            .SelectMany(static page => page.Split('\n'))
-            .Where(line => line.StartsWith(series, StringComparison.Ordinal))
-            .Sum(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
-
     /// <summary>Repeats a backup until it is complete, and returns its id.</summary>
     internal async Task<string> BackUpAsync()
     {

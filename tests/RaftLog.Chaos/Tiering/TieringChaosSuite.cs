@@ -68,7 +68,7 @@ internal sealed class TieringChaosSuite(
         cluster.Proxy.Current = StoreProxy.Fault.Corrupt;
         CheckRecords(cluster, "with corrupt reads");
         cluster.Proxy.Current = StoreProxy.Fault.None;
-        var detected = await cluster.SumAsync("raftlog_tiering_checksum_failures_total");
+        var detected = await cluster.Brokers.SumAsync("raftlog_tiering_checksum_failures_total");
         verdict.Check("corrupt reads were detected", detected > 0, $"{detected}");
 
         List<string> findings = [];

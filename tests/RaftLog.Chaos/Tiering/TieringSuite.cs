@@ -68,7 +68,7 @@ internal sealed class TieringSuite(
         verdict.Check(
             "local retention frees the disk",
             isEvicted,
-            $"{await cluster.SumAsync("raftlog_tiering_requests_total{operation=\"put\"")} PUT requests for {mebibytes} MiB"
+            $"{await cluster.Brokers.SumAsync("raftlog_tiering_requests_total{operation=\"put\"")} PUT requests for {mebibytes} MiB"
         );
     }
 
@@ -80,7 +80,7 @@ internal sealed class TieringSuite(
         Target(
             "one reader gets 50 MB/s with 50 ms per GET",
             Rate(clock.Elapsed) >= 50,
-            $"{Rate(clock.Elapsed):F0} MB/s, {await cluster.SumAsync("raftlog_tiering_requests_total{operation=\"get\"")} GET requests"
+            $"{Rate(clock.Elapsed):F0} MB/s, {await cluster.Brokers.SumAsync("raftlog_tiering_requests_total{operation=\"get\"")} GET requests"
         );
         cluster.Proxy.GetLatency = TimeSpan.Zero;
     }

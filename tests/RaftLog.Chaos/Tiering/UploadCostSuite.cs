@@ -116,7 +116,7 @@ internal sealed class UploadCostSuite(
             [server.ProcessId],
             [Environment.ProcessId],
         ];
-        var uploaded = await cluster.SumAsync(UploadedBytes);
+        var uploaded = await cluster.Brokers.SumAsync(UploadedBytes);
         var (before, clock, value) = (
             Array.ConvertAll(processes, Usage.Of),
             Stopwatch.StartNew(),
@@ -133,7 +133,7 @@ internal sealed class UploadCostSuite(
         var rate = bytes / 1e6 / clock.Elapsed.TotalSeconds;
         var used = processes.Zip(before, (ids, start) => Usage.Of(ids).PerGbSince(start, bytes / 1e9)).ToList();
 
-        uploaded = await cluster.SumAsync(UploadedBytes) - uploaded;
+        uploaded = await cluster.Brokers.SumAsync(UploadedBytes) - uploaded;
         if (mode.Uploads != uploaded >= bytes)
             throw new InvalidOperationException($"{mode.Name}: {uploaded} of {bytes} bytes were uploaded.");
         using var admin = new DependentAdminClientBuilder(producer.Handle).Build();
