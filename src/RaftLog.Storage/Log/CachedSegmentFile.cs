@@ -23,8 +23,11 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
 
     public string Path => path;
 
-    /// <summary>The node in the cache's LRU list, guarded by the cache's lock.</summary>
+    /// <summary>The node in the cache's list of open files, guarded by the cache's lock.</summary>
     public LinkedListNode<CachedSegmentFile> Node => field ??= new(this);
+
+    /// <summary>Set by each call, and cleared when the cache spares the file. A lost update is harmless.</summary>
+    public bool WasUsed { get; set; }
 
     public bool IsInUse => Volatile.Read(ref _users) > 0;
 
@@ -58,7 +61,7 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
                 throw;
             }
 
-            cache.MarkUsed(this);
+            cache.MarkOpen(this);
         }
 
         using var lease = Acquire();
@@ -149,8 +152,14 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
     {
         using (_gate.EnterScope())
         {
-            if (IsInUse || _file is not { } file)
+            if (_file is not { } file)
                 return false;
+            if (IsInUse)
+            {
+                cache.MarkOpen(this);
+                return false;
+            }
+
             _file = null;
             try
             {
@@ -209,9 +218,12 @@ internal sealed class CachedSegmentFile(SegmentHandleCache cache, IDisk disk, st
 
     private IDiskFile AddUser()
     {
+        var wasEvicted = IsEvicted;
         var file = _file ??= disk.Open(path, isWritable ? DiskOpenMode.ReadWrite : DiskOpenMode.Read);
         Interlocked.Increment(ref _users);
-        cache.MarkUsed(this);
+        WasUsed = true;
+        if (wasEvicted)
+            cache.MarkOpen(this);
         return file;
     }
 

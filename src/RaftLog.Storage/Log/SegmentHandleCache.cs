@@ -3,8 +3,9 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>
-/// A disk that keeps a bounded number of segment files open. It closes the least recently used one, and reopens it by
-/// name on its next use. Other files pass through. Thread-safe.
+/// A disk that keeps a bounded number of segment files open. It closes one that was not used recently (the CLOCK
+/// policy, in which a use takes no lock), and reopens it by name on its next use. Other files pass through.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
 /// The capacity is exceeded only by files with a call in progress, and by files that were renamed or deleted while
@@ -24,7 +25,7 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
 
     // This lock is never held during I/O, or while acquiring a file's lock.
     private readonly Lock _gate = new();
-    private readonly LinkedList<CachedSegmentFile> _openByLastUse = [];
+    private readonly LinkedList<CachedSegmentFile> _open = [];
     private readonly Dictionary<string, List<CachedSegmentFile>> _byTopFolder = new(StringComparer.Ordinal);
     private readonly List<string> _changingPaths = [];
     private long _evictions;
@@ -36,7 +37,7 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
         get
         {
             lock (_gate)
-                return _openByLastUse.Count;
+                return _open.Count;
         }
     }
 
@@ -124,12 +125,12 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
         }
     }
 
-    internal void MarkUsed(CachedSegmentFile file)
+    internal void MarkOpen(CachedSegmentFile file)
     {
         lock (_gate)
         {
             file.Node.List?.Remove(file.Node);
-            _openByLastUse.AddLast(file.Node);
+            _open.AddLast(file.Node);
         }
     }
 
@@ -157,7 +158,7 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     internal void Shrink()
     {
         lock (_gate)
-            _withheld = Math.Max(0, capacity - Math.Max(1, _openByLastUse.Count / 2));
+            _withheld = Math.Max(0, capacity - Math.Max(1, _open.Count / 2));
         EvictExcess();
     }
 
@@ -165,12 +166,19 @@ public sealed class SegmentHandleCache(IDisk disk, int capacity) : IDisk
     {
         lock (_gate)
         {
-            if (_openByLastUse.Count <= capacity - _withheld)
+            if (_open.Count <= capacity - _withheld)
                 return null;
-            var idle = _openByLastUse.Where(static file => !file.IsInUse).Take(CandidatesMax).ToList();
-            var victim = idle.Find(static file => !file.IsDirty) ?? idle.FirstOrDefault();
+            for (var left = _open.Count; left > 0 && _open.First is { Value.WasUsed: true } first; left--)
+            {
+                first.Value.WasUsed = false;
+                _open.RemoveFirst();
+                _open.AddLast(first);
+            }
+
+            var idle = _open.Where(static file => !file.IsInUse).Take(CandidatesMax).ToList();
+            var victim = idle.Find(static file => !file.IsDirty && !file.WasUsed) ?? idle.FirstOrDefault();
             if (victim is not null)
-                _openByLastUse.Remove(victim.Node);
+                _open.Remove(victim.Node);
             return victim;
         }
     }
