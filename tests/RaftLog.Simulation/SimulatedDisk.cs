@@ -62,6 +62,11 @@ public sealed class SimulatedDisk : IDisk
     /// </summary>
     public Action<DiskOperation, string>? BeforeChange { get; set; }
 
+    /// <summary>
+    /// Called before a buffered write or an fsync. It may block without holding up other threads' calls.
+    /// </summary>
+    public Action<DiskOperation, string>? BeforeFileCall { get; set; }
+
     /// <summary>Adds a fault rule. Rules are evaluated in the order they were added.</summary>
     public void Inject(SimulatedFault fault)
     {
@@ -356,7 +361,9 @@ public sealed class SimulatedDisk : IDisk
             Strike(DiskOperation.Read, handle.Path);
             if (!handle.File.IsReadable(position, buffer.Length))
                 throw new DiskException(DiskFailure.Io, handle.Path, "a sector cannot be read");
-            return handle.File.Current.Read(buffer, position);
+            var bytes = handle.File.Current.Read(buffer, position);
+            Counters.BytesRead += bytes;
+            return bytes;
         }
     }
 

@@ -26,6 +26,7 @@ internal sealed class SimulatedDiskFile(
     public void Write(ReadOnlySpan<byte> bytes, long position)
     {
         RequireWritable();
+        disk.BeforeFileCall?.Invoke(DiskOperation.Write, path);
         disk.Write(this, bytes, position);
     }
 
@@ -51,7 +52,11 @@ internal sealed class SimulatedDiskFile(
         // Reads always go to the simulated medium, where they can meet an unreadable sector.
     }
 
-    public void SyncData() => disk.SyncData(this);
+    public void SyncData()
+    {
+        disk.BeforeFileCall?.Invoke(DiskOperation.SyncData, path);
+        disk.SyncData(this);
+    }
 
     public void Dispose() => IsDisposed = true;
 

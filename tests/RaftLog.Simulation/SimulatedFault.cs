@@ -49,6 +49,8 @@ public sealed class FaultCounters
 
     public int LyingSyncs { get; set; }
 
+    public long BytesRead { get; set; }
+
     public int FullWrites { get; set; }
 
     public int FlippedBits { get; set; }

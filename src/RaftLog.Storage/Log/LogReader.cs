@@ -10,8 +10,7 @@ namespace RaftLog.Storage.Log;
 internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
 {
     private const int SmallestReadBytes = 64 << 10;
-    private const int LargestReadBytes = 1 << 20;
-    private const int ScanReadBytes = 128 << 10;
+    private const int LargestReadBytes = 128 << 10;
 
     private readonly SegmentLookup _lookup = new(state, files, options, pool);
     private readonly CorruptRangeFinder _rangeFinder = new(files, pool);
@@ -21,6 +20,9 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     /// nearest sparse index row may be more bytes away than one scan reads.
     /// </summary>
     private (long Rewrites, SparseRow Row) _scanned;
+
+    // Created by the first consumer that reads from the disk.
+    private ResumePoints? _resumePoints;
 
     /// <summary>Called for each entry and each corrupt range.</summary>
     /// <param name="reader">Positioned at the entry.</param>
@@ -43,9 +45,10 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             var remainingBytes = (long)bytesMax;
             var wantOne = atLeastOne;
             var empty = new EmptyRange(from, endExclusive);
+            SparseRow? end = null;
             var finished = TryWalk(
                 view,
-                segment => _lookup.Floor(segment, from),
+                segment => _resumePoints?.Find(view.Rewrites, segment, from) ?? _lookup.Floor(segment, from),
                 LogState.FindSegment(view.Segments, from),
                 BufferFor(bytesMax),
                 (reader, corruption) =>
@@ -79,11 +82,12 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
                     }
 
                     into.Add(reader.PayloadMemory, reader.Buffer, header.BaseOffset, header.EndOffset);
-                    remainingBytes -= header.PayloadLength;
-                    wantOne = false;
+                    (remainingBytes, wantOne, end) = (remainingBytes - header.PayloadLength, false, reader.Following);
                     return remainingBytes > 0;
                 }
             );
+            if (finished && end is { } row)
+                (_resumePoints ??= new()).Add(view.Rewrites, row);
             if (finished)
                 return empty.CompleteRead(into, bytesMax, atLeastOne);
             into.Dispose();
@@ -199,7 +203,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
                 view,
                 segment => resumes ? _scanned.Row : _lookup.Floor(segment, next),
                 LogState.FindSegment(view.Segments, next),
-                ScanReadBytes,
+                LargestReadBytes,
                 (reader, corruption) =>
                 {
                     if (corruption?.NextIndex > next && corruption.Index < end)
@@ -243,10 +247,10 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         {
             var view = TakeView();
             TimestampCandidate? found = null;
-            var first = 0;
-            while (first < view.Segments.Length && view.MaxTimestamps[first] < timestampMs)
-                first++;
-            if (first == view.Segments.Length)
+            int first;
+            lock (state.Gate)
+                first = Array.FindIndex(view.Segments, segment => segment.MaxTimestampMs >= timestampMs);
+            if (first < 0)
                 return null;
             var finished = TryWalk(
                 view,
@@ -308,14 +312,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         {
             if (!ReadsCorruptLog && state.Corruption is { } corruption)
                 throw new LogCorruptException(corruption);
-            return new View(
-                state.Segments,
-                Array.ConvertAll(state.Segments, segment => segment.MaxTimestampMs),
-                state.FirstIndex,
-                state.FirstOffset,
-                state.DiskEnd,
-                state.Rewrites
-            );
+            return new View(state.Segments, state.FirstIndex, state.FirstOffset, state.DiskEnd, state.Rewrites);
         }
     }
 
@@ -385,7 +382,10 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         var isHint = start != segment.Start;
         while (true)
         {
-            using var reader = new SegmentReader(file, pool, bufferBytes, start, Term.Zero, segment.WrittenBytes);
+            using var reader = new SegmentReader(file, pool, bufferBytes, start, Term.Zero, segment.WrittenBytes)
+            {
+                ReadsLargeEntriesSingly = true,
+            };
             if (!VisitIntact(view, segment, reader, visit))
                 return WalkOutcome.Stopped;
             var (end, known) = EndOf(segment, reader);
@@ -469,7 +469,6 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     /// <summary>The log as it was when a read began.</summary>
     private readonly record struct View(
         Segment[] Segments,
-        long[] MaxTimestamps,
         LogIndex FirstIndex,
         Offset FirstOffset,
         LogIndex DiskEnd,

@@ -17,6 +17,8 @@ internal enum ReadStep : byte
 /// </summary>
 internal sealed class SegmentReader : IDisposable
 {
+    private const int LargeEntryBytesMin = 16 << 10;
+
     private readonly IDiskFile _file;
     private readonly PayloadPool _pool;
     private readonly int _bufferBytes;
@@ -42,6 +44,12 @@ internal sealed class SegmentReader : IDisposable
         (_nextPosition, _nextIndex, _nextOffset, _lastTerm) = (start.Position, start.Index, start.Offset, lastTerm);
         Chain = start.Chain;
     }
+
+    /// <summary>
+    /// True to read each large entry by itself, and only if its payload is loaded. No byte of it is then read in vain
+    /// or moved between buffers, and its CRC is computed while it is in the CPU cache.
+    /// </summary>
+    public bool ReadsLargeEntriesSingly { get; init; }
 
     public EntryHeader Header { get; private set; }
 
@@ -178,13 +186,19 @@ internal sealed class SegmentReader : IDisposable
     private Span<byte> Slice(int offset, int length) =>
         _buffer!.Span.Slice((int)(Position - _bufferStart) + offset, length);
 
+    private long ReadBytesFor(int count) =>
+        !ReadsLargeEntriesSingly ? Math.Max(count, _bufferBytes)
+        : _buffer is null ? Math.Min(IDiskFile.BlockBytes, Math.Max(count, _bufferBytes))
+        : Header.EntryLength >= LargeEntryBytesMin ? (long)count + EntryHeader.Length
+        : Math.Max(count, _bufferBytes);
+
     /// <summary>Buffers <paramref name="count"/> bytes, starting at <see cref="Position"/>.</summary>
     private bool TryFill(int count)
     {
         var offset = Position - _bufferStart;
         if (_buffer is not null && offset >= 0 && offset + count <= _bufferLength)
             return true;
-        var wanted = (int)Math.Min(_end - Position, Math.Max(count, _bufferBytes));
+        var wanted = (int)Math.Min(_end - Position, ReadBytesFor(count));
         var fresh = _pool.Rent(wanted);
         var kept = 0;
         if (_buffer is not null && offset >= 0 && offset < _bufferLength)
