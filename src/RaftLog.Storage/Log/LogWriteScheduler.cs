@@ -59,23 +59,27 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
     }
 
     /// <summary>
-    /// Writes the next append to the segment file and to the frame, without waiting for another thread.
+    /// Takes the flush lock, without waiting for another thread. On true, the same thread must later call
+    /// <see cref="LeaveGroupCommit"/> or <see cref="AbandonGroupCommit"/>.
     /// </summary>
-    /// <returns>The segment (<see cref="LeaveGroupCommit"/> must follow), or null if nothing was written.</returns>
-    internal WalSegment? TryJoinGroupCommit(WalFrame frame, EntryEncoder encoder)
+    internal bool TryEnterGroupCommit()
     {
-        var hasLock = flushGate.TryEnter();
-        if (hasLock && writer.TryWriteForWal(frame, encoder, SyncForCheckpoint) is { } segment)
-            return segment;
-        if (hasLock)
-            flushGate.Exit();
-        Interlocked.Exchange(ref _isInCommitQueue, false);
+        if (flushGate.TryEnter())
+            return true;
+        MissGroupCommit();
+        return false;
+    }
 
-        // Let a running flush requeue the log. Scheduling another flush would keep a busy log out of the WAL for ever.
-        Interlocked.Exchange(ref _hasMissedCommit, true);
-        if (Volatile.Read(ref _flushes) == 0 && Interlocked.Exchange(ref _hasMissedCommit, false) && writer.HasWork)
-            services.Scheduler.Schedule(log);
-        return null;
+    /// <summary>Writes the next append to the segment file and to the frame.</summary>
+    /// <returns>The segment, or null if nothing was written.</returns>
+    internal WalSegment? TryWriteForGroupCommit(WalFrame frame, EntryEncoder encoder) =>
+        writer.TryWriteForWal(frame, encoder, SyncForCheckpoint);
+
+    /// <summary>Releases the flush lock of a log that has written nothing, and gives it a flush of its own.</summary>
+    internal void AbandonGroupCommit()
+    {
+        flushGate.Exit();
+        MissGroupCommit();
     }
 
     /// <summary>Releases the flush lock, and schedules what the group commit has left undone.</summary>
@@ -85,6 +89,16 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
         Interlocked.Exchange(ref _isInCommitQueue, false);
         if (writer.HasWork)
             Schedule();
+    }
+
+    private void MissGroupCommit()
+    {
+        Interlocked.Exchange(ref _isInCommitQueue, false);
+
+        // Let a running flush requeue the log. Scheduling another flush would keep a busy log out of the WAL for ever.
+        Interlocked.Exchange(ref _hasMissedCommit, true);
+        if (Volatile.Read(ref _flushes) == 0 && Interlocked.Exchange(ref _hasMissedCommit, false) && writer.HasWork)
+            services.Scheduler.Schedule(log);
     }
 
     private bool TryQueueForCommit()

@@ -105,7 +105,7 @@ internal sealed partial class LogWriter
         }
     }
 
-    /// <summary>Ends the active segment's use of the WAL, before a truncation, a roll or a reset.</summary>
+    /// <summary>Ends the log's use of the WAL, before a truncation or a reset.</summary>
     private void LeaveWal()
     {
         if (store.DependsOnWal)

@@ -204,10 +204,9 @@ internal sealed partial class LogWriter(
     private long Execute(LogOperation operation)
     {
         if (operation is not AppendOperation)
-        {
             WaitForSync();
+        if (operation is TruncateOperation or ResetOperation)
             LeaveWal();
-        }
 
         var bytes = 0L;
         switch (operation)

@@ -40,7 +40,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
     public string LogPath(Segment segment) => PathOf(segment.FirstIndex, SegmentNames.LogSuffix);
 
     /// <inheritdoc cref="WriteAheadLog.Revoke"/>
-    public void RevokeWalRecords() => Wal?.Revoke(directory);
+    public void RevokeWalRecords(WalSegment? except = null) => Wal?.Revoke(directory, except);
 
     /// <summary>Makes the log's folder, durably. Precedes the first write of a new log.</summary>
     public void CreateDirectory()

@@ -177,8 +177,7 @@ internal sealed partial class SegmentStore(
     /// <summary>See <see cref="WriteAheadLog.Revoke"/>. The caller has fsynced the segment.</summary>
     public void RevokeWalRecords()
     {
-        if (WalSegment is not null)
-            files.RevokeWalRecords();
+        files.RevokeWalRecords();
         WalSegment = null;
     }
 
@@ -246,6 +245,10 @@ internal sealed partial class SegmentStore(
             }
         );
         _unfinished = null;
+
+        // The sealed segment's WAL records repeat its bytes. They are revoked only if the file changes before a
+        // checkpoint.
+        WalSegment = null;
         lock (state.Gate)
         {
             sealing.Index = null;
@@ -294,6 +297,7 @@ internal sealed partial class SegmentStore(
     {
         if (_swapped is not var (segment, content))
             return;
+        files.RevokeWalRecords(except: WalSegment);
         SegmentSwap.Execute(files, segment.FirstIndex, content.LastIndex + 1);
         _swapped = null;
         files.SetSwapping(null);
@@ -329,6 +333,7 @@ internal sealed partial class SegmentStore(
             if (deleted == segmentsMax)
                 return deleted;
             var oldest = _created[0].FirstIndex;
+            files.RevokeWalRecords(except: WalSegment);
             files.Forget(_created[0]);
             Disk.DeleteFile(files.PathOf(oldest, SegmentNames.LogSuffix));
             Disk.SyncDirectory(files.Directory);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using RaftLog.Primitives;
 using RaftLog.Storage.Node;
 
@@ -9,32 +10,53 @@ namespace RaftLog.Storage.Log.Wal;
 /// Commits the small appends of all logs through the WAL. A commit writes the appends to their segment files, and
 /// makes them durable as one frame. Appends that arrive meanwhile form the next commit, so there is no timer.
 /// </summary>
-/// <remarks>A log is queued at most once, so the number of open logs bounds the queue.</remarks>
-[SuppressMessage("Reliability", "CA1001", Justification = "The encoder only holds arrays, which it keeps for reuse.")]
-internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler scheduler) : IFlushable, IBatchedSend
+/// <remarks>
+/// A log is queued at most once, so the number of open logs bounds the queue. A commit with many logs is divided into
+/// parts. Other flusher threads write the parts' segment files and run their pumps, while the committing thread holds
+/// the flush locks. Only the frame's write and fsync remain on one thread.
+/// </remarks>
+internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler scheduler, int threadsMax)
+    : IFlushable,
+        IBatchedSend
 {
+    /// <summary>The work for fewer logs does not pay for waking a thread.</summary>
+    internal const int LogsPerPartMin = 16;
+
+    /// <summary>An estimate of a record's header and path.</summary>
+    private const int RecordOverheadBytes = 128;
+
     private readonly ConcurrentQueue<LogWriteScheduler> _waiting = new();
-    private readonly List<LogWriteScheduler> _logsInFrame = [];
+    private readonly List<LogWriteScheduler> _logs = [];
+    private readonly Part[] _parts = [.. Enumerable.Range(0, threadsMax).Select(static _ => new Part())];
+
+    /// <summary>The segment of each of <see cref="_logs"/>; null if the log has added nothing to the frame.</summary>
+    private readonly List<WalSegment?> _written = [];
     private readonly List<WalSegment> _segments = [];
-    private readonly WalFrame _frame = new();
-    private readonly EntryEncoder _encoder = new();
+    private bool _isScheduled;
 
     public FlushPriority Priority => FlushPriority.Urgent;
 
     public long BacklogBytes => 0;
+
+    private int PartCount => Math.Clamp(_logs.Count / LogsPerPartMin, 1, _parts.Length);
+
+    private Action<int> WritePartAction => field ??= WritePart;
+
+    private Action<int> ReportPartAction => field ??= ReportPart;
 
     /// <summary>Queues a log for the next commit. Thread-safe; never blocks.</summary>
     internal void Add(LogWriteScheduler log)
     {
         _waiting.Enqueue(log);
         if (!SendBatch.TryDeferOnce(this))
-            scheduler.Schedule(this);
+            Schedule();
     }
 
-    void IBatchedSend.Send() => scheduler.Schedule(this);
+    void IBatchedSend.Send() => Schedule();
 
     public bool Flush()
     {
+        Interlocked.Exchange(ref _isScheduled, false);
         using (SendBatch.Begin())
         {
             try
@@ -43,46 +65,107 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
             }
             finally
             {
-                foreach (var log in _logsInFrame)
+                foreach (var log in _logs)
                     log.LeaveGroupCommit();
-                _logsInFrame.Clear();
+                _logs.Clear();
+                _written.Clear();
                 _segments.Clear();
-                _frame.Clear();
-                _encoder.Clear();
             }
         }
 
         return !_waiting.IsEmpty;
     }
 
-    private void RunGroupCommit()
+    /// <summary>Takes the flusher's lock once for each commit, and not for each append.</summary>
+    private void Schedule()
     {
-        var isLowVolume = false;
-        while (_frame.Length < WalFrame.BytesMax / 2 && _waiting.TryDequeue(out var log))
-        {
-            if (log.TryJoinGroupCommit(_frame, _encoder) is not { } segment)
-                continue;
-            _logsInFrame.Add(log);
-            _segments.Add(segment);
-            isLowVolume |= log.Writer.IsLowVolume;
-        }
-
-        if (_logsInFrame.Count == 0 || !TryCommit(isLowVolume ? scheduler.FsyncScheduler : null))
-            return;
-
-        // A report runs its log's pump, which may write to another log of this frame. So update all logs first.
-        foreach (var log in _logsInFrame)
-            log.Writer.CompleteWalWrite();
-        foreach (var log in _logsInFrame)
-            log.Writer.ReportAckable();
+        if (!Interlocked.Exchange(ref _isScheduled, true))
+            scheduler.Schedule(this);
     }
 
-    private bool TryCommit(FsyncScheduler? priority)
+    private void RunGroupCommit()
     {
+        for (var bytes = 0L; bytes < WalFrame.BytesMax / 2 && _waiting.TryDequeue(out var log); )
+        {
+            if (!log.TryEnterGroupCommit())
+                continue;
+            _logs.Add(log);
+            _written.Add(null);
+            bytes += RecordOverheadBytes + (log.Writer.WalCandidateBytes ?? 0);
+        }
+
+        var (parts, frame) = (PartCount, _parts[0].Frame);
+        FlushLoop.Run(scheduler, FlushPriority.Urgent, parts, parts, WritePartAction);
+        ReleaseUnwritten();
+        for (var i = 1; i < parts; i++)
+        {
+            if (!frame.TryAddAll(_parts[i].Frame))
+                return;
+        }
+
+        if (_logs.Count == 0 || !TryCommit(frame))
+            return;
+        foreach (var log in _logs)
+            log.Writer.CompleteWalWrite();
+        FlushLoop.Run(scheduler, FlushPriority.Urgent, PartCount, PartCount, ReportPartAction);
+    }
+
+    private void WritePart(int index)
+    {
+        var part = _parts[index];
+        var (start, end) = BoundsOf(index);
+        part.Frame.Clear();
+
+        // The appends may have grown since they were counted.
+        for (var i = start; i < end && part.Frame.Length < WalFrame.BytesMax / 4 * 3; i++)
+            CollectionsMarshal.AsSpan(_written)[i] = _logs[i].TryWriteForGroupCommit(part.Frame, part.Encoder);
+        part.Encoder.Clear();
+    }
+
+    private void ReportPart(int index)
+    {
+        using var batch = SendBatch.Begin();
+        var (start, end) = BoundsOf(index);
+        for (var i = start; i < end; i++)
+            _logs[i].Writer.ReportAckable();
+    }
+
+    private (int Start, int End) BoundsOf(int part) =>
+        (_logs.Count * part / PartCount, _logs.Count * (part + 1) / PartCount);
+
+    private void ReleaseUnwritten()
+    {
+        for (var i = 0; i < _logs.Count; i++)
+        {
+            if (_written[i] is { } segment)
+            {
+                _logs[_segments.Count] = _logs[i];
+                _segments.Add(segment);
+            }
+            else
+            {
+                _logs[i].AbandonGroupCommit();
+            }
+        }
+
+        CollectionsMarshal.SetCount(_logs, _segments.Count);
+    }
+
+    private bool TryCommit(WalFrame frame)
+    {
+        var priority = _logs.Exists(static log => log.Writer.IsLowVolume) ? scheduler.FsyncScheduler : null;
         var began = priority?.Now ?? default;
         priority?.BeginLowVolumeSync();
-        var isCommitted = wal.TryCommit(_frame, _segments);
+        var isCommitted = wal.TryCommit(frame, _segments);
         priority?.EndLowVolumeSync(began);
         return isCommitted;
+    }
+
+    [SuppressMessage("Reliability", "CA1001", Justification = "The encoder only holds arrays, which it reuses.")]
+    private sealed class Part
+    {
+        internal WalFrame Frame { get; } = new();
+
+        internal EntryEncoder Encoder { get; } = new();
     }
 }

@@ -25,12 +25,15 @@ internal sealed class WalCheckpoint(List<WalSegment> segments, long end, long sp
     internal List<WalSegment> WithoutWriter { get; } = [];
 
     /// <summary>Runs the fsyncs that are due when the WAL ends at <paramref name="lsn"/>. Blocks.</summary>
-    internal void SyncDue(long lsn)
+    /// <param name="lsn">The end of the WAL.</param>
+    /// <param name="inParallel">Runs a loop with the given number of iterations.</param>
+    internal void SyncDue(long lsn, Action<int, Action<int>> inParallel)
     {
-        for (; !IsComplete && NextSyncLsn <= lsn; _next++)
-        {
-            if (!segments[_next].TrySync())
-                WithoutWriter.Add(segments[_next]);
-        }
+        var first = _next;
+        while (!IsComplete && NextSyncLsn <= lsn)
+            _next++;
+        var isSynced = new bool[_next - first];
+        inParallel(isSynced.Length, i => isSynced[i] = segments[first + i].TrySync());
+        WithoutWriter.AddRange(segments.GetRange(first, isSynced.Length).Where((_, i) => !isSynced[i]));
     }
 }

@@ -67,6 +67,13 @@ internal sealed class WalFrame
     internal void AddCopy(string path, WalRecord record, ReadOnlySpan<byte> bytes) =>
         bytes.CopyTo(AddRecord(new WalSegment(path, record.ChainSeed, sync: null), record.Position, bytes.Length));
 
+    /// <summary>Adds the records of another frame. Returns false if they do not fit.</summary>
+    internal bool TryAddAll(WalFrame other)
+    {
+        var records = other._bytes.AsSpan(HeaderBytes..other.Length);
+        return Length + records.Length + EndMarker.Length <= BytesMax && records.TryCopyTo(Extend(records.Length));
+    }
+
     /// <summary>Adds a record that cancels all earlier records of the segment.</summary>
     internal void AddRevocation(WalSegment segment) => AddRecord(segment, position: 0, length: 0);
 
@@ -84,13 +91,17 @@ internal sealed class WalFrame
 
     internal void Clear() => Length = HeaderBytes;
 
-    private Span<byte> AddRecord(WalSegment segment, long position, int length)
+    private Span<byte> Extend(int bytes)
     {
-        var start = Length;
-        Length += segment.RecordOverhead + length;
+        Length += bytes;
         if (Length + EndMarker.Length > _bytes.Length)
             Array.Resize(ref _bytes, Math.Min(2 * Length, BytesMax));
-        var record = _bytes.AsSpan(start..Length);
+        return _bytes.AsSpan(Length - bytes, bytes);
+    }
+
+    private Span<byte> AddRecord(WalSegment segment, long position, int length)
+    {
+        var record = Extend(segment.RecordOverhead + length);
         BinaryPrimitives.WriteInt64LittleEndian(record, position);
         BinaryPrimitives.WriteInt32LittleEndian(record[8..], length);
         BinaryPrimitives.WriteUInt32LittleEndian(record[12..], segment.ChainSeed);

@@ -17,6 +17,12 @@ public sealed record WalOptions
     /// </summary>
     public int AppendsBeforeCreation { get; init; }
 
+    /// <summary>The maximum number of threads that fsync segment files for a checkpoint or a replay.</summary>
+    public int SyncThreads { get; init; } = 1;
+
+    /// <summary>The maximum number of threads that share the work of a commit with many logs.</summary>
+    public int CommitThreads { get; init; } = 1;
+
     /// <summary>Receives write errors, after which the logs fsync their own files. Must not block.</summary>
     public Action<DiskException>? OnFailure { get; init; }
 

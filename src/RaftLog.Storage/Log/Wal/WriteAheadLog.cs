@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
@@ -10,7 +11,8 @@ namespace RaftLog.Storage.Log.Wal;
 /// </summary>
 /// <remarks>
 /// While the WAL is absent, full or failed, logs fsync their own files, so no append ever waits for a checkpoint.
-/// Thread-safe. Lock order: the checkpoint lock, a log's flush lock, the WAL's lock.
+/// Thread-safe. Lock order: the checkpoint lock, a log's flush lock, the replay lock, the WAL's lock. Segment files are
+/// never fsynced under the WAL's lock, for which every commit waits.
 /// </remarks>
 public sealed class WriteAheadLog : IFlushable, IDisposable
 {
@@ -23,17 +25,23 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>The number of maintenance rounds between a failure and the creation of a new file.</summary>
     private const int BackoffRounds = 10;
 
+    /// <summary>Revocations with the longest paths fill about half of the largest frame.</summary>
+    private const int RevocationsPerFrame = 1024;
+
     private readonly IoLock _checkpointGate = new();
     private readonly IoLock _gate = new();
+
+    // Held during a replay, so that its frames are not freed, and its log is not opened.
+    private readonly IoLock _replayGate = new();
     private readonly DataDirectory _directory;
     private readonly IFlushScheduler _scheduler;
     private readonly WalOptions _options;
     private readonly PacedFlush _pacedFlush;
     private readonly OrphanedRecords _orphans;
+    private readonly WalSegmentList _segments = new();
 
-    // The segments that may have records. There is one for each folder, except after a revocation was lost to
-    // corruption.
-    private readonly Dictionary<string, List<WalSegment>> _segments = new(StringComparer.Ordinal);
+    // The thread that gets the WAL's lock writes the revocations of all waiting threads.
+    private readonly ConcurrentQueue<WalSegment> _awaitingRevocation = new();
     private volatile WalFile? _file;
 
     // The records found at startup, until all are replayed. The WAL accepts no appends meanwhile.
@@ -42,8 +50,6 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     // The checkpoint that waits for more appends before its next fsync. Changed under both locks.
     private WalCheckpoint? _paused;
 
-    // The space that is kept free so that every segment can be revoked.
-    private long _revocationBytes;
     private volatile bool _mustReplaceFile;
     private bool _mustQuarantineFile;
     private volatile bool _isCheckpointStalled;
@@ -55,7 +61,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private WriteAheadLog(DataDirectory directory, StateJournal journal, IFlushScheduler scheduler, WalOptions options)
     {
         (_directory, _scheduler, _options) = (directory, scheduler, options);
-        Committer = new GroupCommitter(this, scheduler);
+        Committer = new GroupCommitter(this, scheduler, options.CommitThreads);
         _pacedFlush = new PacedFlush(this);
         _orphans = new OrphanedRecords(directory, journal, options);
     }
@@ -78,7 +84,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>The bytes that frames may still use. Without the WAL's lock, this is an estimate.</summary>
     internal long FreeBytes =>
         IsEnabled && !_mustReplaceFile && !_isClosed && _file is { } file
-            ? file.Header.Capacity - file.UsedBytes - _revocationBytes - WalFrame.EndMarker.Length
+            ? file.Header.Capacity - file.UsedBytes - _segments.RevocationBytes - WalFrame.EndMarker.Length
             : 0;
 
     private IDisk Disk => _directory.Disk;
@@ -187,7 +193,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
             // Track the segments first, because even a frame whose fsync fails may reach the disk.
             foreach (var segment in segments)
-                Track(segment, file.End + frame.Length);
+                _segments.Track(segment, file.End + frame.Length);
             try
             {
                 Append(file, frame);
@@ -205,35 +211,49 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
     /// <summary>
     /// Makes a log's records durable in its segment file, and then ensures that they are never replayed again. Must
-    /// precede opening the log, and any change to its last segment other than an append. Blocks.
+    /// precede opening the log, and any change to one of its segments other than an append or a roll. Blocks.
     /// </summary>
+    /// <param name="directory">The log's folder.</param>
+    /// <param name="except">A segment whose records stay valid, because it is not changed.</param>
     /// <exception cref="DiskException">An I/O error. The caller must leave the log's files unchanged.</exception>
-    internal void Revoke(string directory)
+    internal void Revoke(string directory, WalSegment? except = null)
     {
-        RevokeFrames(directory);
+        var segments = _segments.InFolder(directory).FindAll(segment => segment != except);
+        if (segments.Exists(static segment => !segment.IsSynced))
+        {
+            // A failed log knows its durable end when it reopens, so it detects records that the WAL has lost.
+            using (_replayGate.EnterScope())
+                Replay(segments, toleratesCorruption: true);
+        }
+
+        if (segments.Count > 0)
+            WriteRevocations(segments);
         _orphans.Restore(directory);
     }
 
     /// <inheritdoc cref="OrphanedRecords.Supersede"/>
     internal void SupersedeOrphanedRecords(string directory) => _orphans.Supersede(directory);
 
-    private void RevokeFrames(string directory)
+    private void WriteRevocations(List<WalSegment> own)
     {
+        own.ForEach(_awaitingRevocation.Enqueue);
         using (_gate.EnterScope())
         {
-            if (_file is not { } file || !_segments.TryGetValue(directory, out var segments))
+            // The own segments are no longer queued if another thread has failed to revoke them.
+            HashSet<WalSegment> segments = [.. own];
+            if (!own.Exists(static segment => segment.IsTracked) || _file is not { } file)
                 return;
-
-            // A failed log knows its durable end when it reopens, so it detects records that the WAL has lost.
-            Replay(file, segments, toleratesCorruption: true);
+            while (_awaitingRevocation.TryDequeue(out var other))
+                segments.Add(other);
+            segments.RemoveWhere(static segment => !segment.IsTracked);
             try
             {
-                foreach (var segment in segments.Where(static segment => !segment.IsRevoked))
+                foreach (var chunk in segments.Where(static segment => !segment.IsRevoked).Chunk(RevocationsPerFrame))
                 {
                     var frame = new WalFrame();
-                    frame.AddRevocation(segment);
+                    Array.ForEach(chunk, frame.AddRevocation);
                     Append(file, frame);
-                    segment.IsRevoked = true;
+                    Array.ForEach(chunk, static segment => segment.IsRevoked = true);
                 }
 
                 // Without the header as proof, a corrupt revocation in the last frame would pass for a torn write.
@@ -245,7 +265,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
                 throw new DiskException(DiskFailure.Io, Path, exception.Message, exception);
             }
 
-            Untrack(directory);
+            _segments.Untrack(segments);
         }
     }
 
@@ -264,7 +284,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             var scan = _recovered = new WalScan(file, _directory.WasStoppedCleanly ? file.End : null);
             file.End = scan.End;
             foreach (var (path, records) in scan.Records)
-                Track(new WalSegment(path, records[0].ChainSeed, sync: null), scan.End);
+                _segments.Track(new WalSegment(path, records[0].ChainSeed, sync: null), scan.End);
         }
 
         var isIntact = _recovered is { CorruptionEnd: null };
@@ -331,7 +351,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         using (_gate.EnterScope())
         {
             _paused = null;
-            return new([.. _segments.Values.SelectMany(static each => each)], EndLsn, spreadBytes, _mustReplaceFile);
+            return new(_segments.ToList(), EndLsn, spreadBytes, _mustReplaceFile);
         }
     }
 
@@ -348,57 +368,72 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>Runs a checkpoint's due fsyncs. After its last fsync, frees the frames.</summary>
     private void Checkpoint(WalCheckpoint checkpoint)
     {
-        checkpoint.SyncDue(EndLsn);
-        using (_gate.EnterScope())
+        checkpoint.SyncDue(EndLsn, InParallel);
+        if (!checkpoint.IsComplete)
         {
-            if (!checkpoint.IsComplete)
-            {
+            using (_gate.EnterScope())
                 _paused = checkpoint;
-                return;
-            }
+            return;
+        }
 
-            if (_file is { } source)
-                Replay(source, checkpoint.WithoutWriter, toleratesCorruption: false);
+        using (_replayGate.EnterScope())
+        {
+            Replay(checkpoint.WithoutWriter, toleratesCorruption: false);
             _recovered = null;
-            if (checkpoint.DeletesFile)
-                RemoveFile();
-            else if (_file is { } file && checkpoint.End > file.Header.Start)
-                Free(file, checkpoint.End);
-            _isCheckpointStalled = false;
+            using (_gate.EnterScope())
+            {
+                if (checkpoint.DeletesFile)
+                    RemoveFile();
+                else if (_file is { } file && checkpoint.End > file.Header.Start)
+                    Free(file, checkpoint.End);
+                _isCheckpointStalled = false;
+            }
         }
     }
 
+    private void InParallel(int count, Action<int> sync) =>
+        FlushLoop.Run(_scheduler, FlushPriority.Ordinary, _options.SyncThreads, count, sync);
+
     /// <summary>
-    /// Replays the unsynced segments. One segment's failure is thrown only after the others are done.
+    /// Replays the unsynced segments. One segment's failure is thrown only after the others are done. The caller holds
+    /// the replay lock.
     /// </summary>
-    private void Replay(WalFile file, List<WalSegment> segments, bool toleratesCorruption)
+    private void Replay(List<WalSegment> candidates, bool toleratesCorruption)
     {
-        var scan = _recovered;
+        if (_file is not { } file)
+            return;
+        var segments = candidates.FindAll(static segment => !segment.IsSynced);
+        var scan = new Lazy<WalScan>(() => _recovered ?? new WalScan(file, file.End));
+        var orphansGate = new IoLock();
         DiskException? failure = null;
-        foreach (var segment in segments.Where(static segment => !segment.IsSynced))
+        InParallel(segments.Count, i =>
         {
+            var segment = segments[i];
             try
             {
                 var isReplayed = false;
                 if (Disk.FileExists(segment.Path))
                 {
-                    var replay = new WalReplay(Disk, file, scan ??= new WalScan(file, file.End));
+                    var replay = new WalReplay(Disk, file, scan.Value);
                     _directory.Reserve.RunWithReserve(() => isReplayed = replay.Replay(segment.Path));
-                    if (scan.CorruptionEnd is not null && scan != _recovered && !toleratesCorruption)
+                    if (scan.Value.CorruptionEnd is not null && _recovered is null && !toleratesCorruption)
                         throw new DiskException(DiskFailure.Io, Path, "a frame is corrupt");
                 }
 
                 // While the broker runs, a segment is missing only if the broker has removed its log.
                 if (!isReplayed && _recovered is { } recovered)
-                    _orphans.Save(segment.Directory, new WalReplay(Disk, file, recovered));
+                {
+                    using (orphansGate.EnterScope())
+                        _orphans.Save(segment.Directory, new WalReplay(Disk, file, recovered));
+                }
+
                 segment.IsSynced = true;
             }
             catch (DiskException exception)
             {
                 failure = exception;
             }
-        }
-
+        });
         if (failure is not null)
             throw failure;
     }
@@ -415,11 +450,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             throw;
         }
 
-        foreach (var (directory, segments) in _segments)
-        {
-            if (segments.TrueForAll(segment => segment.EndLsn <= end))
-                Untrack(directory);
-        }
+        _segments.Untrack(_segments.ToList().Where(segment => segment.EndLsn <= end));
     }
 
     private void RemoveFile()
@@ -436,8 +467,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
 
         AtomicFile.Delete(Disk, Path);
         _file?.Dispose();
-        foreach (var directory in _segments.Keys)
-            Untrack(directory);
+        _segments.Untrack(_segments.ToList());
         (_file, _mustReplaceFile, _mustQuarantineFile) = (null, false, false);
     }
 
@@ -465,28 +495,6 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         (_mustReplaceFile, _backoffRounds) = (true, BackoffRounds);
         _options.OnFailure?.Invoke(exception);
         _scheduler.Schedule(this);
-    }
-
-    private void Track(WalSegment segment, long end)
-    {
-        (segment.EndLsn, segment.IsSynced) = (end, false);
-        if (segment.IsTracked)
-            return;
-        if (!_segments.TryGetValue(segment.Directory, out var segments))
-            _segments.Add(segment.Directory, segments = []);
-        segment.IsTracked = true;
-        segments.Add(segment);
-        _revocationBytes += segment.RevocationBytes;
-    }
-
-    private void Untrack(string directory)
-    {
-        _segments.Remove(directory, out var segments);
-        foreach (var segment in segments ?? [])
-        {
-            segment.IsTracked = false;
-            _revocationBytes -= segment.RevocationBytes;
-        }
     }
 
     /// <summary>Runs the due part of a checkpoint on a flusher thread.</summary>

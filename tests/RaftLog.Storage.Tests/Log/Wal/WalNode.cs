@@ -13,7 +13,7 @@ internal sealed class WalNode
     private readonly DataDirectory _directory;
     private readonly StateJournal _journal;
 
-    internal WalNode(SimulatedDisk disk, long walBytes = 8192, IFlushScheduler? scheduler = null)
+    internal WalNode(SimulatedDisk disk, long walBytes = 8192, IFlushScheduler? scheduler = null, int threads = 1)
     {
         (Disk, _scheduler) = (disk, scheduler ?? Flusher);
         _directory = DataDirectory.Open(
@@ -35,6 +35,8 @@ internal sealed class WalNode
             {
                 Bytes = walBytes,
                 AppendBytesMax = 1000,
+                SyncThreads = threads,
+                CommitThreads = threads,
                 OnInvalidEnd = () => HadInvalidEnd = true,
                 NewSalt = static () => 7,
             }

@@ -128,6 +128,47 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void A_roll_does_not_wait_for_the_WAL()
+    {
+        var syncs = SyncsOf(() =>
+        {
+            _logs[0].Roll();
+            _node.Flusher.FlushAll();
+        });
+
+        Assert.Single(syncs, WalNode.FirstSegment(0));
+        Assert.DoesNotContain(WriteAheadLog.Path, syncs);
+        _node.AssertDurable(_logs);
+    }
+
+    [Fact]
+    public void Entries_that_are_truncated_from_a_sealed_segment_do_not_overwrite_their_replacements()
+    {
+        _logs[0].Roll();
+        _node.Flusher.FlushAll();
+        _logs[0].Log.TruncateFrom(new LogIndex(2));
+        _node.Append([_logs[0]], term: 2, valueBytes: 1000);
+
+        _node.AssertDurable(_logs);
+    }
+
+    [Fact]
+    public void A_segment_that_retention_deletes_after_a_roll_is_not_missed_at_startup()
+    {
+        var log = _logs[0].Log;
+        _logs[0].Roll();
+        var start = log.LastIndex + 1;
+        _node.Append(_logs);
+        log.TrimTo(start);
+        _node.Flusher.FlushAll();
+        _node.Append(_logs);
+
+        Assert.False(_node.Disk.FileExists(WalNode.FirstSegment(0)));
+        Assert.False(new WalNode(_node.DiskAfterPowerCut()).IsSuspect);
+        _node.AssertDurable(_logs);
+    }
+
+    [Fact]
     public void A_recreated_log_does_not_get_the_entries_of_the_deleted_log()
     {
         _logs[0].Log.Discard();
@@ -252,7 +293,8 @@ public sealed class WriteAheadLogTests
         node.Append(logs);
         Assert.Equal(_node.Wal.UsedBytes, node.Wal.UsedBytes);
 
-        logs[0].Roll();
+        logs[0].Log.TruncateFrom(logs[0].Log.LastIndex);
+        logs[0].Log.WriteAppended();
         node.Flusher.FlushAll();
         Assert.Equal(0, node.Wal.UsedBytes);
     }
