@@ -98,10 +98,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client, Statu
     }
 
     private async Task<Dictionary<int, long>?> ReadEndsAsync(string name) =>
-        await BestEffortQuery.RunAsync(run, $"the partitions of topic {name}", ct =>
-            client.Admin.DescribeTopicAsync(name, ct)
-        )
-            is { } topic
+        await TopicOffsets.DescribeAsync(run, client, name) is { } topic
             ? await TopicOffsets.FindAsync(run, client, status.Correct(topic), Position.End)
             : null;
 }

@@ -17,12 +17,13 @@ internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts
 
     /// <summary>Returns null if the topic cannot be described.</summary>
     internal static async Task<TopicOffsets?> ReadAsync(Invocation run, RaftLogClient client, string name) =>
-        await BestEffortQuery.RunAsync(run, $"the partitions of topic {name}", ct =>
+        await DescribeAsync(run, client, name) is { } topic ? await ReadAsync(run, client, topic) : null;
+
+    /// <summary>Returns null if the topic's partitions are unknown.</summary>
+    internal static Task<TopicDescription?> DescribeAsync(Invocation run, RaftLogClient client, string name) =>
+        BestEffortQuery.RunAsync(run, $"the partitions of topic {name}", ct =>
             client.Admin.DescribeTopicAsync(name, ct)
-        )
-            is { } topic
-            ? await ReadAsync(run, client, topic)
-            : null;
+        );
 
     internal static async Task<TopicOffsets> ReadAsync(Invocation run, RaftLogClient client, TopicDescription topic)
     {

@@ -73,12 +73,20 @@ public sealed class LiveCluster : IAsyncLifetime
     internal async Task<JsonElement> PostAsync(string path, object body)
     {
         var ct = TestContext.Current.CancellationToken;
-        using var http = new HttpClient { BaseAddress = new Uri($"{AdminUrl}/api/v1/") };
-        var credentials = Encoding.UTF8.GetBytes($"{User}:{Password}");
-        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(credentials));
+        using var http = CreateAdminApiClient();
         using var response = await http.PostAsJsonAsync(path, body, ct);
         return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(ct);
     }
+
+    internal HttpClient CreateAdminApiClient() =>
+        new()
+        {
+            BaseAddress = new Uri($"{AdminUrl}/api/v1/"),
+            DefaultRequestHeaders =
+            {
+                Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{Password}"))),
+            },
+        };
 
     public async ValueTask InitializeAsync()
     {

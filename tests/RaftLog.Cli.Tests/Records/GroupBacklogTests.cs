@@ -1,4 +1,3 @@
-using System.Text;
 using RaftLog.Cli.Tests.Operating;
 
 namespace RaftLog.Cli.Tests.Records;
@@ -74,14 +73,9 @@ public class GroupBacklogTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.DoAsync("queue create mailers orders");
-        using var http = new HttpClient();
-        var credentials = Encoding.UTF8.GetBytes($"{LiveCluster.User}:{LiveCluster.Password}");
-        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(credentials));
+        using var http = live.CreateAdminApiClient();
 
-        using var reply = await http.DeleteAsync(
-            scene.Own($"{live.AdminUrl}/api/v1/groups/mailers/offsets/orders"),
-            Ct
-        );
+        using var reply = await http.DeleteAsync(scene.Own("groups/mailers/offsets/orders"), Ct);
 
         Assert.True(reply.IsSuccessStatusCode, await reply.Content.ReadAsStringAsync(Ct));
         Assert.Empty(await live.Client.Admin.ListShareOffsetsAsync(scene.Own("mailers"), Ct));
