@@ -17,10 +17,12 @@ namespace RaftLog.Net;
 /// <param name="options">Creates the transport options that the host has configured.</param>
 /// <param name="loggers">The logger factory for connections.</param>
 /// <param name="blocks">The memory of polled connections.</param>
+/// <param name="socketThreads">The number of threads that serve the polled connections.</param>
 public sealed class SocketListenerFactory(
     IOptionsFactory<SocketTransportOptions> options,
     ILoggerFactory loggers,
-    SocketBlockPool? blocks = null
+    SocketBlockPool? blocks = null,
+    int socketThreads = SocketPoller.Threads
 ) : IConnectionListenerFactory, IDisposable
 {
     /// <summary>The number of connections per listener that hold a block while idle: 16 MiB in total.</summary>
@@ -28,7 +30,8 @@ public sealed class SocketListenerFactory(
 
     private SocketPollers? _pollers;
 
-    private SocketPollers Pollers => _pollers ??= new(loggers.CreateLogger("RaftLog.Server.Connections"));
+    private SocketPollers Pollers =>
+        _pollers ??= new(socketThreads, loggers.CreateLogger("RaftLog.Server.Connections"));
 
     /// <inheritdoc/>
     public async ValueTask<IConnectionListener> BindAsync(

@@ -2,6 +2,8 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using RaftLog.Net.Polling;
 
 namespace RaftLog.Net;
@@ -33,21 +35,25 @@ public static class SocketTransport
     public static bool AllowsInlineCompletions => Environment.GetEnvironmentVariable(InlineCompletionsVariable) == "1";
 
     /// <summary>The number of file descriptors that a server's own socket threads hold.</summary>
-    public static int PollerFiles =>
-        AllowsInlineCompletions && Epoll.IsSupported ? SocketPollers.Count * SocketPoller.Files : 0;
+    public static int PollerFiles(int socketThreads) =>
+        AllowsInlineCompletions && Epoll.IsSupported ? SocketPollers.CountFor(socketThreads) * SocketPoller.Files : 0;
 
     /// <summary>
     /// Configures Kestrel's socket transport with RaftLog's memory pool and listeners. Kestrel registers its own pool
     /// of 4 KiB blocks and the last registration wins, so the order of these calls matters.
     /// </summary>
     public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host) =>
-        host.UseSocketTransport(new SocketBuffers());
+        host.UseSocketTransport(new SocketBuffers(), SocketPoller.Threads);
 
     /// <summary>
     /// Configures the transport with the given buffer sizes, and registers the <see cref="SocketBlockPool"/> as a
     /// service.
     /// </summary>
-    public static IWebHostBuilder UseSocketTransport(this IWebHostBuilder host, SocketBuffers buffers) =>
+    public static IWebHostBuilder UseSocketTransport(
+        this IWebHostBuilder host,
+        SocketBuffers buffers,
+        int socketThreads
+    ) =>
         host.UseKestrelCore()
             .UseSockets(options => Tune(options, buffers))
             .ConfigureServices(services =>
@@ -55,7 +61,12 @@ public static class SocketTransport
                 var pool = new SocketBlockPool { BlockLength = buffers.BlockBytes };
                 services.AddSingleton(pool);
                 services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new SocketBlockPoolFactory(pool));
-                services.AddSingleton<IConnectionListenerFactory, SocketListenerFactory>();
+                services.AddSingleton<IConnectionListenerFactory>(provider => new SocketListenerFactory(
+                    provider.GetRequiredService<IOptionsFactory<SocketTransportOptions>>(),
+                    provider.GetRequiredService<ILoggerFactory>(),
+                    pool,
+                    socketThreads
+                ));
             });
 
     /// <summary>

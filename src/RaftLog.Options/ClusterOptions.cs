@@ -30,6 +30,12 @@ public sealed class ClusterOptions
     public TimeSpan PreferredLeaderDelay { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
+    /// The number of connections to each other broker over which the partitions are replicated. If null, it follows the
+    /// number of CPUs.
+    /// </summary>
+    public int? ReplicationConnections { get; set; }
+
+    /// <summary>
     /// True to keep the format level from rising automatically after an upgrade, so that a downgrade stays possible.
     /// </summary>
     public bool HoldFormatLevel { get; set; }

@@ -12,6 +12,15 @@ public sealed class NetworkOptions
     /// </summary>
     public long RequestMemoryMax { get; set; } = 256L << 20;
 
+    /// <summary>
+    /// The most record bytes in a fetch response, unless its first batch is larger. The client's limits and the memory
+    /// for responses can lower it.
+    /// </summary>
+    public int FetchBytesMax { get; set; } = 55 << 20;
+
+    /// <summary>The number of socket threads on Linux. If null, it follows the number of CPUs.</summary>
+    public int? Threads { get; set; }
+
     /// <summary>The maximum number of requests per connection that have been read but not yet responded to.</summary>
     public int InFlightRequestsPerConnectionMax { get; set; } = 100;
 

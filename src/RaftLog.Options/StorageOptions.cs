@@ -40,4 +40,10 @@ public sealed class StorageOptions
     /// supports it.
     /// </summary>
     public bool DirectIo { get; set; } = true;
+
+    /// <summary>The number of threads that write and fsync logs. If null, it follows the number of CPUs.</summary>
+    public int? FlushThreads { get; set; }
+
+    /// <summary>The number of threads that read and delete segments. If null, it follows the number of CPUs.</summary>
+    public int? ReadThreads { get; set; }
 }

@@ -26,6 +26,13 @@ internal static class ClusterKeys
                     (o, v) => o.HoldFormatLevel = v,
                     "Whether the format level stays as it is after an upgrade, so that the cluster can be downgraded. One broker's setting holds the whole cluster. To raise the level: `raftlog cluster features upgrade raftlog.format.level`."
                 ),
+                Key(
+                    "replicationConnections",
+                    new Optional<int>(new WholeNumber(1, 32)),
+                    o => o.ReplicationConnections,
+                    (o, v) => o.ReplicationConnections = v,
+                    "The connections to each other broker over which the partitions are replicated. Heartbeats, votes and snapshots use three further connections. Null means one per four CPUs, from 1 to 8; a small memory budget lowers it. A large cluster gets fewer if the open file limit is low."
+                ),
                 BalancerKeys.Section(),
                 PeerListenerKeys.Section(),
                 Seeds(),

@@ -25,6 +25,20 @@ internal static class NetworkKeys
                 "Bytes of requests in memory, for the whole broker. Above it the broker stops reading from connections. At least `network.requestBytesMax`."
             ),
             Key(
+                "fetchBytesMax",
+                new Size(1 << 10, 1 << 30),
+                o => o.FetchBytesMax,
+                (o, v) => o.FetchBytesMax = (int)v,
+                "The most record bytes in a fetch response, unless its first batch is larger (Kafka's `fetch.max.bytes`). The client's limits and the memory for unsent responses can lower it."
+            ),
+            Key(
+                "threads",
+                new Optional<int>(new WholeNumber(1, 256)),
+                o => o.Threads,
+                (o, v) => o.Threads = v,
+                "The socket threads on Linux, rounded up to an even number. Null means one per CPU, from 2 to 64."
+            ),
+            Key(
                 "inFlightRequestsPerConnectionMax",
                 new WholeNumber(1, 10_000),
                 o => o.InFlightRequestsPerConnectionMax,

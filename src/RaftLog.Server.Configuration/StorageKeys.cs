@@ -44,6 +44,20 @@ internal static class StorageKeys
                 "On Linux, the write-ahead log, the large appends of followers and the scrub bypass the page cache (O_DIRECT), which saves CPU time. Durability is the same. A file system without direct I/O gets buffered I/O."
             ),
             Key(
+                "flushThreads",
+                new Optional<int>(new WholeNumber(2, 1024)),
+                o => o.FlushThreads,
+                (o, v) => o.FlushThreads = v,
+                "The threads that write and fsync logs, and so the number of concurrent fsyncs. More threads help on a disk with slow fsyncs. Null means four per CPU, from 4 to 64; a small memory budget lowers it."
+            ),
+            Key(
+                "readThreads",
+                new Optional<int>(new WholeNumber(2, 1024)),
+                o => o.ReadThreads,
+                (o, v) => o.ReadThreads = v,
+                "The threads that read and delete segments. Null means two per CPU, from 4 to 64; a small memory budget lowers it."
+            ),
+            Key(
                 "scrubRate",
                 new Size(0, 1L << 40),
                 o => o.ScrubRate,

@@ -2,15 +2,16 @@ using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Net.Polling;
 
-/// <summary>A server's pollers, with about one thread per CPU. Thread-safe.</summary>
-internal sealed class SocketPollers(ILogger logger) : IDisposable
+/// <summary>A server's pollers. Thread-safe.</summary>
+internal sealed class SocketPollers(int threads, ILogger logger) : IDisposable
 {
-    private const int CountMax = 16;
-
-    private readonly SocketPoller[] _pollers = [.. Enumerable.Range(0, Count).Select(_ => new SocketPoller(logger))];
+    private readonly SocketPoller[] _pollers =
+    [
+        .. Enumerable.Range(0, CountFor(threads)).Select(_ => new SocketPoller(logger)),
+    ];
     private uint _assigned;
 
-    internal static int Count => Math.Min((Environment.ProcessorCount + 1) / SocketPoller.Threads, CountMax);
+    internal static int CountFor(int threads) => (threads + SocketPoller.Threads - 1) / SocketPoller.Threads;
 
     /// <summary>Returns the poller for a new connection, in round-robin order.</summary>
     internal SocketPoller Next() => _pollers[Interlocked.Increment(ref _assigned) % _pollers.Length];

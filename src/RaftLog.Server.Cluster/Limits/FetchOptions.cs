@@ -3,17 +3,19 @@ namespace RaftLog.Server.Cluster.Limits;
 internal sealed record FetchOptions
 {
     /// <summary>
-    /// The maximum record bytes per response, unless a single batch is larger. Lower than Kafka's 55 MiB
-    /// (<c>fetch.max.bytes</c>), because the whole response is in memory while it is sent, and a small response stays
-    /// in the CPU cache between read and send. Clients fetch the rest immediately.
+    /// A response may have this size unless memory is short. A fetch also waits for no more than this, whatever its
+    /// <c>min.bytes</c>, because it reads its partitions again after each append.
     /// </summary>
-    public int ResponseBytesMax { get; init; } = 2 << 20;
+    public const int SmallResponseBytes = 2 << 20;
+
+    /// <summary>The maximum record bytes per response, unless a single batch is larger.</summary>
+    public int ResponseBytesMax { get; init; } = new Configuration.NetworkOptions().FetchBytesMax;
 
     /// <summary>
     /// Once a response holds this much buffer memory, no more partitions are read for it. Even a small disk read holds
     /// a buffer of up to 64 KiB.
     /// </summary>
-    public long RetainedBytesMax { get; init; } = 64 << 20;
+    public long RetainedBytesMax { get; init; } = 128 << 20;
 
     /// <summary>
     /// The maximum number of fetch sessions (<c>max.incremental.fetch.session.cache.slots</c>). Further clients get

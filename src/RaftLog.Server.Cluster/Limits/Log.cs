@@ -38,4 +38,11 @@ internal static partial class Log
         "Memory budget exceeded: {ResidentMiB} of {BudgetMiB} MiB are resident after a collection. Raise the budget, or keep fewer partitions and groups on this broker"
     )]
     internal static partial void MemoryBudgetExceeded(ILogger logger, long residentMiB, long budgetMiB);
+
+    [LoggerMessage(
+        4405,
+        LogLevel.Information,
+        "Threads for {Cpus} CPUs: {Socket} socket, {Flush} flush and {Read} read threads; replication connections to each broker: {Connections}"
+    )]
+    internal static partial void Threads(ILogger logger, int cpus, int socket, int flush, int read, int connections);
 }

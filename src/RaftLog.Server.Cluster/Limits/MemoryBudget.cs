@@ -55,7 +55,7 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
     /// The bytes of free record buffers kept during a burst. Dropped buffers would stay resident as garbage while new
     /// ones are allocated.
     /// </summary>
-    internal long IdleBufferBytes => Bytes is null ? 8 * MiB : Share(2, 512 * MiB);
+    internal long IdleBufferBytes => Share(2, 512 * MiB);
 
     /// <summary>
     /// The connection limit. A paused connection holds one or two input blocks; an idle connection holds none.

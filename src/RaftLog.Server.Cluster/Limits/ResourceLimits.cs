@@ -7,7 +7,7 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Server.Cluster.Limits;
 
 /// <summary>The limits of one broker, determined once at its start.</summary>
-internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory)
+internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory, ThreadCounts Threads)
 {
     internal ConnectionLimit ClientConnections => Lower(Files.ClientConnections, Memory.Connections);
 
@@ -21,9 +21,11 @@ internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory)
         var files = (int)Math.Min(OpenFileLimit.Raise() ?? ulong.MaxValue, FileBudget.LimitMax);
         long?[] memory = [options.Memory, ContainerMemory.ReadLimit() / brokersInProcess];
         var usesTls = options.Listeners.Any(static listener => listener.Security.IsEncrypted());
+        var threads = ThreadCounts.Of(options, Environment.ProcessorCount, memory.Min());
         return new ResourceLimits(
-            new FileBudget(files / brokersInProcess) { PollerFiles = SocketTransport.PollerFiles },
-            new MemoryBudget(memory.Min(), usesTls)
+            new FileBudget(files / brokersInProcess) { PollerFiles = SocketTransport.PollerFiles(threads.Socket) },
+            new MemoryBudget(memory.Min(), usesTls),
+            threads
         );
     }
 
@@ -36,6 +38,14 @@ internal sealed record ResourceLimits(FileBudget Files, MemoryBudget Memory)
             Files.ClientConnections,
             Files.AdminConnections,
             Files.PeerConnections
+        );
+        Log.Threads(
+            logger,
+            Environment.ProcessorCount,
+            Threads.Socket,
+            Threads.Flush,
+            Threads.Read,
+            Threads.ReplicationConnections
         );
         if (Memory.Bytes is { } bytes)
             Log.MemoryBudget(logger, bytes >> 20, Memory.Connections, Memory.RequestBytes >> 20);

@@ -25,7 +25,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     internal TcpPeerNetwork(
         PeerIdentity self,
         ClusterOptions options,
-        MemoryBudget memory,
+        ResourceLimits limits,
         IDirectoryGenerations generations,
         PayloadPool payloads,
         CertificateMetrics certificates,
@@ -36,7 +36,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         var logger = loggers.CreateLogger("RaftLog.Transport");
         _secret = options.SecretFile is { } file ? new(file, options.SecretOverlap, time, logger) : null;
         _tls = PeerTls.Open(options.Listener.Tls, certificates.Expire, time, logger);
-        _options = memory.Apply(
+        _options = limits.Memory.Apply(
             new PeerTransportOptions
             {
                 SelfId = self.Node,
@@ -47,6 +47,8 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
                 ServerTls = _tls is null ? null : _tls.ServerOptions,
                 ClientTls = _tls is null ? null : _tls.ClientOptions,
                 IsTlsRequired = options.Listener.Tls.Required,
+                ReplicationLanes = limits.Threads.ReplicationConnections,
+                ConnectionsMax = limits.Files.PeerConnections,
                 LoggerFactory = loggers,
                 Payloads = payloads,
                 Time = time,

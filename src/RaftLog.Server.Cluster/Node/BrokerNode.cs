@@ -65,7 +65,7 @@ internal sealed class BrokerNode
                 ?? new TcpPeerNetwork(
                     Identity,
                     options.Cluster,
-                    memory,
+                    limits,
                     _rollbacks,
                     Payloads,
                     metrics.Certificates,
@@ -183,15 +183,7 @@ internal sealed class BrokerNode
     {
         var logger = loggers.CreateLogger("RaftLog.Server");
         var administrator = AuthenticationChecks.ReadAdministrator(options, logger);
-        var storage = BrokerStorage.Open(
-            options,
-            limits.Files,
-            BuildIdentity.Version,
-            metrics,
-            time,
-            logger,
-            dependencies
-        );
+        var storage = BrokerStorage.Open(options, limits, BuildIdentity.Version, metrics, time, logger, dependencies);
         try
         {
             return new BrokerNode(options, limits, storage, dependencies, metrics, time, loggers)

@@ -79,7 +79,7 @@ internal sealed class BrokerStorage : IDisposable
     /// <exception cref="StateJournalCorruptException">The journal is corrupt. The message gives the fix.</exception>
     internal static BrokerStorage Open(
         BrokerOptions options,
-        FileBudget files,
+        ResourceLimits limits,
         string version,
         BrokerMetrics metrics,
         TimeProvider time,
@@ -90,7 +90,7 @@ internal sealed class BrokerStorage : IDisposable
         var location = PathOf(options.Node);
         IDisk disk = options.Node.IsInMemory
             ? new MemoryDisk()
-            : OpenCachedDisk(location, options.Storage, files, metrics, time, dependencies);
+            : OpenCachedDisk(location, options.Storage, limits.Files, metrics, time, dependencies);
         var directory = DataDirectory.Open(
             disk,
             new DataDirectoryOptions
@@ -105,7 +105,7 @@ internal sealed class BrokerStorage : IDisposable
         Flusher? flusher = null;
         try
         {
-            flusher = new Flusher(dependencies.DiskThreads ?? 0, new FlushObserver(logger))
+            flusher = new Flusher(dependencies.DiskThreads ?? limits.Threads.Flush, new FlushObserver(logger))
             {
                 FsyncScheduler =
                     options.Storage.FairSyncs && !options.Node.IsInMemory
@@ -122,11 +122,11 @@ internal sealed class BrokerStorage : IDisposable
                 directory,
                 journal,
                 flusher,
-                WalOptionsOf(options.Storage, budget, location, logger)
+                WalOptionsOf(options.Storage, budget, limits.Threads, location, logger)
             );
             if (wal.WasCorrupt)
                 NodeLog.WalCorrupt(logger, Path.Combine(location, WriteAheadLog.Path));
-            var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) =>
+            var io = new IoWorkers(dependencies.DiskThreads ?? limits.Threads.Read, onEscapedException: (job, e) =>
                 BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e)
             );
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
@@ -168,6 +168,7 @@ internal sealed class BrokerStorage : IDisposable
     private static WalOptions WalOptionsOf(
         StorageOptions storage,
         DiskBudget budget,
+        ThreadCounts threads,
         string location,
         ILogger logger
     ) =>
@@ -175,6 +176,8 @@ internal sealed class BrokerStorage : IDisposable
         {
             Bytes = storage.WalSize ?? budget.WalBytes,
             AppendsBeforeCreation = storage.WalSize is null ? AppendsBeforeDefaultWal : 0,
+            SyncThreads = threads.Flush,
+            CommitThreads = threads.Commit,
             OnFailure = failure => NodeLog.WalFailed(logger, failure.Message),
             OnCheckpointFailure = failure => NodeLog.WalCheckpointFailed(logger, failure.Message),
             OnInvalidEnd = () => NodeLog.WalEndInvalid(logger, Path.Combine(location, WriteAheadLog.Path)),

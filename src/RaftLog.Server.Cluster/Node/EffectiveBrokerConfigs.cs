@@ -40,7 +40,7 @@ internal static class EffectiveBrokerConfigs
             [BrokerConfigs.SocketRequestMaxBytes] = Text(options.Network.RequestBytesMax),
             [BrokerConfigs.ConnectionsMaxIdleMs] = Text((long)options.Network.IdleTimeout.TotalMilliseconds),
             [BrokerConfigs.MaxConnections] = Text(options.Network.ConnectionsMax),
-            [BrokerConfigs.FetchMaxBytes] = Text(fetch.ResponseBytesMax),
+            [BrokerConfigs.FetchMaxBytes] = Text(options.Network.FetchBytesMax),
             [BrokerConfigs.MaxIncrementalFetchSessionCacheSlots] = Text(fetch.SessionsMax),
         };
         var mechanisms = options

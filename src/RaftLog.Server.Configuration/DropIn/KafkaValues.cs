@@ -24,7 +24,11 @@ internal static class KafkaValues
         key switch
         {
             "network.idleTimeout" => value < 0 ? DayMs : Math.Clamp(value, 1000, DayMs),
-            "network.requestBytesMax" when value is > 0 and <= int.MaxValue => Math.Clamp(value, 1 << 10, 1 << 30),
+            "network.requestBytesMax" or "network.fetchBytesMax" when value is > 0 and <= int.MaxValue => Math.Clamp(
+                value,
+                1 << 10,
+                1 << 30
+            ),
             "network.connectionsMax" or "network.connectionsPerIpMax" when value == 0 => 1,
             "topicDefaults.retention.ms" => Math.Max(value, -1),
             "topicDefaults.flush.ms" => Math.Max(value, 0),

@@ -28,6 +28,7 @@ internal sealed class KafkaVariables
         ("cluster.seeds", ["controller.quorum.voters"]),
         ("autoCreateTopics", [BrokerConfigs.AutoCreateTopicsEnable]),
         ("deleteTopics", [BrokerConfigs.DeleteTopicEnable]),
+        ("network.fetchBytesMax", [BrokerConfigs.FetchMaxBytes]),
         ("network.requestBytesMax", [BrokerConfigs.SocketRequestMaxBytes]),
         ("network.connectionsMax", [BrokerConfigs.MaxConnections]),
         ("network.connectionsPerIpMax", [BrokerConfigs.MaxConnectionsPerIp]),

@@ -63,6 +63,18 @@ internal sealed class ConnectionServices
             _ => MemoryPressure.None,
         };
 
+    /// <summary>
+    /// Large responses share half of the soft limit, and each takes half of what is left. They therefore never cause
+    /// memory pressure, even if their clients stop reading.
+    /// </summary>
+    internal int ResponseBytesAvailable =>
+        (int)
+            Math.Clamp(
+                ((Options.UnsentBytesTotalMax / 2) - UnsentBytes) / 2,
+                FetchOptions.SmallResponseBytes,
+                int.MaxValue
+            );
+
     internal ConnectionLimiter Limiter { get; }
 
     internal UnauthenticatedConnections Unauthenticated { get; }

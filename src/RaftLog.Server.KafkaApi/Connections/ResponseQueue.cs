@@ -117,6 +117,9 @@ internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
     /// <inheritdoc/>
     public MemoryPressure MemoryPressure => _services.MemoryPressure;
 
+    /// <inheritdoc/>
+    public int ResponseBytesAvailable => _services.ResponseBytesAvailable;
+
     /// <summary>
     /// The monotonic timestamp until which the client was waiting for the broker, and so not idle. It is the completion
     /// of the last written response or the end of the mute, whichever is later. 0 before the first response.

@@ -5,6 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
+using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.KafkaApi.Fetch;
@@ -87,7 +88,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             _bytesMax = Math.Min(_bytesMax, allowed);
         }
 
-        _bytesMin = Math.Min(request.MinBytes, _bytesMax);
+        _bytesMin = Math.Min(request.MinBytes, Math.Min(_bytesMax, FetchOptions.SmallResponseBytes));
         _maxWait = TimeSpan.FromMilliseconds(Math.Max(request.MaxWaitMs, 0));
         _hasRack = request.RackId.Length > 0;
         _onlyStable = request.IsolationLevel == 1;
@@ -213,21 +214,26 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         if (pressure == MemoryPressure.Exhausted)
             return ReadFromMemory(Math.Min(_bytesMax, ExhaustedBytesMax), hasHardByteLimit: true);
         var isMemoryShort = pressure == MemoryPressure.High;
-        var bytesMax = isMemoryShort ? Math.Min(_bytesMax, LowMemoryBytesMax) : _bytesMax;
+        var bytesMax = Math.Min(_bytesMax, isMemoryShort ? LowMemoryBytesMax : _context.ResponseBytesAvailable);
         var reader = new FetchReader(bytesMax, _onlyStable, mayBlock)
         {
             HasHardByteLimit = _isThrottled,
             Operation = this,
             RetainedBytesMax = _dependencies.Options.RetainedBytesMax,
         };
+
+        // Concurrent disk reads must not all count on the same free memory.
+        var claimed = mayBlock ? Math.Max(0, bytesMax - FetchOptions.SmallResponseBytes) : 0;
+        _context.Hold(claimed);
         foreach (var target in _plan.Targets)
             reader.Read(target);
+        _context.Hold(-claimed);
         if (_remoteReads is { ArePending: true })
             WaitForRemoteReads();
         if (reader.NeedsDisk && !mayBlock)
         {
             ReleaseAll();
-            Reserve(_bytesMax);
+            Reserve(Math.Min(bytesMax, FetchOptions.SmallResponseBytes));
             return !_dependencies.Blocking.TryRun(new DiskWork(this)) && ReadFromMemory(bytesMax, _isThrottled);
         }
 

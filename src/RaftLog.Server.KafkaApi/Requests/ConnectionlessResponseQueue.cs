@@ -1,3 +1,5 @@
+using RaftLog.Server.Cluster.Limits;
+
 namespace RaftLog.Server.KafkaApi.Requests;
 
 /// <summary>
@@ -7,6 +9,8 @@ namespace RaftLog.Server.KafkaApi.Requests;
 internal abstract class ConnectionlessResponseQueue : IResponseQueue
 {
     public MemoryPressure MemoryPressure => MemoryPressure.None;
+
+    public int ResponseBytesAvailable => FetchOptions.SmallResponseBytes;
 
     public abstract void Completed(RequestContext request);
 

@@ -31,4 +31,7 @@ internal interface IResponseQueue
 
     /// <summary>The memory pressure caused by the unsent responses of all clients.</summary>
     MemoryPressure MemoryPressure { get; }
+
+    /// <summary>The record bytes that a response may hold, given the unsent responses of all clients.</summary>
+    int ResponseBytesAvailable { get; }
 }

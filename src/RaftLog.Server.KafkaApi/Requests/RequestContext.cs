@@ -106,6 +106,9 @@ internal sealed class RequestContext(
     /// <summary>The memory pressure caused by the unsent responses of all clients.</summary>
     internal MemoryPressure MemoryPressure => queue.MemoryPressure;
 
+    /// <inheritdoc cref="IResponseQueue.ResponseBytesAvailable"/>
+    internal int ResponseBytesAvailable => queue.ResponseBytesAvailable;
+
     /// <summary>The time since the request was fully received.</summary>
     internal TimeSpan Age => time.GetElapsedTime(_receivedTimestamp);
 

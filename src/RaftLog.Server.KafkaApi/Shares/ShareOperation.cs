@@ -138,7 +138,11 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
 
     private async Task FetchAsync(ShareFetchRequest fetch, ShareSession session)
     {
-        var bytesMax = Math.Clamp(fetch.MaxBytes, 1, _services.Options.ResponseBytesMax);
+        var bytesMax = Math.Clamp(
+            fetch.MaxBytes,
+            1,
+            Math.Min(_services.Options.ResponseBytesMax, context.ResponseBytesAvailable)
+        );
         if (_services.Quotas.AreSet && (bytesMax = _services.Quotas.FetchBytesMax(context, bytesMax)) == 0)
             return;
 

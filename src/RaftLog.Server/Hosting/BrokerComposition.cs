@@ -213,7 +213,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Time = time,
             Calendar = node.Calendar,
             Logger = loggers.CreateLogger("RaftLog.Server.Handlers"),
-            Fetch = node.Limits.Memory.Apply(new FetchOptions()),
+            Fetch = node.Limits.Memory.Apply(
+                new FetchOptions { ResponseBytesMax = node.Options.Network.FetchBytesMax }
+            ),
             DecompressedBytesMax = Math.Min(
                 HandlerServices.DefaultDecompressedBytesMax,
                 node.Limits.Memory.RequestBytes

@@ -122,7 +122,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
             _addresses.Add(_registry.Address);
         }
 
-        _application = WebServer.Build(limits.Memory.Sockets, Listen, loggers);
+        _application = WebServer.Build(limits.Memory.Sockets, limits.Threads.Socket, Listen, loggers);
         var blocks = _application.Services.GetRequiredService<SocketBlockPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
         BuildHttpPipeline(metrics, health);

@@ -17,6 +17,7 @@ internal static class WebServer
     /// </summary>
     internal static WebApplication Build(
         SocketBuffers buffers,
+        int socketThreads,
         Action<KestrelServerOptions> listen,
         ILoggerFactory loggers
     )
@@ -35,7 +36,7 @@ internal static class WebServer
             .AddFilter("Microsoft.AspNetCore.Hosting", LogLevel.None)
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
             .AddFilter("Microsoft.Hosting", LogLevel.None);
-        builder.WebHost.UseSocketTransport(buffers).ConfigureKestrel(listen);
+        builder.WebHost.UseSocketTransport(buffers, socketThreads).ConfigureKestrel(listen);
 
         var application = builder.Build();
         var logger = loggers.CreateLogger("RaftLog.Server");

@@ -15,8 +15,6 @@ namespace RaftLog.Storage.Node;
 /// </remarks>
 public sealed class Flusher : IFlushScheduler, IDisposable
 {
-    private const int BackgroundThreadsMax = 2;
-
     /// <summary>
     /// The longest time that a log with a backlog waits for the flush of another such log. A flush that takes longer is
     /// doing other work, such as deleting a large file.
@@ -38,15 +36,13 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private bool _stopping;
 
     /// <summary>Starts the threads.</summary>
-    /// <param name="threads">The number of threads; 0 for min(8, max(2, 4 per processor)).</param>
+    /// <param name="threads">The number of threads; at least 1.</param>
     /// <param name="observer">Receives exceptions that escape from a flush.</param>
-    public Flusher(int threads = 0, IFlushObserver? observer = null)
+    public Flusher(int threads = 8, IFlushObserver? observer = null)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(threads);
+        ArgumentOutOfRangeException.ThrowIfLessThan(threads, 1);
         _observer = observer;
-        _workers = new WorkerThread<IFlushable>[
-            threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))
-        ];
+        _workers = new WorkerThread<IFlushable>[threads];
         for (var i = 0; i < _workers.Length; i++)
         {
             _workers[i] = new WorkerThread<IFlushable>(Work, $"raftlog-flusher-{i}");
@@ -116,6 +112,8 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         foreach (var worker in _workers)
             worker.Dispose();
     }
+
+    private int BackgroundThreadsMax => Math.Max(2, _workers.Length / 4);
 
     private void Work(WorkerThread<IFlushable> worker)
     {

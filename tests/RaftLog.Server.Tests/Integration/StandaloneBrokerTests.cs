@@ -60,6 +60,7 @@ public sealed class StandaloneBrokerTests
             options.Network.ConnectionsPerIpMax = 7;
             options.Network.IdleTimeout = TimeSpan.FromMinutes(3);
             options.Network.RequestBytesMax = 5 << 20;
+            options.Network.FetchBytesMax = 2 << 20;
         });
 
         var configs = await ConfigsOf(broker);

@@ -18,7 +18,7 @@ public sealed class PolledConnectionTests : IAsyncDisposable
     public PolledConnectionTests()
     {
         Assert.SkipUnless(Epoll.IsSupported, "Needs epoll.");
-        _pollers = new SocketPollers(NullLogger.Instance);
+        _pollers = new SocketPollers(SocketPoller.Threads, NullLogger.Instance);
         using var address = new ListenEndPoint(IPAddress.Loopback, 0);
         _listener = new PolledListener(address.Take()[0], _pollers, _blocks, slots: null);
     }

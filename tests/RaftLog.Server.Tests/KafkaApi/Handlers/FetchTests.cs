@@ -72,6 +72,37 @@ public sealed class FetchTests
         Assert.Equal(["1", "2"], fetched.Values().Select(static value => value.TrimEnd()));
     }
 
+    [Theory]
+    [InlineData(50, 55, 256, 12)]
+    [InlineData(4, 55, 256, 4)]
+    [InlineData(50, 5, 256, 5)]
+    [InlineData(50, 55, 24, 6)]
+    [InlineData(50, 55, 1, 2)]
+    public async Task A_response_is_limited_by_the_client_the_config_and_the_free_memory(
+        int clientMiB,
+        int configMiB,
+        int memoryMiB,
+        int expectedBatches
+    )
+    {
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                TailCacheBytes = 1,
+                Fetch = new FetchOptions { ResponseBytesMax = configMiB << 20 },
+                Connections = new ConnectionOptions { UnsentBytesTotalMax = memoryMiB << 20 },
+            }
+        );
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        for (var i = 0; i < 12; i++)
+            await client.ProduceAsync("t", Batches.Of(new string('x', 1_000_000)));
+        var request = Batches.Fetch("t", 0, 0);
+        (request.MaxBytes, request.Topics) = (clientMiB << 20, [Batches.Topic("t", 0, 0, int.MaxValue)]);
+
+        Assert.Equal(expectedBatches, (await FetchAsync(client, request)).Only().Values().Count());
+    }
+
     [Fact]
     public async Task A_long_poll_waits_until_the_sum_over_its_partitions_reaches_min_bytes()
     {
