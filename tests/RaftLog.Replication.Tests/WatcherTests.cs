@@ -29,7 +29,7 @@ public class WatcherTests
         var (responses, responsesAtNotification) = (new RecordingProduceObserver(), -1);
         partition.Watch(new Watcher { OnMoved = _ => responsesAtNotification = responses.Count });
 
-        partition.Produce(broker.Batch(), AckLevel.All, responses, 0);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
 
         Assert.Equal((0, 1), (responsesAtNotification, responses.Count));

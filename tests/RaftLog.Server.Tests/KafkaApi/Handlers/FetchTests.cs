@@ -100,7 +100,7 @@ public sealed class FetchTests
         var request = Batches.Fetch("t", 0, 0);
         (request.MaxBytes, request.Topics) = (clientMiB << 20, [Batches.Topic("t", 0, 0, int.MaxValue)]);
 
-        Assert.Equal(expectedBatches, (await FetchAsync(client, request)).Only().Values().Count());
+        Assert.Equal(expectedBatches, (await FetchAsync(client, request)).Only().Values().Count);
     }
 
     [Fact]
