@@ -83,11 +83,12 @@ public sealed record PartitionBackup
         if (group != Group)
             catalog = catalog with { Rows = [.. catalog.Rows.Select(row => row.InheritedFrom(Group.TopicId))] };
         var objects = new RemoteObjects(_storage, group, usesCache: false);
-        foreach (var lost in Lost)
+        foreach (var (position, lost) in Lost.Index())
         {
             catalog = await objects.WithGapAsync(catalog, lost.Row, async (gap, content) =>
             {
-                var row = gap with { Owner = backupId, Term = Manifest.Term, Nonce = nonce };
+                // An object without records starts at the same offset as the next one.
+                var row = gap with { Owner = backupId, Term = Manifest.Term, Nonce = nonce ^ position };
                 await _storage.Client.PutAsync(row.KeyIn(group), content);
                 return row;
             });
