@@ -33,6 +33,10 @@ public static class RestoreDecisions
     /// <summary>Skips the producer ids that the source may have allocated after it uploaded its metadata.</summary>
     private const long SkippedProducerIds = 1_000_000_000;
 
+    private const string NewClusterAdvice =
+        "A restore needs a new cluster: stop the clients, and start the brokers with empty data directories."
+        + " To add one topic to this cluster: raftlog topic restore";
+
     private const string RegistryConflict =
         "A client has written to this cluster's schema registry, whose ids may have other meanings in the backup."
         + " Stop the clients, and start the brokers with empty data directories."
@@ -73,6 +77,11 @@ public static class RestoreDecisions
             && order.Topics.Any(static each => each.Name == TopicNames.Schemas)
         )
             return Reject(ErrorCode.TopicAlreadyExists, RegistryConflict);
+        if (order.Topics.FirstOrDefault(topic => image.DeletedTopics.ContainsKey(topic.Id)) is { } deleted)
+            return Reject(
+                ErrorCode.TopicAlreadyExists,
+                $"This cluster has had the backup's topic '{deleted.Name}', and has deleted it. {NewClusterAdvice}"
+            );
 
         var taken = order.Topics.Select(static topic => topic.Name).Concat(image.TopicsByName.Keys).ToHashSet();
         var renamed = order.Topics.Select(topic =>
@@ -113,17 +122,14 @@ public static class RestoreDecisions
     /// <summary>Returns the reason that a cluster cannot be restored into, or null.</summary>
     public static string? CheckEmpty(MetadataImage image, RestoreTarget target)
     {
-        const string Advice =
-            "A restore needs a new cluster: stop the clients, and start the brokers with empty data directories."
-            + " To add one topic to this cluster: raftlog topic restore";
         if (image.Backup?.RestoredFrom is { } earlier)
-            return $"This cluster was already restored from backup {earlier}. {Advice}";
+            return $"This cluster was already restored from backup {earlier}. {NewClusterAdvice}";
         return
             image.TopicsByName.Keys.FirstOrDefault(name =>
                 name != target.AuditTopic && name is not (TopicNames.TransactionState or TopicNames.Schemas)
             )
                 is { } existing
-            ? $"This cluster already has topic '{existing}'. {Advice}"
+            ? $"This cluster already has topic '{existing}'. {NewClusterAdvice}"
             : null;
     }
 
