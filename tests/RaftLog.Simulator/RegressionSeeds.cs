@@ -101,6 +101,12 @@ internal static class RegressionSeeds
         785,
         // A skipped object has a corrupt footer, so the leader keeps its term.
         734989,
+        // A cluster has deleted all of its topics, and is told to restore the backup that they came from.
+        94262245,
+        // Two lost objects start at one offset, and their gaps got one name.
+        94262370,
+        // A restore reads a retired folder while its new owner sweeps it.
+        94263080,
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

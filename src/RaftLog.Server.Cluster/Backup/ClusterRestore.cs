@@ -113,7 +113,7 @@ internal sealed class ClusterRestore(
         if (source is not null && histories.FindSuccessor(source) is { } successor)
             yield return $"The cluster left backup {source.Id}, and continued in {successor.Id}, which has its later records.";
         else if (source is not null && histories.FindTaker(source.Id) is { } taker)
-            yield return $"Backup {source.Id} was taken over by {taker.Id}, which has the later records.";
+            yield return $"Backup {source.Id} was taken over by {taker.Id}, which has the later records. If that cluster runs, it may delete restored objects for 5 more minutes. Check the result after that time: raftlog cluster backup";
     }
 
     /// <summary>
