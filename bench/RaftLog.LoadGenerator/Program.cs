@@ -1,14 +1,10 @@
 using System.Globalization;
 using RaftLog.LoadGenerator.Cases;
 using RaftLog.LoadGenerator.Clients;
-using RaftLog.LoadGenerator.Compaction;
 using RaftLog.LoadGenerator.Fairness;
-using RaftLog.LoadGenerator.Groups;
-using RaftLog.LoadGenerator.Prototype;
 using RaftLog.LoadGenerator.RaftLayer;
 using RaftLog.LoadGenerator.Reporting;
 using RaftLog.LoadGenerator.Systems;
-using RaftLog.LoadGenerator.Witness;
 
 // Run socket completions inline, so the client also avoids thread pool hops. The runtime reads this variable when the
 // first socket is created.
@@ -16,21 +12,6 @@ Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS
 
 if (args is ["raft-layer", var root, var bytes, var outstanding, var seconds])
     return await LayerProgram.RunAsync(root, Parse(bytes), Parse(outstanding), TimeSpan.FromSeconds(Parse(seconds)));
-
-if (args is ["prototype", .. [_, _, _, ..] prototype])
-    return PrototypeBroker.Run(prototype);
-
-if (args is ["group-commits", var broker, var brokers, var groups, var connections, var committing])
-    return await CommitProgram.RunAsync(
-        broker,
-        Parse(brokers),
-        Parse(groups),
-        Parse(connections),
-        TimeSpan.FromSeconds(Parse(committing))
-    );
-
-if (args is ["witness-cost", var third, var measuring])
-    return await WitnessProgram.RunAsync(third, TimeSpan.FromSeconds(Parse(measuring)));
 
 if (args is ["fairness", var shared, var turns, var each, var durability, .. { Length: <= 1 } linger])
     return await FairnessProgram.RunAsync(
@@ -40,9 +21,6 @@ if (args is ["fairness", var shared, var turns, var each, var durability, .. { L
         durability,
         linger is [var ms] ? Parse(ms) : 0
     );
-
-if (args is ["compaction", var compacting, var kafka, var records, var keys, var repeats, var codec])
-    return await CompactionProgram.RunAsync(compacting, kafka, Parse(records), Parse(keys), Parse(repeats), codec);
 
 if (args is ["greedy", var kind, var at])
     return await GreedyClient.RunAsync(kind, at);
@@ -65,8 +43,6 @@ string[] known =
     "seconds",
     "dir",
     "out",
-    "matrix",
-    "ceilings",
     "warm",
     "perf",
 ];
@@ -74,15 +50,14 @@ if (args.Length == 0 || args.Length % 2 != 0 || options.Keys.FirstOrDefault(k =>
 {
     Console.Error.WriteLine(
         $$"""
-        usage: bench/compare [--raftlog BROKER] [--previous BROKER] [--kafka FOLDER] [--nats SCRIPT] [--jraft SCRIPT] [options]
+        usage: bench/compare [--raftlog BROKER] [--kafka FOLDER] [--nats SCRIPT] [--jraft SCRIPT] [options]
+          --previous BROKER   compares with this build of RaftLog instead of the other systems
           --only CASES     of {{string.Join(
             ", ",
             AcceptanceTable.Cases(TimeSpan.Zero, TimeSpan.Zero).Select(static c => c.Key)
         )}}; by default all
-          --rounds N       default 5            --seconds S    of each measured part, default 5
+          --rounds N       default 3            --seconds S    of each measured part, default 20
           --warm S         of the same load before each measured part, default 2. A JVM is first loaded until its CPU per GB is stable
-          --ceilings 0|1   also beside a prototype that does the least a log has to; by default with all cases
-          --matrix TEXT    everything else too, once: all (several hours), or what has TEXT in its name, as "RaftLog x 3: 1 KiB, 100"
           --perf FOLDER    a profile of each measured part (linux-perf; DOTNET_PerfMapEnabled=1 gives it names)
           --dir FOLDER     data of running systems   --out FOLDER   results: report.md, measurements.json, pictures
         A system without a path is left out. bench/README.md has more.
@@ -104,11 +79,11 @@ var paths = new SystemPaths(
 {
     Previous = options.GetValueOrDefault("previous"),
 };
-var duration = TimeSpan.FromSeconds(Number("seconds", 5));
+var duration = TimeSpan.FromSeconds(Number("seconds", 20));
 var warmUp = TimeSpan.FromSeconds(Number("warm", 2));
 var cases = AcceptanceTable.Cases(duration, warmUp);
 var only = options.TryGetValue("only", out var list) ? list.Split(',', StringSplitOptions.RemoveEmptyEntries) : null;
-if (only?.FirstOrDefault(key => cases.All(c => c.Key != key) && key != "none") is { } unknown)
+if (only?.FirstOrDefault(key => cases.All(c => c.Key != key)) is { } unknown)
 {
     Console.Error.WriteLine($"There is no case '{unknown}'.");
     return 2;
@@ -116,15 +91,11 @@ if (only?.FirstOrDefault(key => cases.All(c => c.Key != key) && key != "none") i
 
 if (only is not null)
     cases = [.. cases.Where(c => only.Contains(c.Key))];
-var ceilings = Number("ceilings", only is null ? 1 : 0) == 1 ? Ceiling.All(duration, warmUp) : [];
-var wanted = options.GetValueOrDefault("matrix", "none");
-var matrix = Matrix
-    .Contenders(duration, warmUp)
-    .Where(c => wanted == "all" || c.ToString().Contains(wanted, StringComparison.Ordinal))
-    .ToList();
-var results = new ResultFolder(options.GetValueOrDefault("out", Path.Combine(work, "results")), cases, ceilings);
+if (paths.Previous is not null)
+    cases = AcceptanceTable.BesidePrevious(cases);
+var results = new ResultFolder(options.GetValueOrDefault("out", Path.Combine(work, "results")), cases);
 await new Comparison(paths, results, options.GetValueOrDefault("perf")).RunAsync(
-    Matchup.Plan(cases, ceilings, matrix, Number("rounds", 5))
+    Matchup.Plan(cases, Number("rounds", 3))
 );
 Console.WriteLine($"\n{results.Write()}");
 return results.HasFailures ? 1 : 0;

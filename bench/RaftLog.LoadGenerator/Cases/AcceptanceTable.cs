@@ -10,12 +10,10 @@ namespace RaftLog.LoadGenerator.Cases;
 internal static class AcceptanceTable
 {
     private static readonly SystemSpec RaftLog3 = new(SystemKind.RaftLog, 3);
-    private static readonly SystemSpec Previous3 = new(SystemKind.Previous, 3);
     private static readonly SystemSpec Kafka3 = new(SystemKind.Kafka, 3);
     private static readonly SystemSpec SecureRaftLog3 = new(SystemKind.RaftLog, 3, IsTls: true);
     private static readonly SystemSpec SecureKafka3 = new(SystemKind.Kafka, 3, IsTls: true);
     private static readonly SystemSpec Nats3 = new(SystemKind.Nats, 3);
-    private static readonly SystemSpec NatsAlways3 = new(SystemKind.NatsAlways, 3);
     private static readonly SystemSpec RaftLayer3 = new(SystemKind.RaftLayer, 3);
     private static readonly SystemSpec SofaJRaft3 = new(SystemKind.SofaJRaft, 3);
 
@@ -42,7 +40,6 @@ internal static class AcceptanceTable
             Duration = duration,
             WarmUp = warmUp,
         };
-        var small = bulk with { RecordBytes = 100, BytesMax = 512 << 20 };
         var catchUp = new Workload
         {
             Driver = Driver.CatchUp,
@@ -55,6 +52,14 @@ internal static class AcceptanceTable
             Partitions = 5,
             Duration = duration,
             WarmUp = warmUp,
+        };
+        var distant = catchUp with { Partitions = 32, RoundTrip = TimeSpan.FromMilliseconds(50) };
+        var fanOut = catchUp with
+        {
+            Driver = Driver.FanOut,
+            RatePerSecond = 30_000,
+            BatchBytes = 64 << 10,
+            Consumers = 10,
         };
         var services = open with { Partitions = 100, Producers = 16, RatePerSecond = 8000 };
         var failover = open with { Driver = Driver.Failover, RatePerSecond = 200 };
@@ -79,15 +84,7 @@ internal static class AcceptanceTable
             ),
             new(
                 "small",
-                "100 B, 16 partitions, quorum-memory / Kafka as shipped",
-                new(RaftLog3, InMemory(small)),
-                new(Kafka3, small),
-                Criterion.Rate(1.2, 2),
-                Criterion.CpuPerRecord(0.7, 0.35)
-            ),
-            new(
-                "unbatched",
-                "1 KiB unbatched at 1,000/s, end to end, fsynced / Kafka as shipped",
+                "1 KiB without linger at 1,000/s, end to end, fsynced / Kafka as shipped",
                 new(RaftLog3, Fsynced(open)),
                 new(Kafka3, open),
                 Criterion.P50(0.2, 0.05),
@@ -96,7 +93,7 @@ internal static class AcceptanceTable
             ),
             new(
                 "services",
-                "1 KiB unbatched at 8,000/s, 100 partitions, end to end, fsynced / Kafka as shipped",
+                "1 KiB without linger at 8,000/s, 100 partitions, end to end, fsynced / Kafka as shipped",
                 new(RaftLog3, Fsynced(services)),
                 new(Kafka3, services),
                 Criterion.P99(0.5, 0.1),
@@ -112,16 +109,9 @@ internal static class AcceptanceTable
             ),
             new(
                 "one-nats",
-                "one in flight, quorum-memory / NATS JetStream, synchronous",
-                new(RaftLog3, InMemory(one)),
-                new(Nats3, one),
-                Criterion.Rate(1, 1.5)
-            ),
-            new(
-                "one-nats-always",
                 "one in flight, fsynced / NATS JetStream that always syncs",
                 new(RaftLog3, Fsynced(one)),
-                new(NatsAlways3, one),
+                new(Nats3, one),
                 Criterion.Rate(1.3, 2)
             ),
             Transactions("txn-20", transactions with { Producers = 20 }),
@@ -142,6 +132,20 @@ internal static class AcceptanceTable
                 Criterion.CpuPerGigabyte(1.8, 1)
             ),
             new(
+                "distant",
+                "consumer catching up from 50 ms away / Kafka",
+                new(RaftLog3, distant),
+                new(Kafka3, distant),
+                Criterion.Throughput(0.9, 1)
+            ),
+            new(
+                "fan-out",
+                "30 MB/s to each of ten consumers, fsynced / Kafka as shipped",
+                new(RaftLog3, Fsynced(fanOut)),
+                new(Kafka3, fanOut),
+                Criterion.CpuPerGigabyte(1, 0.5)
+            ),
+            new(
                 "tls",
                 "over TLS: 1 KiB, 16 partitions, fsynced / Kafka as shipped",
                 new(SecureRaftLog3, Fsynced(bulk)),
@@ -149,49 +153,29 @@ internal static class AcceptanceTable
                 Criterion.Throughput(0.8, 1.5),
                 Criterion.CpuPerGigabyte(0.9, 0.5)
             ),
-            new(
-                "tls-catch-up",
-                "over TLS: consumer catching up from the page cache / Kafka",
-                new(SecureRaftLog3, catchUp),
-                new(SecureKafka3, catchUp),
-                Criterion.Throughput(1.1, 2),
-                Criterion.CpuPerGigabyte(0.9, 0.5)
-            ),
-            new(
-                "tls-cost",
-                "1 KiB, 16 partitions, fsynced: over TLS / without",
-                new(SecureRaftLog3, Fsynced(bulk)),
-                new(RaftLog3, Fsynced(bulk)),
-                Criterion.Throughput(0.5, 0.8),
-                Criterion.CpuPerGigabyte(2, 1.3)
-            ),
-            Raft("raft-128", 128, duration),
             Raft("raft-1k", 1024, duration),
-            BesidePrevious("previous-8000", services, Criterion.P99(0.3, 0.1)),
-            BesidePrevious("previous-1000", services with { RatePerSecond = 1000 }, Criterion.CpuPerRecord(0.55, 0.25)),
-            BesidePrevious("previous-rate", services with { Driver = Driver.RateSearch }, Criterion.Rate(3, 8)),
-            BesidePrevious(
-                "previous-16k",
-                bulk with
-                {
-                    Partitions = 100,
-                    BatchBytes = 16 << 10,
-                },
-                Criterion.Throughput(1.2, 2)
-            ),
-            BesidePrevious("previous-bulk", bulk, Criterion.CpuPerGigabyte(0.8, 0.5), Criterion.Throughput(0.9, 1.1)),
-            BesidePrevious("previous-one", one, Criterion.Rate(0.9, 1.2)),
-            BesidePrevious("previous-catch-up", catchUp, Criterion.CpuPerGigabyte(1.1, 0.9)),
-            BesidePrevious(
-                "previous-failover-read",
-                bulk with
-                {
-                    Driver = Driver.FailoverRead,
-                },
-                Criterion.Throughput(0.25, 1)
-            ),
         ];
     }
+
+    /// <summary>
+    /// Replaces each case's rival with another build of RaftLog, which must be no more than 15 % better.
+    /// </summary>
+    internal static IReadOnlyList<AcceptanceCase> BesidePrevious(IEnumerable<AcceptanceCase> cases) =>
+        [
+            .. cases
+                .Where(static c => c.Ours.System.Kind == SystemKind.RaftLog)
+                .DistinctBy(static c => c.Ours.ToString())
+                .Select(static c => new AcceptanceCase(
+                    c.Key,
+                    $"{c.Ours.Workload.Name} / the previous build",
+                    c.Ours,
+                    c.Ours with
+                    {
+                        System = c.Ours.System with { Kind = SystemKind.Previous },
+                    },
+                    [.. c.Criteria.Select(static each => each with { Must = each.IsMoreBetter ? 0.85 : 1.15, Aim = 1 })]
+                )),
+        ];
 
     /// <summary>
     /// Acknowledges after a majority has fsynced. This is the default, set explicitly so the table shows it.
@@ -218,15 +202,6 @@ internal static class AcceptanceTable
             Level = "flush.messages=1",
             Configs = Config("flush.messages", "1"),
         };
-
-    private static AcceptanceCase BesidePrevious(string key, Workload workload, params Criterion[] criteria) =>
-        new(
-            key,
-            $"{workload.Family}, fsynced / the previous release",
-            new(RaftLog3, Fsynced(workload)),
-            new(Previous3, Fsynced(workload)),
-            criteria
-        );
 
     private static AcceptanceCase Transactions(string key, Workload workload) =>
         new(

@@ -91,7 +91,7 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
     private async Task<Contender> WarmUpAsync(Contender rival)
     {
         var (spec, workload) = rival;
-        if (spec.Kind is not (SystemKind.Kafka or SystemKind.SofaJRaft) || workload.Driver == Driver.Idle)
+        if (spec.Kind is not (SystemKind.Kafka or SystemKind.SofaJRaft))
             return rival;
 
         Log($"Warming up {rival}");
@@ -126,18 +126,9 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         var (spec, workload) = contender;
         return spec.Kind switch
         {
-            SystemKind.Nats or SystemKind.NatsAlways => await NatsBench.RunAsync(spec, paths, workload, round),
+            SystemKind.Nats => await NatsBench.RunAsync(spec, paths, workload, round),
             SystemKind.RaftLayer or SystemKind.SofaJRaft => await LayerBench.RunAsync(spec, paths, workload, round),
-            _ when workload.Driver == Driver.RateSearch => await RateSearch.RunAsync(workload, step =>
-                MeasureAsync(contender with { Workload = step }, round)
-            ),
             _ when workload.Driver == Driver.Failover => await FailoverRun.RunAsync(
-                await GetOrStartAsync(spec),
-                spec,
-                workload,
-                round
-            ),
-            _ when workload.Driver == Driver.FailoverRead => await FailoverReadRun.RunAsync(
                 await GetOrStartAsync(spec),
                 spec,
                 workload,

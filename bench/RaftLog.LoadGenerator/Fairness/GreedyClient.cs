@@ -46,12 +46,7 @@ internal sealed class GreedyClient : IAsyncDisposable
     /// <summary>The child process's entry point. Generates load until killed.</summary>
     internal static async Task<int> RunAsync(string kind, string bootstrap)
     {
-        var workload = new Workload
-        {
-            Driver = kind == Produces ? Driver.Raw : Driver.CatchUp,
-            Partitions = 4,
-            BytesMax = kind == Produces ? long.MaxValue : 1L << 30,
-        };
+        var workload = new Workload { Driver = kind == Produces ? Driver.Raw : Driver.CatchUp, Partitions = 4 };
         using var topic = await Topic.CreateAsync(bootstrap, new TopicOptions(workload.Partitions, workload.Configs));
         await using ILoad load = kind == Produces ? new RawProduce(workload, topic) : new CatchUp(workload, topic);
         await load.DriveAsync(TimeSpan.Zero);

@@ -8,20 +8,21 @@ namespace RaftLog.LoadGenerator.Load;
 /// <summary>Fills a topic, then reads it from the beginning repeatedly until the run ends.</summary>
 internal sealed class CatchUp : ILoad
 {
+    private const int TopicBytes = 512 << 20;
+
     private static readonly TimeSpan FillMax = TimeSpan.FromSeconds(60);
 
     private readonly Topic _topic;
     private readonly RawProduce _fill;
-    private readonly long _bytes;
+    private readonly TimeSpan _roundTrip;
     private long[]? _ends;
     private long _records;
     private long _verified;
 
     internal CatchUp(Workload workload, Topic topic)
     {
-        _topic = topic;
-        _bytes = workload.BytesMax / 2;
-        _fill = new RawProduce(workload with { BytesMax = _bytes, BatchBytes = 64 << 10, Acks = -1 }, topic);
+        (_topic, _roundTrip) = (topic, workload.RoundTrip);
+        _fill = new RawProduce(workload with { BytesMax = TopicBytes, BatchBytes = 64 << 10 }, topic);
     }
 
     public long Records => Volatile.Read(ref _records);
@@ -57,7 +58,10 @@ internal sealed class CatchUp : ILoad
         {
             var loop = new FetchLoop(_topic, (_, batch) =>
                 Interlocked.Add(ref _records, new RecordBatchHeader(batch).RecordsCount)
-            );
+            )
+            {
+                RoundTrip = _roundTrip,
+            };
             await loop.RunAsync(from: null, _ends!, stop);
         }
     }

@@ -6,7 +6,7 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Produces at full speed with one Confluent.Kafka producer, idempotent if the acks setting allows it.
+/// Produces at full speed with one idempotent Confluent.Kafka producer.
 /// </summary>
 internal sealed class ClientProduce : ILoad
 {
@@ -36,8 +36,8 @@ internal sealed class ClientProduce : ILoad
         _producer = new ProducerBuilder<Null, byte[]>(
             new ProducerConfig(Brokers.Of(system))
             {
-                Acks = (Acks)workload.Acks,
-                EnableIdempotence = workload.Acks == -1,
+                Acks = Acks.All,
+                EnableIdempotence = true,
                 LingerMs = workload.LingerMs,
                 BatchSize = workload.BatchBytes,
                 BatchNumMessages = 1_000_000,

@@ -32,7 +32,7 @@ internal static class FailoverRun
             Round = round,
             System = spec,
             Family = workload.Family,
-            Promise = workload.Promise,
+            Promise = workload.Level,
             Records = load.Records,
             Seconds = workload.Duration.TotalSeconds,
             RecordBytes = workload.RecordBytes,

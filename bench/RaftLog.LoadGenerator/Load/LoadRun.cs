@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using RaftLog.LoadGenerator.Measuring;
-using RaftLog.LoadGenerator.Prototype;
 using RaftLog.LoadGenerator.Systems;
 using RaftLog.LoadGenerator.Transactions;
 using RaftLog.LoadGenerator.Wire;
@@ -12,7 +11,7 @@ namespace RaftLog.LoadGenerator.Load;
 internal static class LoadRun
 {
     /// <summary>The page cache used by the replicas of the largest run.</summary>
-    private const long WarmBytes = 4L << 30;
+    private const long WarmBytes = 10L << 30;
 
     /// <summary>Long enough for every system to remove its deleted files.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1.2);
@@ -49,16 +48,14 @@ internal static class LoadRun
         var control = DiskControl.MedianMs(controlDirectory);
         var probe = new RunProbe(system);
         Measurement measurement;
-        using (var topic = system is PrototypeCluster ? null : await Topic.CreateAsync(system, workload))
+        using (var topic = await Topic.CreateAsync(system, workload))
         {
-            await using var work = topic is null
-                ? new PrototypeProduce(workload, system.Bootstrap)
-                : Create(workload, system, topic);
+            await using var work = Create(workload, system, topic);
             await work.DriveAsync(workload.WarmUp);
 
             // Do this last: the VM host reclaims free memory within seconds, and page faults in the page cache would
             // then dominate the run's CPU time.
-            if (workload.Driver is Driver.Client or Driver.Raw)
+            if (workload.Driver == Driver.Client)
                 Native.WarmMemory(WarmBytes);
             await probe.BeginAsync();
             using var profile = profiles is null ? null : StartProfile(system, spec, workload, profiles);
@@ -70,7 +67,7 @@ internal static class LoadRun
                 Round = round,
                 System = spec,
                 Family = workload.Family,
-                Promise = workload.Promise,
+                Promise = workload.Level,
                 Records = work.Records,
                 Seconds = probe.Seconds,
                 RecordBytes = workload.RecordBytes,
@@ -82,7 +79,7 @@ internal static class LoadRun
                 ContextSwitches = probe.ContextSwitches,
                 Counters = probe.Counters,
                 RecordsVerified = verified,
-                TopicReadySeconds = topic?.ReadyAfter.TotalSeconds ?? 0,
+                TopicReadySeconds = topic.ReadyAfter.TotalSeconds,
                 LoadAverage = load,
             };
         }
@@ -97,7 +94,7 @@ internal static class LoadRun
     {
         var file = Path.Combine(
             Directory.CreateDirectory(folder).FullName,
-            $"{spec.Kind}-{spec.Brokers}-{workload.Driver}-{workload.RecordBytes}-{workload.Partitions}-{workload.Promise}.data"
+            $"{spec.Kind}-{spec.Brokers}-{workload.Driver}-{workload.RecordBytes}-{workload.Partitions}-{workload.Level}.data"
         );
         var seconds = workload.Duration.TotalSeconds.ToString(CultureInfo.InvariantCulture);
         return Process.Start(
@@ -127,7 +124,6 @@ internal static class LoadRun
             Driver.Client => new ClientProduce(workload, system, topic),
             Driver.OpenLoop => new OpenLoop(workload, system, topic),
             Driver.Failover => new OpenLoop(workload, system, topic, workload.LingerMs),
-            Driver.Raw => new RawProduce(workload, topic),
             Driver.OneInFlight => new RawProduce(
                 workload with
                 {
@@ -140,6 +136,6 @@ internal static class LoadRun
             Driver.Transactions => new TransactionLoad(workload, topic),
             Driver.CatchUp => new CatchUp(workload, topic),
             Driver.FanOut => new FanOut(workload, topic),
-            _ => new IdleLoad(),
+            _ => throw new ArgumentException($"{workload.Driver} needs no topic.", nameof(workload)),
         };
 }

@@ -7,8 +7,9 @@ namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
 /// Produces single records on a fixed schedule without waiting for acknowledgements, and consumes them. Latency runs
-/// from the scheduled send time until the record is consumed. Uses Confluent.Kafka; without linger, each record is one
-/// request. Each partition has one producer, so that the order of its records can be verified.
+/// from the scheduled send time until the record is consumed. Uses Confluent.Kafka; without linger, a request holds the
+/// records that are waiting for its partition. Each partition has one producer, so that the order of its records can be
+/// verified.
 /// </summary>
 internal sealed class OpenLoop : ILoad
 {
@@ -36,10 +37,9 @@ internal sealed class OpenLoop : ILoad
         var builder = new ProducerBuilder<Null, byte[]>(
             new ProducerConfig(Brokers.Of(system))
             {
-                Acks = (Acks)workload.Acks,
-                EnableIdempotence = workload.Acks == -1,
+                Acks = Acks.All,
+                EnableIdempotence = true,
                 LingerMs = lingerMs,
-                BatchNumMessages = lingerMs == 0 ? 1 : null,
             }
         ).SetLogHandler(static (_, _) => { });
         _producers = [.. Enumerable.Range(0, workload.Producers).Select(_ => builder.Build())];

@@ -24,7 +24,7 @@ internal sealed class RawProduce : ILoad
         (_workload, _topic, _frames) = (
             workload,
             topic,
-            new ProduceFrames(topic, workload.Acks, workload.RecordBytes, workload.BatchBytes)
+            new ProduceFrames(topic, acks: -1, workload.RecordBytes, workload.BatchBytes)
         );
 
     public long Records => Volatile.Read(ref _records);
@@ -60,7 +60,6 @@ internal sealed class RawProduce : ILoad
         var expected = new Dictionary<(int Partition, long BaseOffset), int>();
         foreach (var batch in _acknowledged)
         {
-            // acks=1 allows two batches at one offset, but it shows that the system failed under the load.
             if (!expected.TryAdd((batch.Partition, batch.BaseOffset), batch.Variant))
                 throw new IOException(
                     $"Partition {batch.Partition} acknowledged two batches at offset {batch.BaseOffset}: it had another leader in between."

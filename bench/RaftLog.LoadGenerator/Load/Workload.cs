@@ -1,4 +1,3 @@
-using System.Globalization;
 using RaftLog.LoadGenerator.Transactions;
 
 namespace RaftLog.LoadGenerator.Load;
@@ -10,18 +9,12 @@ internal enum Driver
     Client,
 
     /// <summary>
-    /// Confluent.Kafka at a fixed rate, one record per request; a consumer measures from the intended send time.
+    /// Confluent.Kafka at a fixed rate, without linger; a consumer measures from the intended send time.
     /// </summary>
     OpenLoop,
 
-    /// <summary>Searches for the highest <see cref="OpenLoop"/> rate that meets a latency bound.</summary>
-    RateSearch,
-
-    /// <summary>Like <see cref="OpenLoop"/>, with batching, while one broker is killed.</summary>
+    /// <summary>Like <see cref="OpenLoop"/>, with linger, while one broker is killed.</summary>
     Failover,
-
-    /// <summary>Reads existing records once, after one broker has been killed.</summary>
-    FailoverRead,
 
     /// <summary>Prebuilt batches over plain sockets, at maximum throughput.</summary>
     Raw,
@@ -40,9 +33,6 @@ internal enum Driver
 
     /// <summary>Entries of one record, proposed to a Raft group inside its process.</summary>
     Entries,
-
-    /// <summary>No load: measures the cost of idle partitions.</summary>
-    Idle,
 }
 
 /// <summary>The load parameters of a run.</summary>
@@ -54,9 +44,6 @@ internal sealed record Workload
     internal int RecordBytes { get; init; } = 1024;
 
     internal int Partitions { get; init; } = 16;
-
-    /// <summary>1, or -1 for all.</summary>
-    internal short Acks { get; init; } = -1;
 
     /// <summary>Topic config overrides, which set the run's durability.</summary>
     internal IReadOnlyDictionary<string, string> Configs { get; init; } = new Dictionary<string, string>();
@@ -82,6 +69,11 @@ internal sealed record Workload
     /// <summary>The consumer count for <see cref="Driver.FanOut"/>.</summary>
     internal int Consumers { get; init; } = 1;
 
+    /// <summary>
+    /// The time that <see cref="Driver.CatchUp"/> adds to each fetch. It stands for the network's delay.
+    /// </summary>
+    internal TimeSpan RoundTrip { get; init; }
+
     /// <summary>The producer count for <see cref="Driver.Transactions"/> and <see cref="Driver.OpenLoop"/>.</summary>
     internal int Producers { get; init; } = 1;
 
@@ -93,8 +85,8 @@ internal sealed record Workload
 
     internal TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>The limit on value bytes in the measured phase. Above it, memory would be the bottleneck.</summary>
-    internal long BytesMax { get; init; } = 1L << 30;
+    /// <summary>The limit on value bytes in the measured phase.</summary>
+    internal long BytesMax { get; init; } = long.MaxValue;
 
     /// <summary>The workload's name without its durability. Runs of one family share a table and a chart.</summary>
     internal string Family
@@ -108,27 +100,22 @@ internal sealed record Workload
             return Driver switch
             {
                 Driver.Client => $"{size}, {partitions}, linger {LingerMs}, batches up to {batch}",
-                Driver.OpenLoop => $"{size} unbatched at {RatePerSecond}/s, {partitions}, {producers}, end to end",
-                Driver.RateSearch =>
-                    $"{size} unbatched, {partitions}, {producers}, highest rate with p99 under {RateSearch.P99MsMax} ms",
+                Driver.OpenLoop => $"{size} without linger at {RatePerSecond}/s, {partitions}, {producers}, end to end",
                 Driver.Failover => $"{size} at {RatePerSecond}/s, {partitions}, end to end, kill -9 of one broker",
-                Driver.FailoverRead => $"{size}, {partitions}, read once after kill -9 of one broker, raw",
                 Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}",
                 Driver.OneInFlight => $"{size}, one in flight, raw",
                 Driver.Transactions =>
                     $"transactions of {TransactionLoad.RecordsOfTransaction} x {size}, {partitions}, {producers}, protocol {TransactionProtocol}, raw",
+                Driver.CatchUp when RoundTrip > TimeSpan.Zero =>
+                    $"{size}, {partitions}, catching up from {RoundTrip.TotalMilliseconds} ms away, raw",
                 Driver.CatchUp => $"{size}, {partitions}, catching up, raw",
                 Driver.FanOut =>
                     $"{size} at {RatePerSecond}/s in batches of {batch}, {partitions}, {Consumers} consumer{(Consumers == 1 ? "" : "s")}, raw",
-                Driver.Entries => $"{size} entries, {InFlight} outstanding",
-                _ => $"{partitions}, idle",
+                _ => $"{size} entries, {InFlight} outstanding",
             };
         }
     }
 
-    /// <summary>The label for the acks setting and durability level.</summary>
-    internal string Promise => Acks == -1 ? Level : string.Create(CultureInfo.InvariantCulture, $"acks={Acks}");
-
     /// <summary>Runs with the same name and system are rounds of one measurement.</summary>
-    internal string Name => $"{Family}, {Promise}";
+    internal string Name => $"{Family}, {Level}";
 }

@@ -37,31 +37,6 @@ internal static class AcceptanceReport
         }
     }
 
-    internal static void Write(
-        StringBuilder text,
-        IEnumerable<Ceiling> ceilings,
-        IReadOnlyList<Measurement> measurements
-    )
-    {
-        text.Append(
-            "| ceiling, growing files, batches of 16 KiB | RaftLog GB/s | prototype GB/s | share | must | aim |\n|---|---|---|---|---|---|\n"
-        );
-        foreach (var ceiling in ceilings)
-        {
-            var pairs = Pairs(ceiling.Ours, ceiling.Prototype, measurements, out _);
-            var (ours, theirs) = (
-                Spread.Of(pairs.Select(static p => Gigabytes(p.Ours))),
-                Spread.Of(pairs.Select(static p => Gigabytes(p.Theirs)))
-            );
-            text.Append(
-                CultureInfo.InvariantCulture,
-                $"| {ceiling.Title} | {ours} | {theirs} | **{Spread.Of(pairs.Select(static p => Gigabytes(p.Ours) / Gigabytes(p.Theirs)))}** | {Ceiling.Must} | {Ceiling.Aim} |\n"
-            );
-        }
-
-        static double Gigabytes(Measurement measurement) => measurement.MegabytesPerSecond / 1000;
-    }
-
     private static List<(Measurement Ours, Measurement Theirs)> Pairs(
         Contender ours,
         Contender other,

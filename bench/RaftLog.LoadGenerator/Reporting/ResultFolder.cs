@@ -9,7 +9,7 @@ namespace RaftLog.LoadGenerator.Reporting;
 /// <summary>
 /// Collects the results of a comparison, and writes them after each matchup, so that an interrupted run keeps them.
 /// </summary>
-internal sealed class ResultFolder(string path, IReadOnlyList<AcceptanceCase> cases, IReadOnlyList<Ceiling> ceilings)
+internal sealed class ResultFolder(string path, IReadOnlyList<AcceptanceCase> cases)
 {
     private static readonly JsonSerializerOptions Json = new()
     {
@@ -39,10 +39,7 @@ internal sealed class ResultFolder(string path, IReadOnlyList<AcceptanceCase> ca
             JsonSerializer.Serialize(_measurements, Json) + "\n"
         );
         var text = new StringBuilder();
-        if (cases.Count > 0)
-            AcceptanceReport.Write(text, cases, _measurements);
-        if (ceilings.Count > 0)
-            AcceptanceReport.Write(text.Append('\n'), ceilings, _measurements);
+        AcceptanceReport.Write(text, cases, _measurements);
         foreach (var failure in _failures)
             text.Append($"\nFailed: {failure}\n");
         WarmUpTable.Write(text, _curves);

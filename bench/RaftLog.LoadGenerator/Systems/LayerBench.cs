@@ -66,7 +66,7 @@ internal static partial class LayerBench
             Round = round,
             System = spec,
             Family = workload.Family,
-            Promise = workload.Promise,
+            Promise = workload.Level,
             Records = records,
             Seconds = seconds,
             RecordBytes = workload.RecordBytes,

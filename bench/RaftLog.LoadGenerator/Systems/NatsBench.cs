@@ -23,10 +23,7 @@ internal static partial class NatsBench
         string output;
         try
         {
-            await RunScriptAsync(
-                paths.Nats!,
-                spec.Kind == SystemKind.NatsAlways ? ["up", directory, "always"] : ["up", directory]
-            );
+            await RunScriptAsync(paths.Nats!, ["up", directory, "always"]);
             output = await RunScriptAsync(
                 paths.Nats!,
                 ["bench", workload.RecordBytes.ToString(CultureInfo.InvariantCulture), WarmUpMessages]
@@ -47,7 +44,7 @@ internal static partial class NatsBench
             Round = round,
             System = spec,
             Family = workload.Family,
-            Promise = workload.Promise,
+            Promise = workload.Level,
             Records = (long)Number("rate"),
             Seconds = 1,
             RecordBytes = workload.RecordBytes,

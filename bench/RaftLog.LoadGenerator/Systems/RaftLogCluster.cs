@@ -47,9 +47,6 @@ internal sealed class RaftLogCluster : ServerCluster
         long Total(string name) => RaftLogCluster.Total(series, name);
     }
 
-    internal async Task<long> ReadSyncsAsync(int broker) =>
-        Total((await Http.GetStringAsync(_metrics[broker])).Split('\n'), SyncsTotal);
-
     protected override async Task WaitUntilReadyAsync(int broker)
     {
         var ready = await Processes[broker].WaitUntilReadyAsync(StartMax);

@@ -26,7 +26,7 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
                 Kafka is null ? null : Path.Combine(Kafka, "libs"),
                 "--kafka FOLDER: an unpacked Apache Kafka 4.x (the folder that has libs/), from https://kafka.apache.org/downloads. It needs Java 17 or newer."
             ),
-            SystemKind.Nats or SystemKind.NatsAlways => (
+            SystemKind.Nats => (
                 Nats,
                 "--nats SCRIPT: starts, measures and stops three nats-servers; bench/README.md says what it is called with. Servers and CLI: https://github.com/nats-io."
             ),
@@ -49,7 +49,6 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
             SystemKind.RaftLog => await RaftLogCluster.StartAsync(RaftLog!, spec.Brokers, Work, spec.IsTls),
             SystemKind.Previous => await RaftLogCluster.StartAsync(Previous!, spec.Brokers, Work, spec.IsTls),
             SystemKind.Kafka => await KafkaCluster.StartAsync(Kafka!, spec, Work),
-            SystemKind.Prototype or SystemKind.PrototypeSynced => await PrototypeCluster.StartAsync(spec, Work),
             _ => throw new ArgumentException($"{spec} brings its own load.", nameof(spec)),
         };
 }

@@ -6,23 +6,14 @@ internal enum SystemKind
     RaftLog,
     Kafka,
 
-    /// <summary>NATS JetStream with defaults: fsync every two minutes.</summary>
-    Nats,
-
     /// <summary>NATS JetStream that syncs before each acknowledgement.</summary>
-    NatsAlways,
+    Nats,
 
     /// <summary>Our Raft layer alone: three replicas in one process.</summary>
     RaftLayer,
 
     /// <summary>SOFAJRaft: three replicas in one process.</summary>
     SofaJRaft,
-
-    /// <summary>A minimal replicated log, without fsync.</summary>
-    Prototype,
-
-    /// <summary>A minimal replicated log, with fsync.</summary>
-    PrototypeSynced,
 
     /// <summary>Another build of RaftLog, usually the previous release.</summary>
     Previous,
@@ -40,12 +31,9 @@ internal readonly record struct SystemSpec(SystemKind Kind, int Brokers, bool Is
             SystemKind.RaftLog => "RaftLog",
             SystemKind.Previous => "previous RaftLog",
             SystemKind.Kafka => "Kafka",
-            SystemKind.Nats => "NATS JetStream",
-            SystemKind.NatsAlways => "NATS JetStream, sync always",
+            SystemKind.Nats => "NATS JetStream, sync always",
             SystemKind.RaftLayer => "RaftLog's Raft layer",
-            SystemKind.SofaJRaft => "SOFAJRaft",
-            SystemKind.Prototype => "prototype",
-            _ => "prototype, synced",
+            _ => "SOFAJRaft",
         };
 
     /// <inheritdoc/>

@@ -20,6 +20,9 @@ internal sealed class FetchLoop(Topic topic, FetchLoop.Visitor visit)
     /// <summary>Receives a batch. Calls are sequential within a partition and concurrent across partitions.</summary>
     internal delegate void Visitor(int partition, ReadOnlySpan<byte> batch);
 
+    /// <summary>The pause before each fetch.</summary>
+    internal TimeSpan RoundTrip { get; init; }
+
     /// <summary>Reads from the given offsets to each partition's end offset (exclusive), or until cancelled.</summary>
     internal async Task RunAsync(IReadOnlyList<long>? from, IReadOnlyList<long> ends, CancellationToken stop = default)
     {
@@ -55,6 +58,8 @@ internal sealed class FetchLoop(Topic topic, FetchLoop.Visitor visit)
             if (wanted.Count == 0)
                 return;
             first = (first + 1) % partitions.Length;
+            if (RoundTrip > TimeSpan.Zero)
+                Thread.Sleep(RoundTrip);
             var response = connection.Call<FetchResponse>(ApiKey.Fetch, Version, Request(wanted));
             foreach (var partition in response.Responses.SelectMany(static t => t.Partitions))
             {
