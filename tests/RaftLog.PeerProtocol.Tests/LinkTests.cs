@@ -183,7 +183,7 @@ public class LinkTests
 
         proxy.Refuse();
         await a.Pulse.UntilAsync(
-            () => !a.Status.IsConnected && !a.Status.IsBulkConnected && a.Unreachable >= 2,
+            () => !a.Status.IsConnected && !a.Status.IsBulkConnected && a.Unreachable >= 2 && a.WasDisconnected,
             "the end of the lanes"
         );
         a.Transport.SendHeartbeat(b.Node, default);
@@ -197,6 +197,25 @@ public class LinkTests
         await a.Pulse.UntilAsync(() => a.Unreachable >= 3, "the word after the reconnection");
         Assert.True(a.Status.Reconnects >= 2);
         Assert.Contains(a.Logs.Of(LogLevel.Warning), static line => line.Contains("lost", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task The_loss_of_one_lane_does_not_report_the_peer_as_disconnected(int lane)
+    {
+        await using var a = await TestPeer.StartAsync(1);
+        await using var b = await TestPeer.StartAsync(2);
+        await using var proxy = new FaultProxy(b.Address);
+        a.Introduce(b, proxy.Address);
+        await a.UntilConnectedAsync();
+
+        proxy.Cut(lane);
+        await a.Pulse.UntilAsync(() => a.Unreachable > 0, "the notification");
+
+        Assert.False(a.WasDisconnected);
     }
 
     [Fact]

@@ -227,7 +227,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
         world.At(sender, World.Ms(1), () =>
         {
             _lossReports[link]--;
-            sender.Host?.Peers.PeerUnreachable(peer);
+            sender.Host?.Peers.PeerUnreachable(peer, isDisconnected: true);
         });
         return 0;
     }

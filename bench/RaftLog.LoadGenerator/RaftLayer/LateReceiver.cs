@@ -24,7 +24,7 @@ internal sealed class LateReceiver : IPeerReceiver
     public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in QuiescePoint point) =>
         Receiver.QuiesceReceived(from, incarnation, step, point);
 
-    public void PeerUnreachable(NodeId peer) => Receiver.PeerUnreachable(peer);
+    public void PeerUnreachable(NodeId peer, bool isDisconnected) => Receiver.PeerUnreachable(peer, isDisconnected);
 
     internal void Set(IPeerReceiver receiver) => _receiver = receiver;
 }

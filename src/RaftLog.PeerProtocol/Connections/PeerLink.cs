@@ -216,7 +216,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         };
     }
 
-    void IThreadPoolWorkItem.Execute() => _context.Receiver.PeerUnreachable(Node);
+    void IThreadPoolWorkItem.Execute() =>
+        _context.Receiver.PeerUnreachable(Node, isDisconnected: Urgent.Current is null && _heartbeat.Current is null);
 
     /// <summary>
     /// Notifies the groups on the thread pool, because the caller may be a group's pump, which is not reentrant.

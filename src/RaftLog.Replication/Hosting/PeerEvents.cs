@@ -54,12 +54,13 @@ public sealed class PeerEvents : IPeerReceiver
     }
 
     /// <summary>
-    /// Reports dropped messages or a broken connection to a peer. Local leaders resend when the peer responds. If it
-    /// stays silent, the groups it leads hold elections.
+    /// Reports dropped messages or a broken connection to a peer. Local leaders resend when the peer responds. If it is
+    /// disconnected and stays silent, the groups it leads hold elections.
     /// </summary>
-    public void PeerUnreachable(NodeId peer)
+    public void PeerUnreachable(NodeId peer, bool isDisconnected)
     {
-        _liveness.OnConnectionLost(peer);
+        if (isDisconnected)
+            _liveness.OnConnectionLost(peer);
         foreach (var replica in _awake.ToArray())
             replica.PeerUnreachable(peer);
     }

@@ -74,7 +74,7 @@ internal sealed class PeerLivenessMonitor
     /// <summary>True if the broker's heartbeats are current, or if the peers are not known yet.</summary>
     internal bool IsAlive(NodeId broker) => !IsWatching || Array.IndexOf(Volatile.Read(ref _alive), broker) >= 0;
 
-    /// <summary>Like <see cref="IsAlive"/>, but false as soon as the broker's connection breaks.</summary>
+    /// <summary>Like <see cref="IsAlive"/>, but false as soon as the broker's connections break.</summary>
     internal bool IsConnected(NodeId broker)
     {
         lock (_gate)
@@ -163,7 +163,7 @@ internal sealed class PeerLivenessMonitor
     }
 
     /// <summary>
-    /// Records a broken connection or dropped messages. If no heartbeat follows soon, the broker is considered dead
+    /// Records that the connections for heartbeats broke. If no heartbeat follows soon, the broker is considered dead
     /// before the normal timeout.
     /// </summary>
     internal void OnConnectionLost(NodeId peer)

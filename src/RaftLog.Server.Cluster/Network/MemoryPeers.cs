@@ -110,7 +110,7 @@ internal sealed class MemoryPeers
         public void NotifyUnreachable(NodeId peer)
         {
             if (IsUp)
-                QueueOf(peer).Writer.TryWrite(() => _receiver?.PeerUnreachable(peer));
+                QueueOf(peer).Writer.TryWrite(() => _receiver?.PeerUnreachable(peer, isDisconnected: true));
         }
 
         public void Start(IPeerReceiver receiver, IPeerCallHandler calls) => (_receiver, _calls) = (receiver, calls);

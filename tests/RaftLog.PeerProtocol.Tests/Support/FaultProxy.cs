@@ -64,6 +64,13 @@ internal sealed class FaultProxy : IAsyncDisposable
         }
     }
 
+    /// <summary>Closes one connection, counted in the order of acceptance.</summary>
+    internal void Cut(int connection)
+    {
+        lock (_gate)
+            _sockets.GetRange(2 * connection, 2).ForEach(static socket => socket.Dispose());
+    }
+
     public async ValueTask DisposeAsync()
     {
         _listener.Dispose();

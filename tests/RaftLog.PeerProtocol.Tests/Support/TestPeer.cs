@@ -19,6 +19,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     private readonly List<(NodeId From, Guid Incarnation, QuiesceDigest Digest)> _heartbeats = [];
     private readonly List<(NodeId From, Guid Incarnation, QuiesceStep Step, QuiescePoint Point)> _steps = [];
     private int _unreachable;
+    private volatile bool _wasDisconnected;
 
     private TestPeer(PeerTransportOptions options, RecordingLogs logs)
     {
@@ -51,6 +52,8 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
     internal PeerAddress Address { get; private set; } = new("", 0);
 
     internal int Unreachable => Volatile.Read(ref _unreachable);
+
+    internal bool WasDisconnected => _wasDisconnected;
 
     internal Func<
         PeerIdentity,
@@ -195,8 +198,10 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         Pulse.Beat();
     }
 
-    public void PeerUnreachable(NodeId peer)
+    public void PeerUnreachable(NodeId peer, bool isDisconnected)
     {
+        if (isDisconnected)
+            _wasDisconnected = true;
         Interlocked.Increment(ref _unreachable);
         Pulse.Beat();
     }

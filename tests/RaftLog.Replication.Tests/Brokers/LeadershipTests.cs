@@ -332,7 +332,7 @@ public sealed class LeadershipTests
         for (var i = 0; i < 50; i++)
         {
             foreach (var node in cluster.Nodes)
-                node.Host!.Peers.PeerUnreachable(new NodeId(1));
+                node.Host!.Peers.PeerUnreachable(new NodeId(1), isDisconnected: true);
             cluster.Run(100);
         }
 

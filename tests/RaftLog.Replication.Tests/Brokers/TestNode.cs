@@ -154,7 +154,7 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
         if (!isNoticed)
             return;
         foreach (var other in cluster.Nodes)
-            other.Host?.Peers.PeerUnreachable(id);
+            other.Host?.Peers.PeerUnreachable(id, isDisconnected: true);
     }
 
     /// <summary>Replaces the stopped node's disk with an earlier copy.</summary>
