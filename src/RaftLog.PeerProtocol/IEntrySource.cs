@@ -5,6 +5,9 @@ namespace RaftLog.PeerProtocol;
 /// <summary>Supplies the transport with the entries in an AppendEntries message's index range. Thread-safe.</summary>
 public interface IEntrySource
 {
+    /// <summary>The size of the largest entry that has been appended or read since the log was opened.</summary>
+    int LargestEntryBytes { get; }
+
     /// <summary>
     /// Adds the entries from <paramref name="from"/> through <paramref name="last"/>, up to about
     /// <paramref name="bytesMax"/> bytes, to <paramref name="entries"/>. The caller owns one reference to each payload.

@@ -12,8 +12,8 @@ namespace RaftLog.PeerProtocol;
 /// </summary>
 public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 {
-    /// <summary>The urgent, heartbeat and bulk lanes.</summary>
-    private const int OtherLanes = 3;
+    /// <summary>The lanes of the other kinds than replication.</summary>
+    private const int OtherLanes = 4;
 
     private readonly TransportContext _context;
     private readonly SocketBlockPool _blocks = new();

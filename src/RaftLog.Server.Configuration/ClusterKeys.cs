@@ -31,7 +31,7 @@ internal static class ClusterKeys
                     new Optional<int>(new WholeNumber(1, 32)),
                     o => o.ReplicationConnections,
                     (o, v) => o.ReplicationConnections = v,
-                    "The connections to each other broker over which the partitions are replicated. Heartbeats, votes and snapshots use three further connections. Null means one per four CPUs, from 1 to 8; a small memory budget lowers it. A large cluster gets fewer if the open file limit is low."
+                    "The connections to each other broker over which the partitions are replicated. Heartbeats, votes, snapshots and large batches use four further connections. Null means one per four CPUs, from 1 to 8; a small memory budget lowers it. A large cluster gets fewer if the open file limit is low."
                 ),
                 BalancerKeys.Section(),
                 PeerListenerKeys.Section(),

@@ -130,6 +130,31 @@ public class LinkTests
     }
 
     [Fact]
+    public async Task A_group_with_large_entries_does_not_delay_other_groups()
+    {
+        await using var a = await TestPeer.StartAsync(1);
+        await using var b = await TestPeer.StartAsync(2);
+        await TestPeer.ConnectAsync(a, b);
+        using var mayGoOn = new ManualResetEventSlim();
+        var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        b.OnDeliver = message =>
+        {
+            if (message.Sequence == 1 && stalled.TrySetResult())
+                mayGoOn.Wait();
+        };
+        a.Transport.Send(Group, FakeLog.Append(a, b, 0, 1, sequence: 1), new FakeLog(a.Options.Payloads, 5 << 20));
+        await stalled.Task;
+
+        var other = Group with { Partition = 0 };
+        a.Transport.Send(other, FakeLog.Append(a, b, 0, 1), new FakeLog(a.Options.Payloads, 100));
+        await b.UntilReceivedAsync(1);
+        mayGoOn.Set();
+        await b.UntilReceivedAsync(2);
+
+        Assert.Equal([other, Group], b.Received.Select(static received => received.Group));
+    }
+
+    [Fact]
     public async Task Every_other_heartbeat_arrives_while_one_connection_is_stalled()
     {
         await using var a = await TestPeer.StartAsync(1);
@@ -204,6 +229,7 @@ public class LinkTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
     public async Task The_loss_of_one_lane_does_not_report_the_peer_as_disconnected(int lane)
     {
         await using var a = await TestPeer.StartAsync(1);

@@ -37,12 +37,12 @@ public class SecretRotationTests
 
         Rotate(a, New, Old);
         await a.Pulse.UntilAsync(
-            () => a.Status is { Reconnects: 4, IsConnected: true, IsBulkConnected: true },
+            () => a.Status is { Reconnects: 5, IsConnected: true, IsBulkConnected: true },
             "all lanes reconnect"
         );
         Rotate(a, New);
 
-        Assert.True(a.Status is { Reconnects: 4, IsConnected: true, IsBulkConnected: true });
+        Assert.True(a.Status is { Reconnects: 5, IsConnected: true, IsBulkConnected: true });
     }
 
     [Fact]

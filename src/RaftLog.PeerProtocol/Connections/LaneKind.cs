@@ -15,6 +15,9 @@ internal enum LaneKind
     /// <summary>The appends and acknowledgements of a share of the groups.</summary>
     Replication,
 
+    /// <summary>The appends of groups with large entries, which cannot be split and would delay other groups.</summary>
+    LargeEntries,
+
     /// <summary>Snapshots, repairs and RPCs.</summary>
     Bulk,
 }

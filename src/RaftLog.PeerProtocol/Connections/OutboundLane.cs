@@ -34,7 +34,7 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     internal LaneKind Kind { get; }
 
-    /// <summary>Set for a replication lane, before it starts.</summary>
+    /// <summary>Set for a lane that carries appends, before it starts.</summary>
     internal AppendSender? Appends { get; set; }
 
     internal PeerCounters Counters => _link.Counters;

@@ -9,9 +9,12 @@ namespace RaftLog.PeerProtocol.Connections;
 /// </summary>
 internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 {
+    private const int LargeEntryBytes = 4 << 20;
+
     private readonly TransportContext _context;
     private readonly OutboundLane _heartbeat;
     private readonly OutboundLane[] _replication;
+    private readonly OutboundLane _largeEntries;
     private volatile bool _usesHeartbeatLane;
     private int _isOverBudget;
     private int _droppedWhileDown;
@@ -24,19 +27,12 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         Urgent = new OutboundLane(context, this, LaneKind.Urgent);
         _heartbeat = new OutboundLane(context, this, LaneKind.Heartbeat);
         Bulk = new OutboundLane(context, this, LaneKind.Bulk);
+        var backlogBytesMax = context.Options.AppendQueueBytesMax / replicationLanes;
         _replication = new OutboundLane[replicationLanes];
         for (var i = 0; i < replicationLanes; i++)
-        {
-            var lane = _replication[i] = new OutboundLane(context, this, LaneKind.Replication);
-            lane.Appends = new AppendSender(
-                context,
-                this,
-                lane,
-                context.Options.AppendQueueBytesMax / replicationLanes
-            );
-        }
-
-        Lanes = [Urgent, _heartbeat, Bulk, .. _replication];
+            _replication[i] = NewAppendLane(LaneKind.Replication, backlogBytesMax);
+        _largeEntries = NewAppendLane(LaneKind.LargeEntries, Math.Min(backlogBytesMax, LargeEntryBytes));
+        Lanes = [Urgent, _heartbeat, Bulk, _largeEntries, .. _replication];
     }
 
     internal NodeId Node { get; }
@@ -74,8 +70,10 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         switch (message.Kind)
         {
             case RaftMessageKind.AppendEntries:
-                // Appends is not null: the constructor sets it for each replication lane.
-                LaneOf(group).Appends!.Send(group, message, source);
+                var appendLane = source.LargestEntryBytes > LargeEntryBytes ? _largeEntries : LaneOf(group);
+
+                // Appends is not null: NewAppendLane sets it.
+                appendLane.Appends!.Send(group, message, source);
                 break;
             case RaftMessageKind.InstallSnapshot or RaftMessageKind.RepairResponse:
                 if (Bulk.RaftConnection is not { } bulk)
@@ -244,6 +242,13 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         {
             connection.Calls.Remove(id);
         }
+    }
+
+    private OutboundLane NewAppendLane(LaneKind kind, long backlogBytesMax)
+    {
+        var lane = new OutboundLane(_context, this, kind);
+        lane.Appends = new AppendSender(_context, this, lane, backlogBytesMax);
+        return lane;
     }
 
     /// <summary>

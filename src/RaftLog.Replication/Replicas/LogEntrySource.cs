@@ -27,6 +27,16 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         set => Volatile.Write(ref _leaderTerm, value.Value);
     }
 
+    /// <summary>A lost update is harmless, because the next large entry repeats it.</summary>
+    public int LargestEntryBytes { get; private set; }
+
+    /// <summary>Called for each appended entry, before it is sent.</summary>
+    internal void NoteSize(in LogEntry entry)
+    {
+        if (entry.Payload?.Length > LargestEntryBytes)
+            LargestEntryBytes = entry.Payload.Length;
+    }
+
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
         using var lease = LeaseOfThread ??= new EntryLease();
@@ -64,12 +74,13 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         return true;
     }
 
-    private static void ShareEntries(EntryLease lease, ICollection<LogEntry> entries)
+    private void ShareEntries(EntryLease lease, ICollection<LogEntry> entries)
     {
         // Use an index, because foreach over the interface would allocate for every message.
         for (var i = 0; i < lease.Entries.Count; i++)
         {
             var entry = lease.Entries[i];
+            NoteSize(entry);
             entry.Payload?.AddReference();
             entries.Add(entry);
         }

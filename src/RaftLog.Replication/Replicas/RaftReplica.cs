@@ -412,6 +412,8 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
                 _hardState.Persist(hardState);
             if (ready.TruncateFrom is { } from)
                 Truncate(from, ready.Entries);
+            foreach (ref readonly var entry in ready.Entries)
+                _entries.NoteSize(entry);
             Log.Append(ready.Entries);
             _nodeGeneration = ready.LogGeneration;
             foreach (ref readonly var message in ready.Messages)

@@ -12,6 +12,8 @@ namespace RaftLog.Replication.Replicas;
 /// <param name="records">Provides the term in which this replica leads.</param>
 internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEntrySource
 {
+    public int LargestEntryBytes => 0;
+
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
         AddGaps(log.Epochs, from, last, entries);

@@ -10,6 +10,8 @@ internal sealed class FakeLog(PayloadPool pool, int entryBytes) : IEntrySource
     /// <summary>Called before a read from disk.</summary>
     internal Action? OnRead { get; set; }
 
+    public int LargestEntryBytes => entryBytes;
+
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
         if (from.Value < MemoryFrom)
