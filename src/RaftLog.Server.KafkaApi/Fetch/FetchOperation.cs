@@ -221,10 +221,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             Operation = this,
             RetainedBytesMax = _dependencies.Options.RetainedBytesMax,
         };
-
-        // Concurrent disk reads must not all count on the same free memory.
-        var claimed = mayBlock ? Math.Max(0, bytesMax - FetchOptions.SmallResponseBytes) : 0;
-        _context.Hold(claimed);
+        var claimed = mayBlock ? _context.Claim(bytesMax) : 0;
         foreach (var target in _plan.Targets)
             reader.Read(target);
         _context.Hold(-claimed);

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authorization;
 
@@ -129,6 +130,17 @@ internal sealed class RequestContext(
     {
         _heldBytes += bytes;
         queue.Hold(bytes);
+    }
+
+    /// <summary>
+    /// Holds the memory that a large read may fill, so that concurrent reads do not all count on the same free memory.
+    /// </summary>
+    /// <returns>The bytes to subtract with <see cref="Hold"/> after the read.</returns>
+    internal int Claim(int bytesMax)
+    {
+        var claimed = Math.Max(0, bytesMax - FetchOptions.SmallResponseBytes);
+        Hold(claimed);
+        return claimed;
     }
 
     internal void PauseReading(bool isPaused) => queue.PauseReading(isPaused);

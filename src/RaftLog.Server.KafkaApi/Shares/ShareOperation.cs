@@ -31,6 +31,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
     private readonly List<(Partition Partition, ShareFetch Fetch)> _acquired = [];
     private int _records;
     private int _bytes;
+    private long _retainedBytes;
     private bool _hasError;
     private Suspicion _heldElsewhere;
 
@@ -112,7 +113,6 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
         {
             request.RowOf(IdOf(partition)).Records = fetched.Records;
             context.Retain(fetched.Records.Bytes);
-            context.Hold(fetched.RetainedBytes);
             _services.Metrics.Sent(partition.Name.Topic, fetched.Records.Bytes);
         }
 
@@ -138,11 +138,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
 
     private async Task FetchAsync(ShareFetchRequest fetch, ShareSession session)
     {
-        var bytesMax = Math.Clamp(
-            fetch.MaxBytes,
-            1,
-            Math.Min(_services.Options.ResponseBytesMax, context.ResponseBytesAvailable)
-        );
+        var bytesMax = Math.Clamp(fetch.MaxBytes, 1, _services.Options.ResponseBytesMax);
         if (_services.Quotas.AreSet && (bytesMax = _services.Quotas.FetchBytesMax(context, bytesMax)) == 0)
             return;
 
@@ -238,11 +234,8 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
                 continue;
             }
 
-            if (
-                _records >= fetch.MaxRecords
-                || _bytes >= bytesMax
-                || _acquired.Sum(static acquired => acquired.Fetch.RetainedBytes) > _services.Options.RetainedBytesMax
-            )
+            var bytesLeft = Math.Min(bytesMax, context.ResponseBytesAvailable) - _bytes;
+            if (_records >= fetch.MaxRecords || bytesLeft <= 0 || _retainedBytes > _services.Options.RetainedBytesMax)
                 continue;
             var records = new Acquisition(
                 request.MemberId,
@@ -253,13 +246,17 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
             {
                 HeldElsewhere = _heldElsewhere,
             };
-            var attempt = new ShareFetch(request.GroupId, records, bytesMax - _bytes, _wait.Watch(id));
+            var attempt = new ShareFetch(request.GroupId, records, bytesLeft, _wait.Watch(id));
+            var claimed = context.Claim(bytesLeft);
             var result = await ShareTasks.RunAsync(done => partition.Shares.Acquire(attempt, done));
+            context.Hold(-claimed);
             if (result.IsOk && records.Count > 0)
             {
                 _acquired.Add((partition, attempt));
                 partition.Shares.CutBatches(attempt);
                 (_records, _bytes) = (_records + records.Count, _bytes + records.Bytes);
+                _retainedBytes += attempt.RetainedBytes;
+                context.Hold(attempt.RetainedBytes);
                 continue;
             }
 
@@ -295,7 +292,8 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
     private void Undo()
     {
         _acquired.ForEach(static acquired => acquired.Partition.Shares.Undo(acquired.Fetch));
-        (_records, _bytes) = (0, 0);
+        context.Hold(-_retainedBytes);
+        (_records, _bytes, _retainedBytes) = (0, 0, 0);
         Dispose();
     }
 }

@@ -53,6 +53,24 @@ public sealed class ShareFetchTests
     }
 
     [Fact]
+    public async Task A_long_poll_gets_only_the_memory_that_is_free_when_it_ends()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var first = await RawShareMember.StartAsync(await broker.ConnectAsync(), "jobs", records: 1);
+        using var second = new RawShareMember(await broker.ConnectAsync(), "jobs", "b", first.Topic);
+        for (var i = 0; i < 6; i++)
+            await first.Client.ProduceAsync("jobs", Batches.Of(new string('x', 1_000_000)));
+        Assert.Equal("0-6#1", await first.FetchAsync(10));
+        await second.Client.SendAsync(second.Fetch(10, int.MaxValue), 2);
+        Assert.Equal("", await first.FetchAsync(10, r => r.MaxWaitMs = 0));
+
+        broker.Connections.CountUnsent(broker.Connections.Options.UnsentBytesTotalMax / 2);
+        Assert.Equal("", await first.AcknowledgeAsync(0, 6, 2));
+
+        Assert.Equal("0-2#2", RawShareMember.Summarize(await second.Client.ReadAsync<ShareFetchResponse>()));
+    }
+
+    [Fact]
     public async Task An_untried_release_returns_the_attempt()
     {
         await using var broker = await TestBroker.StartAsync();
