@@ -180,6 +180,45 @@ public class LinkTests
     }
 
     [Fact]
+    public async Task Heartbeats_wait_behind_the_appends_of_a_lane_that_keeps_losing_its_connection()
+    {
+        await using var a = await TestPeer.StartAsync(1);
+        await using var b = await TestPeer.StartAsync(2);
+        await using var proxy = new FaultProxy(b.Address);
+        a.Introduce(b, proxy.Address);
+        await a.UntilConnectedAsync();
+        for (var losses = 1; losses <= 2; losses++)
+        {
+            proxy.Cut();
+            await a.Pulse.UntilAsync(
+                () =>
+                    a.Status is { IsConnected: true, IsBulkConnected: true } status && status.Reconnects >= 5 * losses,
+                "all lanes reconnect"
+            );
+        }
+
+        using var mayGoOn = new ManualResetEventSlim();
+        var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        b.OnDeliver = message =>
+        {
+            if (message.Kind == RaftMessageKind.AppendEntries && stalled.TrySetResult())
+                mayGoOn.Wait();
+        };
+        var log = new FakeLog(a.Options.Payloads, 5 << 20);
+        a.Transport.Send(Group, FakeLog.Append(a, b, 0, 1), log);
+        await stalled.Task;
+
+        a.Transport.SendHeartbeat(b.Node, default);
+        a.Transport.Send(Group, FakeLog.Append(a, b, 0, 0) with { Kind = RaftMessageKind.VoteRequest }, log);
+        await b.UntilReceivedAsync(1);
+        var early = b.Heartbeats.Length;
+        mayGoOn.Set();
+
+        await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "the heartbeat");
+        Assert.Equal(0, early);
+    }
+
+    [Fact]
     public async Task A_low_connection_limit_leaves_one_replication_lane()
     {
         await using var a = await TestPeer.StartAsync(1, configure: static options =>

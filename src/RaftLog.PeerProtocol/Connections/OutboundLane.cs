@@ -11,6 +11,9 @@ namespace RaftLog.PeerProtocol.Connections;
 /// </summary>
 internal sealed class OutboundLane : IAsyncDisposable
 {
+    /// <summary>The number of read timeouts within which a second loss of the connection counts as a failure.</summary>
+    private const int FailureWindow = 5;
+
     private readonly TransportContext _context;
     private readonly PeerLink _link;
     private readonly PeerDialler _dialler;
@@ -22,7 +25,9 @@ internal sealed class OutboundLane : IAsyncDisposable
     private TaskCompletionSource _skipBackoff = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private OutboundConnection? _current;
     private Task _loop = Task.CompletedTask;
-    private int _failures;
+    private volatile int _failures;
+    private long _lostAt;
+    private volatile bool _wasLostTwice;
 
     internal OutboundLane(TransportContext context, PeerLink link, LaneKind kind)
     {
@@ -52,6 +57,16 @@ internal sealed class OutboundLane : IAsyncDisposable
     /// peer found no rollback of this broker's data directory.
     /// </summary>
     internal Task FirstAttempt => _firstAttempt.Task;
+
+    /// <summary>
+    /// True if the lane cannot connect, or has recently lost two connections in a row, as on a path that drops all
+    /// large packets. A slow link does neither.
+    /// </summary>
+    internal bool IsFailing => Current is null ? _failures > 1 : _wasLostTwice && WasLostRecently;
+
+    private bool WasLostRecently =>
+        Volatile.Read(ref _lostAt) is not 0 and var at
+        && _context.Options.Time.GetElapsedTime(at) < FailureWindow * _context.ReadTimeout;
 
     internal void Start() => _loop = Task.Run(RunAsync);
 
@@ -229,6 +244,8 @@ internal sealed class OutboundLane : IAsyncDisposable
         _link.OnDisconnected(this, connection);
         if (connection.Reason is { } reason)
         {
+            _wasLostTwice = WasLostRecently;
+            Volatile.Write(ref _lostAt, _context.Options.Time.GetTimestamp());
             _link.LastFailure = new LinkFailure(reason);
             if (!_stop.IsCancellationRequested)
                 Log.Lost(_context.Logger, _link.Node, _link.Address, reason);

@@ -16,6 +16,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     private readonly OutboundLane[] _replication;
     private readonly OutboundLane _largeEntries;
     private volatile bool _usesHeartbeatLane;
+    private volatile OutboundLane? _failing;
     private int _isOverBudget;
     private int _droppedWhileDown;
 
@@ -49,8 +50,12 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     internal LinkFailure? LastFailure { get; set; }
 
+    /// <summary>
+    /// Heartbeats share the fate of a failing lane. A broker whose appends cannot arrive would otherwise keep its
+    /// leaderships.
+    /// </summary>
     private OutboundLane CurrentHeartbeatLane =>
-        _usesHeartbeatLane && _heartbeat.RaftConnection is not null ? _heartbeat : Urgent;
+        _failing ?? (_usesHeartbeatLane && _heartbeat.RaftConnection is not null ? _heartbeat : Urgent);
 
     internal void Start()
     {
@@ -99,6 +104,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     internal void SendHeartbeat(NodeHeartbeat heartbeat)
     {
         _usesHeartbeatLane = !_usesHeartbeatLane;
+        _failing = Array.Find(Lanes, static lane => lane is { Appends: not null, IsFailing: true });
         if (CurrentHeartbeatLane.RaftConnection?.Sender.TrySendHeartbeat(heartbeat) != true)
             CountDropped(1);
     }
