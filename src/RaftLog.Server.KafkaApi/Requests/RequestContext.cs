@@ -134,11 +134,12 @@ internal sealed class RequestContext(
 
     /// <summary>
     /// Holds the memory that a large read may fill, so that concurrent reads do not all count on the same free memory.
+    /// That is twice the records' size, because writing a response copies its small batches.
     /// </summary>
     /// <returns>The bytes to subtract with <see cref="Hold"/> after the read.</returns>
-    internal int Claim(int bytesMax)
+    internal long Claim(int bytesMax)
     {
-        var claimed = Math.Max(0, bytesMax - FetchOptions.SmallResponseBytes);
+        var claimed = 2L * Math.Max(0, bytesMax - FetchOptions.SmallResponseBytes);
         Hold(claimed);
         return claimed;
     }
