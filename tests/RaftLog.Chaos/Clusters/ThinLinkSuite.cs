@@ -26,12 +26,6 @@ internal sealed class ThinLinkSuite(IReadOnlyList<string> broker, Verdict verdic
         using var view = new ClusterView(cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, Partitions, 3);
         await view.CreateTopicAsync(IdleTopic, Partitions, 3);
-        if (!Polling.Until(() => view.IsSettled(Topic) && view.IsSettled(IdleTopic), SettleMax))
-            throw new TimeoutException($"The preferred leaders do not lead: {view.Describe(Topic)}");
-        for (var i = 0; i < 9; i++)
-            cluster.Mesh[i / 3, i % 3].BytesPerSecond = LinkBytesPerSecond;
-
-        var before = await cluster.SumAsync(Elections);
         using var load = new ClusterLoad(
             cluster.Bootstrap,
             Topic,
@@ -40,8 +34,17 @@ internal sealed class ThinLinkSuite(IReadOnlyList<string> broker, Verdict verdic
             RecordsPerSecond,
             paddingBytes: PaddingBytes
         );
+
+        // The load's consumers create the offsets topic, whose first elections do not count.
+        string[] topics = [Topic, IdleTopic, "__consumer_offsets"];
+        if (!Polling.Until(() => Array.TrueForAll(topics, view.IsSettled), SettleMax))
+            throw new TimeoutException($"The preferred leaders do not lead: {view.Describe(Topic)}");
+        var before = (Elections: await cluster.SumAsync(Elections), load.Acknowledged);
+        for (var i = 0; i < 9; i++)
+            cluster.Mesh[i / 3, i % 3].BytesPerSecond = LinkBytesPerSecond;
         Polling.Rest(Duration);
-        var (elections, acknowledged) = (await cluster.SumAsync(Elections) - before, load.Acknowledged);
+        var elections = await cluster.SumAsync(Elections) - before.Elections;
+        var acknowledged = load.Acknowledged - before.Acknowledged;
         cluster.Mesh.HealAll();
         await load.StopAsync();
         load.ReadFinally();
