@@ -42,7 +42,7 @@ internal static partial class Log
     [LoggerMessage(
         4405,
         LogLevel.Information,
-        "Threads for {Cpus} CPUs: {Socket} socket, {Flush} flush and {Read} read threads; replication connections to each broker: {Connections}"
+        "Threads for {Cpus} CPUs: {Socket} socket, {Flush} flush and {Read} read threads; up to {Connections} replication connections to each broker"
     )]
     internal static partial void Threads(ILogger logger, int cpus, int socket, int flush, int read, int connections);
 }
