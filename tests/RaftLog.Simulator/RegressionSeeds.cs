@@ -90,6 +90,8 @@ internal static class RegressionSeeds
         // A read error hides the truncation point, and the truncated entries become readable again.
         (6357584167000034, 20_000),
         (6357584167000389, 20_000),
+        // A read error in the header of an empty last segment passes for a lost tail, and makes the replica a suspect.
+        (8605520841000076, 20_000),
     ];
 
     /// <summary>Seeds of the <c>backups</c> command.</summary>

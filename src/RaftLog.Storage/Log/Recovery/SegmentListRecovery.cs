@@ -179,16 +179,17 @@ internal sealed class SegmentListRecovery(
 
         // A header is durable before the first entry is written. So a last segment with a bad header and no entries was
         // never used, unless the checkpoint shows that it had synced entries.
-        if (
-            isComplete
-            && kind == CorruptionKind.BadSegmentHeader
-            && position == Segments.Count - 1
-            && file.Length <= SegmentHeader.Length
-            && !(checkpoint?.SyncedIndex >= first)
-        )
+        var isEmptyEnd = position == Segments.Count - 1 && file.Length <= SegmentHeader.Length;
+        if (isComplete && kind == CorruptionKind.BadSegmentHeader && isEmptyEnd && !(checkpoint?.SyncedIndex >= first))
             return null;
+
+        // A reconstructed header without entries means a lost tail, which a read error does not prove.
         var corruption = new LogCorruption(kind, path, 0, first, problem);
-        if (kind == CorruptionKind.BadSegmentHeader && tolerance != CorruptionTolerance.None)
+        if (
+            kind == CorruptionKind.BadSegmentHeader
+            && tolerance != CorruptionTolerance.None
+            && (isComplete || !isEmptyEnd)
+        )
         {
             var term = Headers.Count > 0 ? Headers[^1].PreviousTerm : Term.Zero;
             header = new HeaderReconstruction(files, group, Segments, checkpoint).Reconstruct(
