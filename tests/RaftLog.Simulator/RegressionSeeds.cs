@@ -109,6 +109,10 @@ internal static class RegressionSeeds
         94262370,
         // A restore reads a retired folder while its new owner sweeps it.
         94263080,
+        // A cluster leaves its folder during an outage, so that the bucket does not show its need for that folder.
+        633304275,
+        // A cluster leaves its folder while its garbage is collected.
+        633304718,
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

@@ -296,7 +296,8 @@ internal sealed partial class BackupModel
             return;
         var histories = cluster.Broker.Await(cluster.Broker.Backup.ReadHistoriesAsync);
         var unused = _bucket.Folders.FindAll(id =>
-            !histories.DependentsOf(id).Any() && !Running.Exists(each => each.BackupId == id)
+            !histories.DependentsOf(id).Any()
+            && !Running.Exists(each => each.BackupId == id || each.PublishedFolder == id)
         );
         if (unused.Count > 0)
             DeleteFolder(Pick(unused));

@@ -395,8 +395,13 @@ internal sealed partial class BackupModel
         _bucket.Folders.Except(kept).ToList().ForEach(DeleteFolder);
 
         var deadline = _loop.Now + (Options.LongDelay * GarbageLongDelaysMax);
+        var folder = survivor.BackupId;
         while (ObjectClaims.FindGarbage(survivor) is { } garbage)
         {
+            // The manifests of a failed restore can cause a renewal, and the old folder then holds what they list.
+            if (folder is not null && survivor.BackupId != folder)
+                TakeOver(survivor, folder);
+            folder = survivor.BackupId;
             if (_loop.Now > deadline)
                 throw new ViolationException("GarbageIsDeleted", $"{survivor.Name} keeps {garbage}");
             Pass(Options.LongDelay / 4);

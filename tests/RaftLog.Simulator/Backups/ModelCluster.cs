@@ -62,6 +62,11 @@ internal sealed class ModelCluster(string name, Bucket bucket, ClusterSnapshot o
     /// </summary>
     internal bool IsUnprotected => IsForked || IsRetired || bucket.Loop.Now < _protectedFrom;
 
+    /// <summary>
+    /// The folder of the last history record. It is not the current one while a renewal cannot be stored.
+    /// </summary>
+    internal string PublishedFolder => _published.Folder;
+
     internal IReadOnlyList<Listing> Catalogs => _broker?.Partitions.ConvertAll(CatalogOf) ?? _stoppedCatalogs;
 
     internal IEnumerable<RaftGroupId> Groups =>
