@@ -17,7 +17,11 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
     {
         var clock = new FakeTimeProvider();
         await using var admin = broker.Connect();
-        await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout) = (clock, TimeSpan.FromDays(1)));
+
+        // The fake clock runs fast, so a slow broker would miss every request timeout.
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.CallTimeout, o.RequestTimeout) = (clock, TimeSpan.FromDays(1), TimeSpan.FromDays(1))
+        );
         await client.ConnectAsync(Ct);
         var topic = BrokerUnderTest.NewTopic();
         if (wasCached)
