@@ -61,6 +61,8 @@ internal static class LoadRun
             using var profile = profiles is null ? null : StartProfile(system, spec, workload, profiles);
             await work.DriveAsync(workload.Duration);
             await probe.EndAsync();
+            if (profile is not null)
+                await profile.WaitForExitAsync();
             var verified = await work.VerifyAsync();
             measurement = new Measurement
             {
