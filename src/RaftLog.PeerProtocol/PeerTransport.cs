@@ -12,7 +12,7 @@ namespace RaftLog.PeerProtocol;
 /// </summary>
 public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 {
-    /// <summary>The lanes of the other kinds than replication.</summary>
+    /// <summary>The urgent, heartbeat, large entries and bulk lanes.</summary>
     private const int OtherLanes = 4;
 
     private readonly TransportContext _context;

@@ -12,7 +12,7 @@ namespace RaftLog.PeerProtocol.Connections;
 internal sealed class OutboundLane : IAsyncDisposable
 {
     /// <summary>The number of read timeouts within which a second loss of the connection counts as a failure.</summary>
-    private const int FailureWindow = 5;
+    private const int FailureWindowInReadTimeouts = 5;
 
     private readonly TransportContext _context;
     private readonly PeerLink _link;
@@ -60,13 +60,13 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     /// <summary>
     /// True if the lane cannot connect, or has recently lost two connections in a row, as on a path that drops all
-    /// large packets. A slow link does neither.
+    /// large packets. A link that is only slow keeps its connections, unless it also drops many packets.
     /// </summary>
     internal bool IsFailing => Current is null ? _failures > 1 : _wasLostTwice && WasLostRecently;
 
     private bool WasLostRecently =>
         Volatile.Read(ref _lostAt) is not 0 and var at
-        && _context.Options.Time.GetElapsedTime(at) < FailureWindow * _context.ReadTimeout;
+        && _context.Options.Time.GetElapsedTime(at) < FailureWindowInReadTimeouts * _context.ReadTimeout;
 
     internal void Start() => _loop = Task.Run(RunAsync);
 

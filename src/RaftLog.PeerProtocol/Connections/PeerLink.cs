@@ -51,8 +51,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     internal LinkFailure? LastFailure { get; set; }
 
     /// <summary>
-    /// Heartbeats share the fate of a failing lane. A broker whose appends cannot arrive would otherwise keep its
-    /// leaderships.
+    /// Heartbeats use a failing lane, so that they stop when appends do. A broker whose appends cannot arrive would
+    /// otherwise keep its leaderships.
     /// </summary>
     private OutboundLane CurrentHeartbeatLane =>
         _failing ?? (_usesHeartbeatLane && _heartbeat.RaftConnection is not null ? _heartbeat : Urgent);
