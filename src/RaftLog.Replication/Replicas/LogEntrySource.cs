@@ -70,17 +70,20 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         // Check the term after the read: a leader only appends, so entries read during its term are valid.
         if (LeaderTerm != term)
             return false;
+
+        // These entries may be older than the replica's first append.
+        foreach (var entry in lease.Entries)
+            NoteSize(entry);
         ShareEntries(lease, entries);
         return true;
     }
 
-    private void ShareEntries(EntryLease lease, ICollection<LogEntry> entries)
+    private static void ShareEntries(EntryLease lease, ICollection<LogEntry> entries)
     {
         // Use an index, because foreach over the interface would allocate for every message.
         for (var i = 0; i < lease.Entries.Count; i++)
         {
             var entry = lease.Entries[i];
-            NoteSize(entry);
             entry.Payload?.AddReference();
             entries.Add(entry);
         }
