@@ -80,7 +80,7 @@ public static class RestoreDecisions
         if (order.Topics.FirstOrDefault(topic => image.DeletedTopics.ContainsKey(topic.Id)) is { } deleted)
             return Reject(
                 ErrorCode.TopicAlreadyExists,
-                $"This cluster has had the backup's topic '{deleted.Name}', and has deleted it. {NewClusterAdvice}"
+                $"The backup's topic '{deleted.Name}' was deleted in this cluster, and its id cannot be reused. {NewClusterAdvice}"
             );
 
         var taken = order.Topics.Select(static topic => topic.Name).Concat(image.TopicsByName.Keys).ToHashSet();
