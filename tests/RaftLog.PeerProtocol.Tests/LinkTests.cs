@@ -62,14 +62,13 @@ public class LinkTests
         );
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
-        using var mayGoOn = new ManualResetEventSlim();
-        b.OnDeliver = _ => mayGoOn.Wait();
+        using var stall = new DeliveryStall(b, static _ => true);
         var log = new FakeLog(a.Options.Payloads, 64 * 1024);
 
         for (var i = 0; i < Entries; i++)
             a.Transport.Send(Group, FakeLog.Append(a, b, i, i + 1), log);
         var queued = a.Status.QueueBytes;
-        mayGoOn.Set();
+        stall.Resume();
         await b.Pulse.UntilAsync(
             () => b.Received.LastOrDefault()?.Message.LastIndex.Value == Entries,
             "the last entry"
@@ -97,12 +96,7 @@ public class LinkTests
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var log = new FakeLog(a.Options.Payloads, 100);
-        using var mayGoOn = new ManualResetEventSlim();
-        b.OnDeliver = message =>
-        {
-            if (message.Sequence == 1)
-                mayGoOn.Wait();
-        };
+        using var stall = new DeliveryStall(b, static message => message.Sequence == 1);
 
         // The first append blocks its lane.
         a.Transport.Send(Group with { Partition = -1 }, FakeLog.Append(a, b, 0, 1, sequence: 1), log);
@@ -116,7 +110,7 @@ public class LinkTests
                 log
             );
         await b.UntilReceivedAsync(1);
-        mayGoOn.Set();
+        stall.Resume();
         await b.UntilReceivedAsync((Groups * Appends) + 1);
 
         Assert.Equal(
@@ -135,20 +129,14 @@ public class LinkTests
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
-        using var mayGoOn = new ManualResetEventSlim();
-        var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        b.OnDeliver = message =>
-        {
-            if (message.Sequence == 1 && stalled.TrySetResult())
-                mayGoOn.Wait();
-        };
+        using var stall = new DeliveryStall(b, static message => message.Sequence == 1);
         a.Transport.Send(Group, FakeLog.Append(a, b, 0, 1, sequence: 1), new FakeLog(a.Options.Payloads, 5 << 20));
-        await stalled.Task;
+        await stall.Began;
 
         var other = Group with { Partition = 0 };
         a.Transport.Send(other, FakeLog.Append(a, b, 0, 1), new FakeLog(a.Options.Payloads, 100));
         await b.UntilReceivedAsync(1);
-        mayGoOn.Set();
+        stall.Resume();
         await b.UntilReceivedAsync(2);
 
         Assert.Equal([other, Group], b.Received.Select(static received => received.Group));
@@ -160,22 +148,16 @@ public class LinkTests
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
-        using var mayGoOn = new ManualResetEventSlim();
-        var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        b.OnDeliver = _ =>
-        {
-            stalled.SetResult();
-            mayGoOn.Wait();
-        };
+        using var stall = new DeliveryStall(b, static _ => true);
         var vote = FakeLog.Append(a, b, 0, 0) with { Kind = RaftMessageKind.VoteRequest };
         a.Transport.Send(Group, vote, new FakeLog(a.Options.Payloads, 0));
-        await stalled.Task;
+        await stall.Began;
 
         a.Transport.SendHeartbeat(b.Node, default);
         a.Transport.SendHeartbeat(b.Node, default);
 
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "one of two heartbeats");
-        mayGoOn.Set();
+        stall.Resume();
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 2, "the other heartbeat");
     }
 
@@ -197,22 +179,16 @@ public class LinkTests
             );
         }
 
-        using var mayGoOn = new ManualResetEventSlim();
-        var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        b.OnDeliver = message =>
-        {
-            if (message.Kind == RaftMessageKind.AppendEntries && stalled.TrySetResult())
-                mayGoOn.Wait();
-        };
+        using var stall = new DeliveryStall(b, static message => message.Kind == RaftMessageKind.AppendEntries);
         var log = new FakeLog(a.Options.Payloads, 5 << 20);
         a.Transport.Send(Group, FakeLog.Append(a, b, 0, 1), log);
-        await stalled.Task;
+        await stall.Began;
 
         a.Transport.SendHeartbeat(b.Node, default);
         a.Transport.Send(Group, FakeLog.Append(a, b, 0, 0) with { Kind = RaftMessageKind.VoteRequest }, log);
         await b.UntilReceivedAsync(1);
         var early = b.Heartbeats.Length;
-        mayGoOn.Set();
+        stall.Resume();
 
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length == 1, "the heartbeat");
         Assert.Equal(0, early);
@@ -407,14 +383,11 @@ public class LinkTests
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var log = new FakeLog(a.Options.Payloads, 1 << 20) { MemoryFrom = isInMemory ? 1 : long.MaxValue };
-        using var mayGoOn = new ManualResetEventSlim();
 
         // Blocks the replication lane at its third message.
-        b.OnDeliver = message =>
-        {
-            if (message.Kind == RaftMessageKind.AppendEntries && message.PrevIndex.Value == 2)
-                mayGoOn.Wait();
-        };
+        using var stall = new DeliveryStall(b, static message =>
+            message.Kind == RaftMessageKind.AppendEntries && message.PrevIndex.Value == 2
+        );
         a.Transport.Send(Group, FakeLog.Append(a, b, 0, entries), log);
         await b.UntilReceivedAsync(2);
         a.Transport.SendHeartbeat(b.Node, default);
@@ -426,7 +399,7 @@ public class LinkTests
         );
         Assert.Equal(3, b.Received.Length);
 
-        mayGoOn.Set();
+        stall.Resume();
         await b.UntilReceivedAsync(entries + 1);
         Assert.Equal(
             Enumerable.Range(0, entries).Select(static i => (long)i),
