@@ -324,6 +324,22 @@ public sealed class LeadershipTests
         Assert.Equal(2, cluster.Leader()!.Partition().Status.LeaderEpoch.Value);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_lost_connection_replaces_a_silent_leader_before_the_election_timeout(bool isDisconnected)
+    {
+        using var cluster = Ready(partitions: 1);
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+
+        cluster[1].Kill(isNoticed: false);
+        foreach (var follower in (int[])[2, 3])
+            cluster[follower].Host!.Peers.PeerUnreachable(new NodeId(1), isDisconnected);
+        cluster.Run(500);
+
+        Assert.Equal(isDisconnected, cluster.Leader() is not null);
+    }
+
     [Fact]
     public void Broken_connections_alone_do_not_depose_a_leader()
     {
