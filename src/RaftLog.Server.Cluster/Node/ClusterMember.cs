@@ -62,7 +62,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             _logger,
             _stopping.Token
         );
-        _applier = new PartitionApplier(node.Host, configs, replica, node.Time, _logger)
+        _applier = new PartitionApplier(node.Host, configs, replica, node.Limits.Threads.Flush, node.Time, _logger)
         {
             KeyMapBytesMax = node.Limits.Memory.KeyMapBytes,
             Restoring = _restoring,

@@ -4,13 +4,14 @@ namespace RaftLog.Server.Cluster.Partitions;
 /// Runs blocking work in parallel on threads of its own. <c>Parallel.ForEach</c> would occupy every thread-pool thread
 /// for seconds, and the timers and peer connections that run there would time out.
 /// </summary>
-internal static class BlockingLoop
+/// <param name="threadsMax">Opening a log mostly waits for the disk, so this may exceed the number of CPUs.</param>
+internal sealed class BlockingLoop(int threadsMax)
 {
     private const int ItemsPerThreadMin = 8;
 
-    internal static void ForEach<T>(List<T> items, Action<T> action)
+    internal void ForEach<T>(List<T> items, Action<T> action)
     {
-        var threads = Math.Min(Environment.ProcessorCount, items.Count / ItemsPerThreadMin);
+        var threads = Math.Min(threadsMax, items.Count / ItemsPerThreadMin);
         if (threads == 0)
         {
             items.ForEach(action);

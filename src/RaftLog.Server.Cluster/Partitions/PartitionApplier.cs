@@ -26,6 +26,7 @@ internal sealed class PartitionApplier
     private readonly ConfigApplier _configs;
     private readonly PlacementApplier _placements;
     private readonly ReplicaIdentity _self;
+    private readonly BlockingLoop _openers;
     private readonly WitnessApplier _witnesses;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -50,6 +51,7 @@ internal sealed class PartitionApplier
         ReplicationHost host,
         ConfigLookup configs,
         ReplicaIdentity self,
+        int openThreads,
         TimeProvider time,
         ILogger logger
     )
@@ -58,7 +60,8 @@ internal sealed class PartitionApplier
         Unopened = new UnopenedPartitions(time);
         _configs = new ConfigApplier(host, configs);
         _placements = new PlacementApplier(host);
-        _witnesses = new WitnessApplier(host, self, TryOpen, Try);
+        _openers = new BlockingLoop(openThreads);
+        _witnesses = new WitnessApplier(host, self, _openers, TryOpen, Try);
     }
 
     /// <summary>
@@ -404,9 +407,7 @@ internal sealed class PartitionApplier
                 != true
             )
             .ToList();
-        BlockingLoop.ForEach(wanted, row =>
-            TryOpen(row.Topic, row.Partition, () => Open(image, row.Topic, row.Partition))
-        );
+        _openers.ForEach(wanted, row => TryOpen(row.Topic, row.Partition, () => Open(image, row.Topic, row.Partition)));
     }
 
     private void OpenRestored(MetadataImage image)

@@ -16,11 +16,13 @@ namespace RaftLog.Server.Cluster.Partitions;
 /// </remarks>
 /// <param name="host">Hosts the witnesses.</param>
 /// <param name="self">This broker.</param>
+/// <param name="openers">The threads that open witnesses.</param>
 /// <param name="tryOpen">Opens a witness. After a failure, its topic is passed to <see cref="Apply"/> again.</param>
 /// <param name="tryApply">Runs any other step for one partition, logging a failure and continuing.</param>
 internal sealed class WitnessApplier(
     ReplicationHost host,
     ReplicaIdentity self,
+    BlockingLoop openers,
     Action<TopicImage, PartitionImage, Action> tryOpen,
     Action<TopicImage, int, Action> tryApply
 )
@@ -56,7 +58,7 @@ internal sealed class WitnessApplier(
             }
         }
 
-        BlockingLoop.ForEach(wanted, row => Open(row.Topic, row.Partition));
+        openers.ForEach(wanted, row => Open(row.Topic, row.Partition));
     }
 
     /// <summary>Stops tracking a deleted topic's witnesses. The host deletes them with the topic's replicas.</summary>

@@ -22,6 +22,7 @@ public sealed class PartitionApplierTests
             broker.Host,
             cluster.Cluster.Configs,
             self,
+            openThreads: 2,
             TimeProvider.System,
             NullLogger.Instance
         );
