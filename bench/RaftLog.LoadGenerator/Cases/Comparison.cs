@@ -39,6 +39,10 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
     private static void Log(FormattableString line) =>
         Console.WriteLine($"{DateTime.Now:HH:mm:ss} {line.ToString(CultureInfo.InvariantCulture)}");
 
+    /// <summary>Starts the run on another thread, because the raw client blocks before the run's first await.</summary>
+    private static Task<T> WithTimeoutAsync<T>(Workload workload, Func<Task<T>> run) =>
+        Task.Run(run).WaitAsync(RunTimeout + workload.Duration);
+
     private bool IsInstalled(Matchup matchup)
     {
         foreach (var contender in matchup.Order(round: 1))
@@ -78,7 +82,7 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         {
             foreach (var contender in (matchup with { Rival = rival }).Order(round))
             {
-                var m = await MeasureAsync(contender, round).WaitAsync(RunTimeout + contender.Workload.Duration);
+                var m = await WithTimeoutAsync(contender.Workload, () => MeasureAsync(contender, round));
                 results.Add(m with { Matchup = matchup.Rival.ToString() });
                 Log(
                     $"round {round}, {contender}: {m.MegabytesPerSecond:F1} MB/s, {m.RecordsPerSecond:F0} records/s, p99 {m.Latency?.P99Ms:F2} ms, {m.CpuSecondsPerGigabyte:F2} CPU s/GB, peak {m.PeakBytes / 1e6:F0} MB, fdatasync {m.ControlMs:F2} ms"
@@ -102,7 +106,7 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
 
         var system = await GetOrStartAsync(spec);
         await curve.RunUntilStableAsync(samplesCompared: 2, () =>
-            LoadRun.SampleAsync(system, RampUp(workload, curve)).WaitAsync(RunTimeout)
+            WithTimeoutAsync(workload, () => LoadRun.SampleAsync(system, RampUp(workload, curve)))
         );
         return rival;
     }
