@@ -30,7 +30,7 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
     /// <summary>A lost update is harmless, because the next large entry repeats it.</summary>
     public int LargestEntryBytes { get; private set; }
 
-    /// <summary>Called for each appended entry, before it is sent.</summary>
+    /// <summary>Called for each entry that is appended or read from disk, before it is sent.</summary>
     internal void NoteSize(in LogEntry entry)
     {
         if (entry.Payload?.Length > LargestEntryBytes)
@@ -71,7 +71,7 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         if (LeaderTerm != term)
             return false;
 
-        // These entries may be older than the replica's first append.
+        // Entries from before the replica was opened have not been noted yet.
         foreach (var entry in lease.Entries)
             NoteSize(entry);
         ShareEntries(lease, entries);
