@@ -48,7 +48,7 @@ internal static class StorageKeys
                 new Optional<int>(new WholeNumber(2, 1024)),
                 o => o.FlushThreads,
                 (o, v) => o.FlushThreads = v,
-                "The threads that write and fsync logs, and so the number of concurrent fsyncs. More threads help on a disk with slow fsyncs. Null means four per CPU, from 4 to 64; a small memory budget lowers it."
+                "The threads that write and fsync logs, and so the number of concurrent fsyncs. As many further threads open logs at startup. More threads help on a disk with slow fsyncs. Null means four per CPU, from 4 to 64; a small memory budget lowers it."
             ),
             Key(
                 "readThreads",
