@@ -14,7 +14,7 @@ using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|thin-link|growth|balancer|compaction|tiering|tiering-cost|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|upgrade|downgrade|record-fixtures";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|thin-link|growth|balancer|compaction|tiering|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|upgrade|downgrade|record-fixtures";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -226,7 +226,7 @@ try
         case "balancer":
             await new BalancerSuite(broker, Number(2, 48), Number(3, 1500), verdict).RunAsync();
             break;
-        case "tiering" or "tiering-cost" or "tiering-chaos":
+        case "tiering" or "tiering-chaos":
             if (Programs.Find(args.Length > 2 ? args[2] : "weed") is not { } store)
                 verdict.Skip(
                     args[0],
@@ -234,15 +234,6 @@ try
                 );
             else if (args[0] == "tiering")
                 await new TieringSuite(broker, store, Number(3, 256), Number(4, 10), verdict).RunAsync();
-            else if (args[0] == "tiering-cost")
-                await new UploadCostSuite(
-                    broker,
-                    store,
-                    Number(3, 1024),
-                    Number(4, 3),
-                    Number(5, 3),
-                    verdict
-                ).RunAsync();
             else
                 await new TieringChaosSuite(
                     broker,

@@ -39,8 +39,6 @@ internal sealed class StoreServer : IDisposable
 
     internal int Port => _ports[0];
 
-    internal int ProcessId => _process!.Id;
-
     internal bool IsAzure => Path.GetFileName(_program) == "azurite-blob";
 
     /// <summary>A direct connection to the brokers' prefix.</summary>

@@ -12,18 +12,13 @@ internal sealed class TieredCluster : IDisposable
     internal static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = WaitMax };
-    private readonly StoreProxy? _proxy;
-
-    /// <summary>Creates brokers that connect directly to the store.</summary>
-    internal TieredCluster(IReadOnlyList<string> broker, int storePort, int brokers) =>
-        Brokers = new ChaosCluster(broker, brokers, StoreServer.SettingsFor(storePort));
 
     /// <summary>Creates three brokers that connect through <see cref="Proxy"/>.</summary>
     internal TieredCluster(IReadOnlyList<string> broker, StoreServer server, params string[] settings)
     {
         // The proxies share the thread pool with blocking waits.
         ThreadPool.SetMinThreads(workerThreads: 8, completionPortThreads: 1);
-        _proxy = new StoreProxy(server.Port);
+        Proxy = new StoreProxy(server.Port);
         Brokers = new ChaosCluster(
             broker,
             3,
@@ -36,7 +31,7 @@ internal sealed class TieredCluster : IDisposable
         );
     }
 
-    internal StoreProxy Proxy => _proxy ?? throw new InvalidOperationException("The cluster has no proxy.");
+    internal StoreProxy Proxy { get; }
 
     internal ChaosCluster Brokers { get; }
 
@@ -69,7 +64,7 @@ internal sealed class TieredCluster : IDisposable
     public void Dispose()
     {
         Brokers.Dispose();
-        _proxy?.Dispose();
+        Proxy.Dispose();
         _http.Dispose();
     }
 
