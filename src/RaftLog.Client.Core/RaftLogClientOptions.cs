@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace RaftLog.Client;
 
 /// <summary>
-/// Connection, security, timeout and memory options for a <see cref="RaftLogClient"/>. The client copies them when it
+/// Connection, security, timeout and memory options for a <c>RaftLogClient</c>. The client copies them when it
 /// is created.
 /// </summary>
 public sealed record RaftLogClientOptions

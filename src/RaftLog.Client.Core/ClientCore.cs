@@ -5,7 +5,7 @@ namespace RaftLog.Client;
 
 /// <summary>
 /// The connections, metadata and memory that the producers, consumers and admin client of one
-/// <see cref="RaftLogClient"/> share. Thread-safe.
+/// <c>RaftLogClient</c> share. Thread-safe.
 /// </summary>
 internal sealed class ClientCore : IAsyncDisposable
 {

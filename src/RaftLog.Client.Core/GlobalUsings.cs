@@ -1,0 +1,3 @@
+global using RaftLog.Primitives;
+global using RaftLog.Protocol;
+global using RaftLog.Protocol.Messages;
