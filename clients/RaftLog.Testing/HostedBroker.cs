@@ -55,8 +55,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     private readonly TestObjectStore? _objectStore;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
-    private ReservedPort? _port;
-    private ReservedPort? _registryPort;
+    private List<ReservedPort> _reservedPorts = [];
     private int _boots;
     private bool _isDisposed;
 
@@ -125,17 +124,16 @@ internal sealed class HostedBroker : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(EmbeddedBroker));
         if (_server is not null)
             throw new InvalidOperationException("The broker is already running.");
-        _port?.OnBrokerStarting();
-        _registryPort?.OnBrokerStarting();
+        _reservedPorts.ForEach(static port => port.OnBrokerStarting());
         (Faults.Requests.IsSilent, Faults.Disk.IsOff) = (false, false);
         _server = await StartServerAsync(cancellationToken).ConfigureAwait(false);
         if (_server.SchemaRegistryUrl is { } url)
             (SchemaRegistryUrl, _options.SchemaRegistry.Port) = (url, new Uri(url).Port);
         ServedApis = _server.ServedApis;
-        _options.Listeners[0].Port = _server.KafkaEndpoints[0].Port;
-        _port?.Dispose();
-        _registryPort?.Dispose();
-        _port = null;
+        foreach (var (listener, endpoint) in _options.Listeners.Zip(_server.KafkaEndpoints))
+            listener.Port = endpoint.Port;
+        _options.Admin.Port = _server.AdminEndpoint?.Port ?? _options.Admin.Port;
+        _reservedPorts.ForEach(static port => port.Dispose());
     }
 
     internal async Task StopAsync()
@@ -198,8 +196,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         // Clear the faults, so that a finished test does not wait for a simulated slow disk.
         Faults.Heal();
         await StopAsync().ConfigureAwait(false);
-        _port?.Dispose();
-        _registryPort?.Dispose();
+        _reservedPorts.ForEach(static port => port.Dispose());
         _memory = null;
     }
 
@@ -250,8 +247,13 @@ internal sealed class HostedBroker : IAsyncDisposable
     private void MarkStopped()
     {
         _server = null;
-        _port = new ReservedPort(_options.Listeners[0].Port);
-        _registryPort = _options.SchemaRegistry.Port is { } port ? new ReservedPort(port) : null;
+        int?[] ports =
+        [
+            .. _options.Listeners.Select(static each => each.Port),
+            _options.Admin.Port,
+            _options.SchemaRegistry.Port,
+        ];
+        _reservedPorts = [.. ports.OfType<int>().Select(static port => new ReservedPort(port))];
     }
 
     private static ListenerOptions ListenerOf(ListenerTlsOptions? tls)
