@@ -103,7 +103,10 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     {
         var errors = new ConfigErrors();
         var keys = BrokerKeys.Root(rules);
-        var tree = YamlReader.Read(fileName, yaml, errors);
+        var propertyLine = PropertiesFile.FindFirstProperty(yaml);
+        if (propertyLine is { } line)
+            errors.Add(new ConfigOrigin(OriginKind.File, line, 1, $"{fileName}:{line}:1"), "", PropertiesFile.Problem);
+        var tree = YamlReader.Read(fileName, propertyLine is null ? yaml : "", errors);
         var variables = environment.ToList();
         var kafka = KafkaVariables.Apply(variables, keys, tree, errors);
         var overrides = new Overrides(keys, tree, errors);

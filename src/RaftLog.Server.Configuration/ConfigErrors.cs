@@ -3,7 +3,7 @@ namespace RaftLog.Server.Configuration;
 /// <summary>
 /// Collects errors and each key's source location, so that all errors are reported together in reading order.
 /// </summary>
-internal sealed class ConfigErrors
+internal sealed class ConfigErrors : IYamlErrors
 {
     private readonly List<(ConfigOrigin? Origin, ConfigError Error)> _errors = [];
     private readonly Dictionary<string, ConfigOrigin> _origins = new(StringComparer.Ordinal);
@@ -52,6 +52,8 @@ internal sealed class ConfigErrors
 
     /// <summary>False if this key already has an error. Cross-key checks should then skip it.</summary>
     public bool IsValid(string path) => !_errors.Any(e => e.Error.Path == path);
+
+    public bool MayBeSecret(string path) => SecretKeys.Contains(path);
 
     public IReadOnlyList<ConfigError> InReadingOrder() =>
         [.. _errors.OrderBy(e => e.Origin, Comparer<ConfigOrigin?>.Default).Select(e => e.Error)];

@@ -110,8 +110,8 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     /// the password as a key.
     /// </summary>
     private static bool FollowsPassword(RawNode mapping, RawNode child) =>
-        mapping.Children.GetValueOrDefault("password")?.Origin is { Source: ConfigSource.File } password
-        && child.Origin.Source == ConfigSource.File
+        mapping.Children.GetValueOrDefault("password")?.Origin is { Source: OriginKind.File } password
+        && child.Origin.Source == OriginKind.File
         && child.Origin.Line == password.Line
         && child.Origin.Column > password.Column;
 

@@ -24,7 +24,7 @@ internal static class ConfigListing
                 (
                     path,
                     isSecret ? Redaction.Hidden : Redaction.Apply(value),
-                    origin?.Source == ConfigSource.CommandLine ? "--set" : origin?.Text
+                    origin?.Source == OriginKind.CommandLine ? "--set" : origin?.Text
                 )
             );
         }

@@ -16,7 +16,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         var order = 0;
         foreach (var (name, value) in variables.OrderBy(v => v.Key, StringComparer.Ordinal))
         {
-            var origin = new ConfigOrigin(ConfigSource.Environment, ++order, 0, name);
+            var origin = new ConfigOrigin(OriginKind.Environment, ++order, 0, name);
             var segments = name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
                 ? name[Prefix.Length..].Split(VariableNames.Separator)
                 : [];
@@ -41,7 +41,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         foreach (var setting in settings)
         {
             var equals = setting.IndexOf('=');
-            var origin = new ConfigOrigin(ConfigSource.CommandLine, ++order, 0, "--set " + WithoutSecret(setting));
+            var origin = new ConfigOrigin(OriginKind.CommandLine, ++order, 0, "--set " + WithoutSecret(setting));
             if (equals <= 0)
                 errors.Add(origin, "", "expected key=value");
             else
@@ -65,7 +65,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         var order = 0;
         foreach (var (key, value) in keys)
         {
-            var origin = new ConfigOrigin(ConfigSource.Environment, ++order, 0, $"{section}:{key}");
+            var origin = new ConfigOrigin(OriginKind.Environment, ++order, 0, $"{section}:{key}");
             Apply(key.Split(':'), RawNode.Override(origin, value), isEnvironment: true);
         }
     }

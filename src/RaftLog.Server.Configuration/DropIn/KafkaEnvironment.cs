@@ -29,7 +29,7 @@ internal sealed class KafkaEnvironment
         {
             _unused.Add(name);
             _byConfig[ConfigOf(name)] = new KafkaVariable(
-                new ConfigOrigin(ConfigSource.KafkaVariables, _unused.Count, 0, name),
+                new ConfigOrigin(OriginKind.KafkaVariables, _unused.Count, 0, name),
                 value.Trim()
             );
         }

@@ -119,7 +119,7 @@ internal sealed class KafkaVariables
             return false;
         if (new TrueOrFalse().TryParse(word, out var isOn, out var problem))
             return isOn;
-        errors.Add(new ConfigOrigin(ConfigSource.KafkaVariables, 0, 0, Switch), "", problem);
+        errors.Add(new ConfigOrigin(OriginKind.KafkaVariables, 0, 0, Switch), "", problem);
         return false;
     }
 

@@ -1,7 +1,7 @@
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace RaftLog.Server.Configuration;
+namespace RaftLog.Admin.Yaml;
 
 /// <summary>Reads YAML into <see cref="RawNode"/>s from YamlDotNet's events.</summary>
 /// <remarks>
@@ -21,12 +21,12 @@ internal sealed class YamlReader
 
     private readonly string _fileName;
     private readonly string _text;
-    private readonly ConfigErrors _errors;
+    private readonly IYamlErrors _errors;
     private readonly Parser _parser;
     private readonly Dictionary<AnchorName, RawNode> _anchors = [];
     private int _copies;
 
-    private YamlReader(string fileName, string text, ConfigErrors errors)
+    private YamlReader(string fileName, string text, IYamlErrors errors)
     {
         _fileName = fileName;
         _text = WhiteSpace.ReplaceHarmlessTabs(text);
@@ -38,16 +38,10 @@ internal sealed class YamlReader
     /// <param name="fileName">The file name to show in errors.</param>
     /// <param name="text">The file's text.</param>
     /// <param name="errors">Receives syntax errors and duplicate key errors.</param>
-    public static RawNode Read(string fileName, string text, ConfigErrors errors)
+    public static RawNode Read(string fileName, string text, IYamlErrors errors)
     {
         var reader = new YamlReader(fileName, text, errors);
         var root = RawNode.Mapping(reader.At(Mark.Empty));
-        if (PropertiesFile.FindFirstProperty(text) is { } line)
-        {
-            errors.Add(reader.At(line, 1), "", PropertiesFile.Problem);
-            return root;
-        }
-
         try
         {
             reader.ReadDocument(root);
@@ -123,7 +117,7 @@ internal sealed class YamlReader
                 : throw new YamlException(
                     alias.Start,
                     alias.End,
-                    SecretKeys.Contains(path)
+                    _errors.MayBeSecret(path)
                         ? "unknown anchor; quote a value that starts with *"
                         : $"unknown anchor '{alias.Value}'"
                 );
@@ -151,7 +145,7 @@ internal sealed class YamlReader
     /// </summary>
     private RawNode Copy(RawNode node, ConfigOrigin origin, AnchorAlias alias, int depth)
     {
-        if (depth > DepthMax || ++_copies > CopiesMax)
+        if (depth > DepthMax || ++_copies > CopiesMax + _text.Length)
             throw new YamlException(
                 alias.Start,
                 alias.End,
@@ -232,8 +226,7 @@ internal sealed class YamlReader
 
     private ConfigOrigin At(Mark mark) => At((int)Math.Max(1, mark.Line), (int)Math.Max(1, mark.Column));
 
-    private ConfigOrigin At(int line, int column) =>
-        new(ConfigSource.File, line, column, $"{_fileName}:{line}:{column}");
+    private ConfigOrigin At(int line, int column) => new(OriginKind.File, line, column, $"{_fileName}:{line}:{column}");
 
     private static string Join(string path, string key) => path.Length == 0 ? key : $"{path}.{key}";
 

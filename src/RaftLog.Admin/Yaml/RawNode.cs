@@ -1,4 +1,4 @@
-namespace RaftLog.Server.Configuration;
+namespace RaftLog.Admin.Yaml;
 
 /// <summary>An untyped configuration node (scalar, mapping or list) with its source location.</summary>
 internal sealed class RawNode

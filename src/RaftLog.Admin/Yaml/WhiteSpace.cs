@@ -1,6 +1,6 @@
 using YamlDotNet.Core;
 
-namespace RaftLog.Server.Configuration;
+namespace RaftLog.Admin.Yaml;
 
 /// <summary>
 /// Handles invisible whitespace that YAML rejects: tab indentation, and no-break spaces copied from web pages.

@@ -1,4 +1,4 @@
-namespace RaftLog.Server.Configuration;
+namespace RaftLog.Admin.Yaml;
 
 /// <summary>The source location of a configuration value, in a form that a user or an editor can navigate to.</summary>
 /// <param name="Source">The source's rank; a higher one wins.</param>
@@ -7,7 +7,7 @@ namespace RaftLog.Server.Configuration;
 /// <param name="Text">
 /// The prefix of error messages: <c>broker.yaml:6:5</c>, <c>RAFTLOG__NODE__ID</c>, <c>--set node.id=3</c>.
 /// </param>
-internal sealed record ConfigOrigin(ConfigSource Source, int Line, int Column, string Text) : IComparable<ConfigOrigin>
+internal sealed record ConfigOrigin(OriginKind Source, int Line, int Column, string Text) : IComparable<ConfigOrigin>
 {
     public int CompareTo(ConfigOrigin? other)
     {
@@ -22,7 +22,7 @@ internal sealed record ConfigOrigin(ConfigSource Source, int Line, int Column, s
 }
 
 /// <summary>The configuration sources, lowest precedence first.</summary>
-internal enum ConfigSource
+internal enum OriginKind
 {
     File,
     KafkaVariables,
