@@ -19,4 +19,7 @@ internal static class AdminContract
     /// The timeout for discarding corrupt ranges. It is long because the leader rewrites whole segments.
     /// </summary>
     internal static readonly TimeSpan DiscardTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>The longest time that the check of a mirror's start or promotion may take.</summary>
+    internal static readonly TimeSpan MirrorTimeout = TimeSpan.FromMinutes(5);
 }

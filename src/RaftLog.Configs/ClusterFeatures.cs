@@ -77,7 +77,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = 7;
+    public const int FormatLevelMax = 8;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -137,6 +137,9 @@ public static class ClusterFeatures
 
     /// <summary>A controller that supports this level places a witness where a reassignment asks for it.</summary>
     public const int PlannedWitnessLevel = 7;
+
+    /// <summary>The first format level with mirrors in the metadata and in partitions (ADR 0041).</summary>
+    public const int MirrorLevel = 8;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

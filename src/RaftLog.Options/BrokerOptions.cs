@@ -57,6 +57,9 @@ public sealed class BrokerOptions
     /// <summary>The object store for tiered storage and backup.</summary>
     public TieringOptions Tiering { get; set; } = new();
 
+    /// <summary>The clusters from which topics may be mirrored.</summary>
+    public List<MirrorSourceOptions> MirrorSources { get; set; } = [];
+
     /// <summary>Limits on client connections and requests.</summary>
     public NetworkOptions Network { get; set; } = new();
 

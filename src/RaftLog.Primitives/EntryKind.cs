@@ -26,7 +26,7 @@ public enum EntryKind : byte
     Command = 4,
 
     /// <summary>
-    /// A placeholder for committed entries that compaction removed. Covers their index range and offset range.
+    /// A placeholder for entries that compaction removed, or for offsets that a mirror's source lacks.
     /// </summary>
     Gap = 5,
 }

@@ -272,9 +272,9 @@ public sealed class RaftNode
     }
 
     /// <summary>Appends an entry if this replica is the leader.</summary>
-    /// <param name="kind">Data or command. Only the core creates no-op and configuration entries.</param>
+    /// <param name="kind">Data, command or gap. Only the core creates no-op and configuration entries.</param>
     /// <param name="recordSpan">
-    /// The number of offsets the entry occupies: last offset delta + 1 for data, otherwise 0.
+    /// The number of offsets the entry occupies: last offset delta + 1 for data, any for a gap, otherwise 0.
     /// </param>
     /// <param name="appendTimeMs">
     /// The leader's wall clock in ms since the Unix epoch. Stored, but not used for Raft decisions.
@@ -291,8 +291,10 @@ public sealed class RaftNode
         out LogEntry entry
     )
     {
-        if (kind is not (EntryKind.Data or EntryKind.Command))
+        if (kind is not (EntryKind.Data or EntryKind.Command or EntryKind.Gap))
             throw new ArgumentOutOfRangeException(nameof(kind));
+        if (kind == EntryKind.Gap && payload is not null)
+            throw new ArgumentException("A gap has no payload.", nameof(payload));
         ArgumentOutOfRangeException.ThrowIfNegative(recordSpan);
         Enter();
         _quiescence.Wake();

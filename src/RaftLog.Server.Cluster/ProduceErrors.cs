@@ -23,6 +23,7 @@ internal static class ProduceErrors
             ProduceStatus.InvalidTransactionState => ErrorCode.InvalidTxnState,
             ProduceStatus.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
             ProduceStatus.CoordinatorFenced => ErrorCode.TransactionCoordinatorFenced,
+            ProduceStatus.ReadOnly => ErrorCode.PolicyViolation,
             _ => throw new InvariantBrokenException($"Unknown produce status {status}."),
         };
 }

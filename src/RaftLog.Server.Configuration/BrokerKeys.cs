@@ -62,6 +62,7 @@ internal static class BrokerKeys
             ),
             StorageKeys.Section(),
             TieringKeys.Section(),
+            MirrorSourceKeys.Section(),
             NetworkKeys.Section(),
             LoggingKeys.Section(),
             MetricsKeys.Section(),

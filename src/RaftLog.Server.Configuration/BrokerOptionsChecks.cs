@@ -109,6 +109,7 @@ public static class BrokerOptionsChecks
         if (options.Storage.WalSize is > 0 and < (256 << 10) and var walSize)
             errors.Add("storage.walSize", $"must be 0 or at least 256KiB, is {walSize} bytes");
         TieringKeys.AddErrors(options.Tiering, errors);
+        MirrorSourceKeys.AddErrors(options, errors);
         CheckSeeds(options, errors);
         CheckPeerTls(options.Cluster.Listener.Tls, errors);
         ListenerTlsChecks.Add(options, errors);

@@ -3,6 +3,16 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The configuration keys for authentication and authorization.</summary>
 internal static class SecurityKeys
 {
+    internal static readonly OneOf<ListenerSaslMechanism> Mechanism = new(
+        ("PLAIN", ListenerSaslMechanism.Plain),
+        ("SCRAM-SHA-256", ListenerSaslMechanism.ScramSha256),
+        ("SCRAM-SHA-512", ListenerSaslMechanism.ScramSha512),
+        ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer)
+    )
+    {
+        NotSupported = ["GSSAPI"],
+    };
+
     internal static SectionKey<BrokerOptions, SecurityOptions> Section() =>
         new(
             "security",
@@ -78,15 +88,7 @@ internal static class SecurityKeys
             "SASL authentication. Only with `security: saslTls` or `saslPlaintext`.",
             new EnumListKey<ListenerSaslOptions, ListenerSaslMechanism>(
                 "mechanisms",
-                new OneOf<ListenerSaslMechanism>(
-                    ("PLAIN", ListenerSaslMechanism.Plain),
-                    ("SCRAM-SHA-256", ListenerSaslMechanism.ScramSha256),
-                    ("SCRAM-SHA-512", ListenerSaslMechanism.ScramSha512),
-                    ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer)
-                )
-                {
-                    NotSupported = ["GSSAPI"],
-                },
+                Mechanism,
                 o => o.Mechanisms,
                 "The enabled SASL mechanisms. With `PLAIN` the password itself crosses the network."
             ),

@@ -68,6 +68,7 @@ public sealed class BrokerMetrics
         Groups = new GroupMetrics(factory, Registry, options.PerPartition, KafkaNames);
         Shares = new ShareMetrics(factory, Registry, options.PerPartition);
         SchemaRegistry = new SchemaRegistryMetrics(factory);
+        Mirrors = new MirrorMetrics(factory, Registry);
         Transactions = new TransactionMetrics(factory, Registry);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
 
@@ -127,6 +128,8 @@ public sealed class BrokerMetrics
     internal ShareMetrics Shares { get; }
 
     internal SchemaRegistryMetrics SchemaRegistry { get; }
+
+    internal MirrorMetrics Mirrors { get; }
 
     /// <summary>File descriptors, memory and the disk reserve.</summary>
     internal ResourceMetrics Resources { get; }

@@ -1,12 +1,14 @@
 using System.Buffers;
 using CsCheck;
 using RaftLog.Records;
+using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Producers;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Tests.Transactions;
 using RaftLog.Replication.Tiering;
+using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Tests;
 
@@ -139,8 +141,27 @@ public sealed class StateSectionTests
     private static byte[] NewCommand(Random random, Offset end)
     {
         var earlier = new Offset(random.NextInt64(end.Value + 1));
-        switch (random.Next(4))
+        switch (random.Next(6))
         {
+            case 4:
+                return ClearProducersCommand.ToBytes();
+            case 5:
+                var mirror = new MirrorState
+                {
+                    Phase = (MirrorPhase)random.Next(1, 5),
+                    SourceEpoch = random.Next(),
+                    HasGaps = random.Next(2) == 0,
+                    InSyncAtMs = random.NextInt64(),
+                    WasComplete = random.Next(2) == 0,
+                    DeleteRetentionMs = random.Next(2) == 0 ? null : random.Next(),
+                    CopiedEnd = earlier,
+                    AbortedCount = random.Next(),
+                    Failure = "ü",
+                };
+                return new MirrorCommand(
+                    mirror,
+                    new BatchFingerprint(earlier, random.Next(), (uint)random.Next())
+                ).ToBytes();
             case 0:
                 return TrimCommand.ToBytes(earlier);
             case 1:

@@ -82,8 +82,18 @@ public partial class ProjectGraphTests
             "Server.Security",
             "Server.Observability",
         ],
+        ["Server.Mirroring"] =
+        [
+            "Client.Core",
+            "Server.CoordinatorRuntime",
+            "Server.Cluster",
+            "Server.Configuration",
+            "Server.Security",
+            "Server.Observability",
+        ],
         ["Server.AdminApi"] =
         [
+            "Server.Mirroring",
             "Server.SchemaRegistry",
             "Server.KafkaApi",
             "Server.CoordinatorRuntime",
@@ -96,6 +106,7 @@ public partial class ProjectGraphTests
         ["Server"] =
         [
             "Server.AdminApi",
+            "Server.Mirroring",
             "Server.SchemaRegistry",
             "Server.KafkaApi",
             "Server.CoordinatorRuntime",

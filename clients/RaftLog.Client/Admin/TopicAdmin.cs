@@ -216,7 +216,14 @@ internal sealed class TopicAdmin(ClientCore client, AdminCalls calls)
                             new TopicPartition(topic, result.PartitionIndex),
                             result.ErrorCode,
                             leader.ToString()
-                        )
+                        ) with
+                        {
+                            // The response has no message.
+                            Remedy =
+                                result.ErrorCode == ErrorCode.PolicyViolation
+                                    ? "A compacted topic needs tombstones, and a mirror must be trimmed at its source."
+                                    : null,
+                        }
                     );
             }
 

@@ -299,6 +299,29 @@ public sealed class GroupMachine
         return decision;
     }
 
+    /// <summary>Lists the copied offsets. The response has each group's partitions.</summary>
+    public GroupDecision DecideListMirroredOffsets(IRequestHandle handle)
+    {
+        var decision = _context.Decision.Begin();
+        decision.Respond(handle, MirroredOffsets.List(_context));
+        return decision;
+    }
+
+    /// <summary>
+    /// Copies offsets from a mirror's source. The response is a <see cref="MirroredOffsetsResult"/>.
+    /// </summary>
+    public GroupDecision DecideMirroredOffsets(
+        IRequestHandle handle,
+        string groupId,
+        IReadOnlyList<MirroredOffset> offsets,
+        in DecisionTime now
+    )
+    {
+        var decision = _context.Decision.Begin();
+        decision.Respond(handle, MirroredOffsets.Copy(_context, groupId, offsets, now.UnixMs));
+        return decision;
+    }
+
     /// <summary>Handles OffsetDelete. The topics must exist.</summary>
     public GroupDecision DecideOffsetDelete(in GroupCaller caller, OffsetDeleteRequest request)
     {

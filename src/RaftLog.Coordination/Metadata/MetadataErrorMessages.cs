@@ -21,4 +21,7 @@ internal static class MetadataErrorMessages
     public static string NoWitness(int replicas) =>
         $"The topic has {replicas} replicas, and no other broker is available to host its witnesses: a partition that loses {replicas / 2} of its replicas is offline until"
         + " one returns. The witnesses will be placed on the next broker that joins the cluster.";
+
+    public static string FollowsSource(TopicImage topic, string setting) =>
+        $"Topic '{topic.Name}' is mirrored, so its {setting} follows the source '{topic.Mirror?.Source}'. Change it there, or promote the topic first.";
 }

@@ -112,6 +112,10 @@ public sealed record MetadataImage
     /// <summary>The cluster's identity in its object store; null until a controller has had an object store.</summary>
     public BackupImage? Backup { get; internal init; }
 
+    /// <summary>The mirrors, by the name of their source.</summary>
+    public ImmutableSortedDictionary<string, MirrorImage> Mirrors { get; internal init; } =
+        ImmutableSortedDictionary.Create<string, MirrorImage>(StringComparer.Ordinal);
+
     /// <summary>
     /// An index of the topic names that contain a dot or an underscore. The key is the name with its dots replaced by
     /// underscores.
@@ -147,6 +151,10 @@ public sealed record MetadataImage
                 : null;
         return partition is not null;
     }
+
+    /// <summary>Lists a source's mirrored and recently promoted topics, by name.</summary>
+    public IEnumerable<TopicImage> TopicsOfMirror(string source) =>
+        TopicsByName.Values.Where(topic => topic.Mirror?.Source == source);
 
     /// <summary>Finds a registered broker.</summary>
     public bool TryGetBroker(NodeId id, [NotNullWhen(true)] out BrokerImage? broker) =>

@@ -44,6 +44,9 @@ internal static class MetadataReplay
             AddAclRecord r => Add(image, r),
             DeleteAclRecord r => Delete(image, r),
             SetQuotasRecord r => SetQuotas(image, r),
+            SetMirrorRecord r => image with { Mirrors = image.Mirrors.SetItem(r.Mirror.Source, r.Mirror) },
+            RemoveMirrorRecord r => image with { Mirrors = image.Mirrors.Remove(r.Source) },
+            SetTopicMirrorRecord r => SetTopicMirror(image, r),
             _ => throw new InvariantBrokenException($"No replay for {record.Type}"),
         };
     }
@@ -170,6 +173,12 @@ internal static class MetadataReplay
         Invariant.Check(image.TopicsById.ContainsKey(record.TopicId));
         var topic = image.TopicsById[record.TopicId];
         return Put(image, topic with { Configs = WithChanges(topic.Configs, record.Changes) });
+    }
+
+    private static MetadataImage SetTopicMirror(MetadataImage image, SetTopicMirrorRecord record)
+    {
+        Invariant.Check(image.TopicsById.ContainsKey(record.TopicId));
+        return Put(image, image.TopicsById[record.TopicId] with { Mirror = record.Mirror });
     }
 
     private static MetadataImage SetBrokerConfigs(MetadataImage image, SetBrokerConfigsRecord record)

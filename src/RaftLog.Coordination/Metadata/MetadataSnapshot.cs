@@ -49,12 +49,15 @@ internal static class MetadataSnapshot
             AddConfigs(records, new NodeId(node), configs);
         foreach (var (groupId, configs) in image.GroupConfigs)
             records.Add(new SetGroupConfigsRecord(groupId, Changes(configs)));
+        records.AddRange(image.Mirrors.Values.Select(static mirror => new SetMirrorRecord(mirror)));
         foreach (var topic in image.TopicsByName.Values)
         {
             var partitions = topic.Partitions.Select(static partition => partition.InitialVoters);
             records.Add(new CreateTopicRecord(topic.Name, topic.Id, topic.IsInternal, [.. partitions]));
             if (!topic.Configs.IsEmpty)
                 records.Add(new SetTopicConfigsRecord(topic.Id, Changes(topic.Configs)));
+            if (topic.Mirror is not null)
+                records.Add(new SetTopicMirrorRecord(topic.Id, topic.Mirror));
             AddPartitions(records, topic);
         }
 

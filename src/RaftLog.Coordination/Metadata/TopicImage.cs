@@ -21,6 +21,12 @@ public sealed record TopicImage
     /// <summary>The configs set on the topic itself, by name (ordinal).</summary>
     public ImmutableSortedDictionary<string, string> Configs { get; init; } = MetadataImage.NoConfigs;
 
+    /// <summary>The topic's origin while it is mirrored, and for an hour after its promotion; otherwise null.</summary>
+    public TopicMirror? Mirror { get; init; }
+
+    /// <summary>True while the topic is a read-only copy of another cluster's topic.</summary>
+    public bool IsMirrored => Mirror is { PromotedAtMs: 0 };
+
     /// <summary>The first partition's number of assigned data replicas. New partitions get the same number.</summary>
     public short ReplicationFactor => (short)Partitions[0].Assignment.CopyCount();
 

@@ -1,6 +1,8 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
@@ -120,6 +122,9 @@ internal sealed class RestoredLogWriter
             );
         }
 
+        // A replica that replays the downloaded batches must not keep the producers of a mirror's source.
+        if (!SnapshotParts.Find(_manifest.Sections, MirrorSection.Tag).IsEmpty)
+            AppendCommand(ClearProducersCommand.ToBytes());
         if (_log.LastIndex >= _log.LastSegmentIndex)
             _log.Roll(_state, configuration: null, _nowMs);
         Append(EntryKind.NoOp, Term, 0, _manifest.TimeMs, payload: null);
@@ -127,6 +132,9 @@ internal sealed class RestoredLogWriter
         if (!_log.IsClosedDurably)
             throw new StorageFailedException(_log.Directory, "the restored log could not be made durable");
     }
+
+    private void AppendCommand(byte[] command) =>
+        Append(EntryKind.Command, Term, 0, _manifest.TimeMs, _payloads.Copy(command));
 
     private void AppendGap(Offset end, Term term)
     {

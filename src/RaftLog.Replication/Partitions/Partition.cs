@@ -73,7 +73,18 @@ public sealed class Partition : IReplicaListener
             settings.Raft.ElectionTimeoutTicks
         );
         _lags = new(services.Lags);
-        _produces = CreateProduceQueue(settings.Raft);
+        var admission = new ProduceAdmission(
+            published,
+            node,
+            log,
+            state.Mirror,
+            () => InSyncCount,
+            shared.Admission,
+            services.Uncommitted,
+            settings.Raft.MaxUncommittedBytes
+        );
+        _produces = CreateProduceQueue(admission, settings.Raft);
+        Mirror = new(published, node, log, pump, commands, replica, state, admission, shared.Payloads);
 
         var aborted = new AbortedScan(published, log.Store);
         _reader = new(published, log, state, aborted, replica.Corruption, shared.Logger);
@@ -185,6 +196,9 @@ public sealed class Partition : IReplicaListener
 
     /// <summary>The records in the object store.</summary>
     public PartitionTiering Tiering { get; }
+
+    /// <summary>The copying of another cluster's partition.</summary>
+    public PartitionMirror Mirror { get; }
 
     internal PartitionCompaction Compaction { get; }
 
@@ -393,9 +407,12 @@ public sealed class Partition : IReplicaListener
     {
         lock (_settingsLock)
         {
+            var wasMirrored = Settings.IsMirrored;
             Published.Settings = settings;
             Replica.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
             Compaction.Check(mayOrder: true);
+            if (wasMirrored && !settings.IsMirrored)
+                _pump.Post(Mirror.Promote);
             _successor?.Configure(settings);
         }
     }
@@ -416,9 +433,9 @@ public sealed class Partition : IReplicaListener
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group.</summary>
     internal void LivenessChanged() => _reporter.LivenessChanged();
 
-    bool IReplicaListener.MayQuiesce => _produces.IsEmpty && !_reassignment.IsInProgress;
+    bool IReplicaListener.MayQuiesce => _produces.IsEmpty && !_reassignment.IsInProgress && !Mirror.IsPromotionDue;
 
-    bool IReplicaListener.NeedsTicks => _reassignment.NeedsTicks || _produces.NeedsTicks;
+    bool IReplicaListener.NeedsTicks => _reassignment.NeedsTicks || _produces.NeedsTicks || Mirror.IsPromotionDue;
 
     void IReplicaListener.Committed(LogIndex index)
     {
@@ -436,6 +453,7 @@ public sealed class Partition : IReplicaListener
         _lags.Ticked(Replica.Node.SelfId, Replica.Node.LastIndex, Replica.Members.CopyProgress());
         _reassignment.TakeStep();
         _produces.Ticked();
+        Mirror.Promote();
     }
 
     void IReplicaListener.DiskFilled() => _produces.FailUncommittedOnFullDisk();
@@ -486,7 +504,7 @@ public sealed class Partition : IReplicaListener
             _pump.DeferFirst(notification);
     }
 
-    private ProduceQueue CreateProduceQueue(RaftOptions raft)
+    private ProduceQueue CreateProduceQueue(ProduceAdmission admission, RaftOptions raft)
     {
         var (node, shared) = (Replica.Node, _services.Replicas);
         var idempotence = new IdempotenceCheck(Id, node, _state.Producers, shared.Time, _services.Unopened);
@@ -495,15 +513,7 @@ public sealed class Partition : IReplicaListener
             _log,
             _pump,
             Replica,
-            new(
-                Published,
-                node,
-                _log,
-                () => InSyncCount,
-                shared.Admission,
-                _services.Uncommitted,
-                raft.MaxUncommittedBytes
-            ),
+            admission,
             idempotence,
             new(Name, _state.Producers),
             new(node, _log.Store, _state, _pump, Replica.Reads, idempotence),
@@ -589,6 +599,7 @@ public sealed class Partition : IReplicaListener
             LastStableOffset = _state.Transactions.LastStableOffset,
             Aborted = _state.Transactions.StableAborted,
             CompactionEnd = _state.CompactionEnd,
+            MirroredGapsEnd = _state.Mirror.GapsEnd,
             Undecided = _state.Transactions.Undecided,
             LogEndOffset = _log.Store.EndOffset,
         };

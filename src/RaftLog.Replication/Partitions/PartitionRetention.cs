@@ -32,7 +32,9 @@ internal sealed class PartitionRetention(
     internal byte[]? Decide(long nowMs)
     {
         var settings = partition.Settings;
-        if (!settings.DeletesOldSegments)
+
+        // A mirror's log start offset follows its source's.
+        if (!settings.DeletesOldSegments || state.Mirror.IsReadOnly(settings.IsMirrored, _log.EndOffset))
             return null;
         var newStart = state.FirstReadable(_log.FirstOffset);
         if (newStart < _log.FirstOffset)

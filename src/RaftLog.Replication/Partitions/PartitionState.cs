@@ -1,6 +1,7 @@
 using System.Buffers;
 using RaftLog.Primitives;
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Producers;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.State;
@@ -31,7 +32,7 @@ internal sealed class PartitionState : IPartitionState
     {
         Producers = new ProducerTable(producerLimits);
         Transactions = new PartitionTransactions(Producers, producerLimits.AbortedMax);
-        _sections = [_logStart, new ProducerSection(Producers), Remote, Transactions, Shares, Compaction];
+        _sections = [_logStart, new ProducerSection(Producers), Remote, Transactions, Shares, Compaction, Mirror];
     }
 
     internal IReadOnlyList<IStateSection> Sections => _sections;
@@ -46,6 +47,8 @@ internal sealed class PartitionState : IPartitionState
     internal CompactionOrders Compaction { get; } = new();
 
     internal ShareSection Shares { get; } = new();
+
+    internal MirrorSection Mirror { get; } = new();
 
     public Offset LogStartOffset => _logStart.LastCommitted;
 

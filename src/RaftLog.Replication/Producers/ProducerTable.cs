@@ -218,13 +218,19 @@ internal sealed class ProducerTable(ProducerLimits limits)
         }
     }
 
-    internal void Clear()
+    /// <summary>Removes the producers, but remembers that the log has had transactions.</summary>
+    internal void RemoveAll()
     {
         _producers.Clear();
         _byLastAppend.Clear();
         _inTransaction.Clear();
-        (_producersBytes, HasTransactions) = (0, false);
-        _lastAppendTimeMs = long.MinValue;
+        _producersBytes = 0;
+    }
+
+    internal void Clear()
+    {
+        RemoveAll();
+        (HasTransactions, _lastAppendTimeMs) = (false, long.MinValue);
     }
 
     /// <summary>

@@ -83,7 +83,7 @@ internal sealed class AbortedScan(PublishedPartition partition, PartitionLog log
     /// Reports missing offsets as corruption. Returns null if compaction may have removed the offsets.
     /// </summary>
     private LogCorruption? FindLoss(Offset from, Offset end) =>
-        end <= from || end <= partition.Status.CompactionEnd
+        end <= from || end <= partition.Status.CompactionEnd || end <= partition.Status.MirroredGapsEnd
             ? null
             : new LogCorruption(
                 CorruptionKind.Missing,

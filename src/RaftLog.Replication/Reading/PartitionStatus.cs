@@ -67,6 +67,9 @@ public readonly record struct PartitionStatus
     /// <summary>Compaction may have removed records below this offset.</summary>
     internal Offset CompactionEnd { get; init; }
 
+    /// <summary>The compaction of a mirror's source may have removed records below this offset.</summary>
+    internal Offset MirroredGapsEnd { get; init; }
+
     /// <summary>
     /// Returns the aborted transactions that overlap a range; <paramref name="end"/> is exclusive. Valid for the
     /// batches of the read_committed read that returned this status.

@@ -12,7 +12,7 @@ internal interface ILogAppender
     /// accepted proposal, the caller may still stamp the offset and epoch into the payload, because it has not been
     /// written or sent yet.
     /// </summary>
-    ProposeResult Propose(EntryKind kind, int recordSpan, long appendTimeMs, Payload? payload, out LogEntry entry);
+    ProposeResult Propose(EntryKind kind, long recordSpan, long appendTimeMs, Payload? payload, out LogEntry entry);
 
     /// <summary>Rolls the active segment, unless it is empty, so that it can be rewritten. Works in any role.</summary>
     void Roll();

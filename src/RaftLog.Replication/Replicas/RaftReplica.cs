@@ -167,7 +167,7 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
 
     public ProposeResult Propose(
         EntryKind kind,
-        int recordSpan,
+        long recordSpan,
         long appendTimeMs,
         Payload? payload,
         out LogEntry entry

@@ -86,6 +86,9 @@ public sealed record PartitionSettings
     /// </summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>True while the topic is copied from another cluster (ADR 0041).</summary>
+    public bool IsMirrored { get; init; }
+
     internal LogOptions ToLogOptions() =>
         new()
         {

@@ -24,7 +24,7 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     // A restore drops aborted records, and clears the transactional flag of the others.
     private static readonly SectionRules OwnRules = new()
     {
-        CommandType = null,
+        CommandType = ClearProducersCommand.Type,
         Tags = [AbortedTag, UndecidedTag],
         CompactionRemovesCommands = false,
         IsBackedUp = false,
@@ -73,6 +73,8 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     {
         if (entry.Kind == EntryKind.Command && CompactionOrder.IsCompactionOrder(payload))
             EndTransactionsBefore(CompactionOrder.Read(payload).End);
+        if (entry.Kind == EntryKind.Command && ClearProducersCommand.Matches(payload))
+            ClearProducers(entry.BaseOffset);
         if (entry.Kind != EntryKind.Data)
             return;
         var header = new RecordBatchHeader(payload);
@@ -154,6 +156,18 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     {
         if (producers.FirstOpenOffset is { } first)
             AddUndecided(new UndecidedRange(first, offset));
+        EndAll(offset);
+    }
+
+    /// <summary>The leader has aborted or trimmed every open transaction before this command.</summary>
+    private void ClearProducers(Offset offset)
+    {
+        EndAll(offset);
+        producers.RemoveAll();
+    }
+
+    private void EndAll(Offset offset)
+    {
         while (producers.FirstInTransaction is { } producer)
             End(producer, offset, isAborted: false);
     }

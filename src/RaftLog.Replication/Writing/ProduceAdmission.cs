@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Disks;
@@ -13,6 +14,7 @@ namespace RaftLog.Replication.Writing;
 /// <param name="partition">Provides <c>min.insync.replicas</c>.</param>
 /// <param name="node">The Raft core.</param>
 /// <param name="log">The replica's log.</param>
+/// <param name="mirror">Makes a mirrored partition read-only.</param>
 /// <param name="inSyncCount">Returns the ISR size.</param>
 /// <param name="disk">The broker's disk space.</param>
 /// <param name="uncommitted">The broker's bytes that are uncommitted or not yet written to disk.</param>
@@ -21,6 +23,7 @@ internal sealed class ProduceAdmission(
     PublishedPartition partition,
     RaftNode node,
     ReplicatedLog log,
+    MirrorSection mirror,
     Func<int> inSyncCount,
     DiskAdmission disk,
     SharedBacklog uncommitted,
@@ -34,6 +37,9 @@ internal sealed class ProduceAdmission(
     /// </summary>
     internal bool MayNeedMoreThanMajority => partition.Settings.MinInSyncReplicas > 1;
 
+    /// <summary>True if the disk accepts records that may not use its reserve.</summary>
+    internal bool HasSpace => log.Health == ReplicaHealth.Healthy && !disk.IsOutOfSpace;
+
     /// <summary>The effective <c>min.insync.replicas</c> in the committed configuration.</summary>
     private int RequiredReplicas =>
         Math.Min(partition.Settings.MinInSyncReplicas, node.CommittedConfiguration.SmallestVoterSet);
@@ -45,6 +51,11 @@ internal sealed class ProduceAdmission(
             return ProduceStatus.NotLeader;
         if (log.Health != ReplicaHealth.Healthy)
             return ProduceStatus.StorageError;
+        var isMirrored = partition.Settings.IsMirrored;
+        if (mirror.IsReadOnly(isMirrored, node.EndOffset))
+            return isMirrored && mirror.State.Phase != MirrorPhase.Promoting
+                ? ProduceStatus.ReadOnly
+                : ProduceStatus.Overloaded;
 
         // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep
         // reading, and reads must keep working on a full disk.
@@ -59,17 +70,20 @@ internal sealed class ProduceAdmission(
     /// True if the partition or the broker has too many uncommitted bytes. Coordinators are exempt, because they have
     /// their own limit.
     /// </summary>
-    internal bool HasToWait(PendingProduce produce)
-    {
-        if (produce.Batch.OnlyInTerm is not null)
-            return false;
-        var (inFlightBytes, length) = (node.UncommittedBytes, produce.Batch.Payload.Length);
-        var exceedsLimit =
-            (inFlightBytes > 0 && inFlightBytes + length > uncommittedBytesMax)
-            || !uncommitted.Admits(inFlightBytes - _countedBytes + length, isGroupIdle: inFlightBytes == 0);
-
+    internal bool HasToWait(PendingProduce produce) =>
+        produce.Batch.OnlyInTerm is null
+        && IsBacklogged(produce.Batch.Payload.Length)
         // Do not delay a batch that will be rejected anyway.
-        return exceedsLimit && Check(produce) == ProduceStatus.Ok;
+        && Check(produce) == ProduceStatus.Ok;
+
+    /// <summary>
+    /// True if further bytes would exceed the partition's or the broker's limit on uncommitted bytes.
+    /// </summary>
+    internal bool IsBacklogged(int length)
+    {
+        var inFlightBytes = node.UncommittedBytes;
+        return (inFlightBytes > 0 && inFlightBytes + length > uncommittedBytesMax)
+            || !uncommitted.Admits(inFlightBytes - _countedBytes + length, isGroupIdle: inFlightBytes == 0);
     }
 
     internal void Appended(int bytes) => disk.UseSpace(bytes);

@@ -222,6 +222,16 @@ internal sealed class ProduceQueue(
     private void Append(PendingProduce produce)
     {
         var rejection = admission.Check(produce);
+        if (rejection == ProduceStatus.ReadOnly)
+        {
+            // A transaction of this cluster may have added the partition, but has no records in it to decide.
+            responder.Respond(
+                produce,
+                produce.Batch.Marker is { Kind: not MarkerKind.Forced } ? ProduceStatus.Ok : rejection
+            );
+            return;
+        }
+
         if (rejection != ProduceStatus.Ok)
         {
             responder.Reject(produce, rejection);

@@ -25,7 +25,9 @@ public enum ProduceStatus : byte
     /// <summary>The disk is full or has failed. The batch may or may not have been appended.</summary>
     StorageError,
 
-    /// <summary>The partition's limit on uncommitted bytes is exceeded. Nothing was appended; retry.</summary>
+    /// <summary>
+    /// The partition has too many uncommitted bytes, or is being promoted. Nothing was appended; retry.
+    /// </summary>
     Overloaded,
 
     /// <summary>The topic was deleted meanwhile.</summary>
@@ -46,4 +48,7 @@ public enum ProduceStatus : byte
 
     /// <summary>A newer coordinator has written a marker for the producer.</summary>
     CoordinatorFenced,
+
+    /// <summary>The partition is copied from another cluster, and has not been promoted.</summary>
+    ReadOnly,
 }

@@ -98,6 +98,7 @@ internal sealed class PartitionAnalysis
                 $" It is being reassigned to {Brokers(Image.Target.Copies().Select(static each => each.Node.Value))}.";
         return causes switch
         {
+            _ when Topic.IsMirrored => $"{state} It is a read-only mirror.",
             [] when LeaderState is not null => $"{state} No problems were found.",
             [{ Severity: Severity.Error }, ..] => $"{state} Client requests are rejected or blocked.",
             [{ Severity: Severity.Warning }, ..] when LeaderState is not null && !Rejections.Any() =>

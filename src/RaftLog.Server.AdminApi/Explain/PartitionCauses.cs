@@ -41,6 +41,7 @@ internal static class PartitionCauses
             .. underlying.Except(fullDisks),
             .. LaggingFollowers(partition, underlying),
             .. TieringCauses.Of(partition),
+            .. MirrorCause.Of(partition),
         ];
         if (TransactionCause.Of(partition) is { } transaction)
             causes.Add(transaction);

@@ -18,13 +18,21 @@ internal static class TransactionCause
     {
         if (partition.LeaderReplica is not { Led.Transaction: { } open, Figures: var figures })
             return null;
-        var (topic, known) = (partition.Topic.Name, partition.Snapshot.Transactions.GetValueOrDefault(open.ProducerId));
+        var topic = partition.Topic.Name;
+        var known = FindAtCoordinator(partition, open.ProducerId);
         var message =
             $"{(known is null ? "A transaction" : $"Transaction '{known.Id}'")} blocks read_committed consumers of {partition.Name} at offset {open.Offset}.";
         List<string> evidence =
         [
             $"These consumers cannot read {RecordCount(figures.HighWatermark - figures.Stable)}. The producer last wrote to the partition {Duration(open.Silence)} ago.",
         ];
+
+        if (partition.Topic is { IsMirrored: true, Mirror.Source: var source })
+            return Blocked(
+                "The transaction ends when its marker is copied from the source.",
+                $"raftlog mirror status {source}",
+                Severity.Info
+            );
         if (known is null)
         {
             evidence.Add("No transaction coordinator reported this transaction to your user.");
@@ -65,12 +73,7 @@ internal static class TransactionCause
         // Stream processors keep a transaction open between checkpoints, and lose its records if it is aborted.
         var isUsual = known.Age < known.Timeout / 2 && open.Silence < ProducerIdleMax;
         return Blocked(
-            (
-                isUsual
-                    ? "The producer may still be active. Commit more often to reduce the consumers' delay."
-                    : "Check whether the producer is running. Starting a producer with the same transactional.id aborts the transaction."
-            )
-                + $" Only if the producer is permanently gone, abort the transaction, which discards its records: raftlog txn abort {ShellArgument(known.Id)}",
+            AdviceFor(known.Id, isUsual),
             $"raftlog txn describe {ShellArgument(known.Id)}",
             isUsual ? Severity.Info : Severity.Warning
         );
@@ -78,4 +81,16 @@ internal static class TransactionCause
         Cause Blocked(string advice, string command, Severity severity = Severity.Warning) =>
             new(severity, Code, message, evidence, advice, command);
     }
+
+    /// <summary>A mirror's coordinator is at the source, where the same producer id means another producer.</summary>
+    private static KnownTransaction? FindAtCoordinator(PartitionAnalysis partition, long producerId) =>
+        partition.Topic.IsMirrored ? null : partition.Snapshot.Transactions.GetValueOrDefault(producerId);
+
+    private static string AdviceFor(string transactionalId, bool isUsual) =>
+        (
+            isUsual
+                ? "The producer may still be active. Commit more often to reduce the consumers' delay."
+                : "Check whether the producer is running. Starting a producer with the same transactional.id aborts the transaction."
+        )
+        + $" Only if the producer is permanently gone, abort the transaction, which discards its records: raftlog txn abort {ShellArgument(transactionalId)}";
 }

@@ -46,6 +46,12 @@ internal static class TopicTrimmer
         var failure = $"Topic '{topic.Name}' cannot be trimmed";
         if (topic.IsInternal)
             throw ApiException.Of(ErrorCode.InvalidTopicException, failure, "it is internal.");
+        if (topic.IsMirrored)
+            throw ApiException.Of(
+                ErrorCode.PolicyViolation,
+                failure,
+                "it is a mirror. Trim it at the source, or promote it first."
+            );
         if (request.Services.Cluster.Configs.TopicSettings(request.Image, topic).CleanupPolicy == CleanupPolicy.Compact)
             throw ApiException.Of(
                 ErrorCode.PolicyViolation,

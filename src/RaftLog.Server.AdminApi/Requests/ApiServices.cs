@@ -3,6 +3,7 @@ using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
+using RaftLog.Server.Mirroring;
 using RaftLog.Server.SchemaRegistry;
 
 namespace RaftLog.Server.AdminApi.Requests;
@@ -35,6 +36,8 @@ internal sealed record ApiServices
     public required CorruptionCalls Corruption { get; init; }
 
     public required BackupCalls Backups { get; init; }
+
+    public required MirrorService Mirrors { get; init; }
 
     public required HighWatermarkFetcher HighWatermarks { get; init; }
 

@@ -8,6 +8,7 @@ using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Taps;
+using RaftLog.Server.Mirroring;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Sampling;
@@ -21,6 +22,7 @@ internal sealed class LocalBrokerSampler(
     ClusterMember member,
     TrafficTaps taps,
     ClientQuotas quotas,
+    MirrorService mirrors,
     BrokerMetrics metrics
 )
 {
@@ -88,7 +90,7 @@ internal sealed class LocalBrokerSampler(
             ),
             Replicas =
             [
-                .. await Task.WhenAll(samplers.Select(sampler => sampler.EndAsync(tap))),
+                .. await Task.WhenAll(samplers.Select(sampler => sampler.EndAsync(tap, mirrors))),
                 .. ListUnopened(request),
             ],
             Logs = await DescribeLogsAsync(request),

@@ -58,6 +58,9 @@ internal sealed record LeaderObservation(
     /// The brokers that a reassignment needs for a quorum. Null if the leader's release does not report them.
     /// </summary>
     public IReadOnlyList<int>? AwaitedVoters { get; init; }
+
+    /// <summary>Null unless the topic is mirrored, or was promoted recently.</summary>
+    public MirrorPartition? Mirror { get; init; }
 }
 
 /// <summary>A transaction that is open in a partition.</summary>

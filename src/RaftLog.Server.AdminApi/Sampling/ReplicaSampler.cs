@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Taps;
+using RaftLog.Server.Mirroring;
 
 namespace RaftLog.Server.AdminApi.Sampling;
 
@@ -51,7 +52,7 @@ internal sealed class ReplicaSampler(
     }
 
     /// <summary>Samples the replica when the observation window ends, and compares with the first sample.</summary>
-    internal async Task<ReplicaObservation> EndAsync(TrafficTap tap)
+    internal async Task<ReplicaObservation> EndAsync(TrafficTap tap, MirrorService mirrors)
     {
         var last = await partition.InspectAsync();
         var (after, leader) = (ReplicaStats.Of(partition), partition.Status.Leader);
@@ -81,6 +82,7 @@ internal sealed class ReplicaSampler(
                 )
                 {
                     AwaitedVoters = [.. last.AwaitedVoters.Select(static node => node.Value)],
+                    Mirror = mirrors.Describe(partition.Id),
                 },
         };
     }

@@ -21,6 +21,7 @@ internal static class ApiRoutes
             .. CorruptionResource.Routes(json),
             .. GroupResource.Routes(json),
             .. BackupResource.Routes(json),
+            .. MirrorResource.Routes(json),
             .. RaftResource.Routes(json),
             .. EventResource.Routes(json),
             .. SchemaResource.Routes(json),

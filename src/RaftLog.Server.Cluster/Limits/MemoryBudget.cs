@@ -39,6 +39,9 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
 
     internal int KeyMapBytes => (int)Share(16, int.MaxValue);
 
+    /// <summary>The bytes that mirrors have fetched and not yet committed.</summary>
+    internal int MirrorBytes => (int)Share(8, 32 * MiB);
+
     /// <summary>The largest request, and the largest batch after decompression.</summary>
     internal int RequestBytes => (int)Share(8, int.MaxValue);
 

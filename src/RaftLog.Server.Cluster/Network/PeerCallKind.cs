@@ -150,4 +150,7 @@ internal enum PeerCallKind : byte
     /// <see cref="Configs.ClusterFeatures.SchemasLevel"/>.
     /// </summary>
     SchemaRegistryRequest = 80,
+
+    /// <summary>Reads or changes a mirror, or copies group offsets to their coordinator. Format level 8.</summary>
+    Mirror = 88,
 }

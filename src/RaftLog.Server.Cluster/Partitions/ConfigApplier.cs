@@ -51,11 +51,11 @@ internal sealed class ConfigApplier(ReplicationHost host, ConfigLookup configs)
             configs.TopicSettings(image, topic),
             image.FormatLevel
         );
-        var settings = new PartitionSettings(capped) { IsInternal = topic.IsInternal }.WithTiering(
-            configs,
-            image,
-            topic
-        );
+        var settings = new PartitionSettings(capped)
+        {
+            IsInternal = topic.IsInternal,
+            IsMirrored = topic.IsMirrored,
+        }.WithTiering(configs, image, topic);
         return image.FormatLevel < ClusterFeatures.CompactionLevel ? settings with { Compaction = null } : settings;
     }
 

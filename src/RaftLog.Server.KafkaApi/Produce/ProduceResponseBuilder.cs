@@ -194,7 +194,10 @@ internal sealed class ProduceResponseBuilder
                         $"Broker {_self} has too many open files, or no kernel memory. Its log has the details.",
                     _ => null,
                 },
-            ProduceStatus.Overloaded => "The partition leader has too much uncommitted data. Retry the request.",
+            ProduceStatus.Overloaded =>
+                "The partition leader has too much uncommitted data, or is promoting a mirror. Retry the request.",
+            ProduceStatus.ReadOnly =>
+                "The topic is a read-only mirror. Produce to its source, or run 'raftlog mirror promote' first.",
             _ => null,
         };
 }

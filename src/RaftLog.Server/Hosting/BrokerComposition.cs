@@ -22,6 +22,7 @@ using RaftLog.Server.KafkaApi.Forwarding;
 using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Mirroring;
 using RaftLog.Server.Observability;
 using RaftLog.Server.SchemaRegistry;
 using RaftLog.Server.Security.Authentication;
@@ -44,6 +45,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private TransactionService? _transactions;
     private DeadlineWheel? _groupDeadlines;
     private RegistryService? _schemas;
+    private MirrorService? _mirrors;
 
     /// <summary>The schema registry's port; null if it is disabled.</summary>
     internal RegistryListener? Registry { get; init; }
@@ -107,6 +109,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         );
         var connections = _connections = CreateConnections(node, handlers, metrics, loggers);
         _authorizer = handlers.Authorizer;
+        _mirrors = CreateMirrors(node, member.Metadata, _groups, metrics, loggers);
         _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
         member.Applying += image =>
         {
@@ -124,6 +127,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         // configured password. The services used here are not null: CreateServices has set them.
         access.Open(Connections.Authentication!, _authorizer!);
         api.Open(_apiServices!);
+        _mirrors!.Start();
         Registry?.Endpoint.Open(_schemas!, Connections.Authentication!);
     }
 
@@ -156,6 +160,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _connections?.Audit?.Flush();
         if (_connections?.Audit?.Topic is { } topic)
             await topic.DisposeAsync();
+        if (_mirrors is not null)
+            await _mirrors.DisposeAsync();
         _schemas?.Dispose();
         _transactions?.Dispose();
         _groups?.Dispose();
@@ -330,6 +336,33 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         return new SubjectIdCache(_schemas, node.Time, services.Logger);
     }
 
+    private static MirrorService CreateMirrors(
+        BrokerNode node,
+        ClusterMetadata cluster,
+        GroupCoordinator groups,
+        BrokerMetrics metrics,
+        ILoggerFactory loggers
+    )
+    {
+        var memory = node.Limits.Memory;
+        var services = new MirrorServices
+        {
+            Cluster = cluster,
+            Partitions = node.Partitions,
+            Payloads = node.Payloads,
+            MemoryBytesMax = memory.MirrorBytes,
+            BatchBytesMax = Math.Min(node.Options.Network.RequestBytesMax, memory.RequestBytes),
+            ReplicasPerBrokerMax = memory.Replicas,
+            Time = node.Time,
+            Calendar = node.Calendar,
+            Logger = loggers.CreateLogger(MirrorLog.Category),
+        };
+        var mirrors = new MirrorService(node.Options.MirrorSources, groups, node.PeerCalls, services);
+        mirrors.Register(node.Calls);
+        metrics.Mirrors.ReadFrom(mirrors.Sample);
+        return mirrors;
+    }
+
     private ApiServices CreateAdminApi(
         BrokerNode node,
         ClusterMember member,
@@ -341,7 +374,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     {
         var selfId = member.Metadata.SelfId;
         var callers = new CallerFactory(handlers.Authorizer, handlers.Audit, node.Time);
-        var sampler = new LocalBrokerSampler(node, member, handlers.Taps, handlers.Quotas, metrics);
+        var mirrors = _mirrors!; // CreateServices has set it.
+        var sampler = new LocalBrokerSampler(node, member, handlers.Taps, handlers.Quotas, mirrors, metrics);
         return new ApiServices
         {
             Cluster = member.Metadata,
@@ -369,6 +403,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 node.Time
             ),
             HighWatermarks = highWatermarks,
+            Mirrors = mirrors,
             Schemas = _schemas!, // CreateHandlerServices has set it.
             Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),
             DecompressedBytesMax = handlers.DecompressedBytesMax,

@@ -190,12 +190,17 @@ internal sealed class Controller
                     $"user {u.Name} {c.Mechanism} {c.Credential.Iterations} {string.Join(',', c.Credential.Salt)} {string.Join(',', c.Credential.StoredKey)} {string.Join(',', c.Credential.ServerKey)}"
             )
         );
+        lines.AddRange(
+            image.Mirrors.Values.Select(static m =>
+                $"mirror {m} {string.Join(' ', m.Topics)} {string.Join(' ', m.ExcludedTopics)} {string.Join(' ', m.Groups)}"
+            )
+        );
         lines.AddRange(image.Acls.Select(static rule => rule.ToString()));
         lines.AddRange(image.Quotas.Select(static q => $"quotas of {q.Key} {string.Join(' ', q.Value)}"));
         lines.AddRange(image.BrokerConfigs.Select(static c => $"configs of {c.Key} {string.Join(' ', c.Value)}"));
         lines.AddRange(
             image.TopicsByName.Values.Select(static t =>
-                $"topic {t.Name} {t.Id} {t.IsInternal} {string.Join(' ', t.Partitions.Select(static p => $"{p.Index}:{Describe(p)}"))} {string.Join(' ', t.Configs)}"
+                $"topic {t.Name} {t.Id} {t.IsInternal} {t.Mirror} {string.Join(' ', t.Partitions.Select(static p => $"{p.Index}:{Describe(p)}"))} {string.Join(' ', t.Configs)}"
             )
         );
         lines.AddRange(image.TopicsById.Select(static t => $"id {t.Key} {t.Value.Name}").Order(StringComparer.Ordinal));

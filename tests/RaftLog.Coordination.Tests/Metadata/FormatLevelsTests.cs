@@ -21,6 +21,7 @@ public class FormatLevelsTests
     [InlineData(5, 37, 66, 0)]
     [InlineData(6, 41, 75, 15)]
     [InlineData(7, 42, 75, 15)]
+    [InlineData(8, 42, 75, 15)]
     public void A_released_level_never_gains_a_config(int level, int topicConfigs, int brokerConfigs, int groupConfigs)
     {
         Assert.Equal(

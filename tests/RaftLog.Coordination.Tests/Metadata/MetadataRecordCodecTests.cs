@@ -103,6 +103,19 @@ public class MetadataRecordCodecTests
             }
         ),
         new BackupRevisionRecord(new(8, Topic)),
+        new SetMirrorRecord(
+            new("kafka", "cluster")
+            {
+                Topics = ["a*", "b"],
+                ExcludedTopics = ["ab"],
+                Groups = [],
+                ReplicationFactor = 2,
+                BytesPerSecondMax = 9,
+                IsStopped = true,
+            }
+        ),
+        new RemoveMirrorRecord("kafka"),
+        new SetTopicMirrorRecord(Topic, new("kafka", Guid.AllBitsSet, PromotedAtMs: 5)),
     ];
 
     private static ReportedState State(int leader, int epoch) =>

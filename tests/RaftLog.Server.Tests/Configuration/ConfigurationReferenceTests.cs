@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RaftLog.Admin.Yaml;
 using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Configuration;
@@ -57,8 +58,8 @@ public class ConfigurationReferenceTests
         var tree = YamlReader.Read("broker.yaml", text, errors);
         BrokerKeys.Describe(key =>
         {
-            // Seeds have no item by default, and so no keys to show.
-            if (!key.Path.StartsWith("cluster.seeds.", StringComparison.Ordinal))
+            // These lists have no item by default, and so no keys to show.
+            if (key.Path.Split('.') is not (["cluster", "seeds", _, ..] or ["mirrorSources", _, ..]))
                 Assert.True(IsShown(tree, key.Path), $"broker.yaml does not show {key.Path}");
         });
     }

@@ -55,7 +55,7 @@ public sealed class FormatLevelHoldTests
     [Fact]
     public async Task UpdateFeatures_raises_a_held_level_and_a_holder_still_restarts()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, Previous);
+        await using var cluster = await TestCluster.FormedAsync(3, ClusterFeatures.HistoryLevel - 1);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, await SetLevelAsync(Newest));
         await RestartAllAsync(cluster, Newest, holder: 1);
 

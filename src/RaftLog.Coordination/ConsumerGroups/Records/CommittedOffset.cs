@@ -12,11 +12,13 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 /// The topic id, which distinguishes a deleted topic from a recreated one. Empty if unknown: records written by Kafka
 /// before 4.1, and records with an expiry time, have no such field.
 /// </param>
+/// <param name="IsMirrored">True if a mirror has copied the offset, and no client has committed since.</param>
 public sealed record CommittedOffset(
     long Position,
     int LeaderEpoch,
     string Metadata,
     long CommittedAtMs,
     long ExpiresAtMs = -1,
-    Guid TopicId = default
+    Guid TopicId = default,
+    bool IsMirrored = false
 );

@@ -193,6 +193,7 @@ public static class GroupRecordCodec
             CommitTimestamp = committed.CommittedAtMs,
             ExpireTimestamp = committed.ExpiresAtMs,
             TopicId = committed.TopicId,
+            IsMirrored = committed.IsMirrored,
         };
         return Bytes(version, value, version);
     }
@@ -252,7 +253,8 @@ public static class GroupRecordCodec
                     stored.Metadata,
                     stored.CommitTimestamp,
                     stored.ExpireTimestamp,
-                    stored.TopicId
+                    stored.TopicId,
+                    stored.IsMirrored
                 )
             )
             : null;

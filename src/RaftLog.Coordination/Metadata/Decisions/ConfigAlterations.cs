@@ -175,6 +175,11 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         ImmutableArray<ConfigChange>.Builder changes
     )
     {
+        if (
+            target.Topic is { IsMirrored: true } mirrored
+            && changes.FirstOrDefault(static c => MirroredConfigs.Follows(c.Name)).Name is { } followed
+        )
+            return Reject(target, ErrorCode.PolicyViolation, MetadataErrorMessages.FollowsSource(mirrored, followed));
         if (target.IsGroup)
             return _groups.Check(after, changes) is { } invalid
                 ? Reject(target, ErrorCode.InvalidConfig, invalid)

@@ -12,7 +12,8 @@ internal static class PartitionAddition
         ImmutableArray<NewPartitionsSpec> topics,
         bool validateOnly,
         ReplicaLimit limit,
-        TopicMutationCheck? mutationCheck = null
+        TopicMutationCheck? mutationCheck = null,
+        bool followsSource = false
     )
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
@@ -25,8 +26,15 @@ internal static class PartitionAddition
         var added = 0L;
         foreach (var growth in topics.DistinctBy(static topic => topic.Topic, StringComparer.Ordinal))
         {
-            var result = repeated.Contains(growth.Topic)
-                ? Reject(growth, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
+            var result =
+                repeated.Contains(growth.Topic)
+                    ? Reject(growth, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
+                : !followsSource && image.TryGetTopic(growth.Topic, out var topic) && topic.IsMirrored
+                    ? Reject(
+                        growth,
+                        ErrorCode.PolicyViolation,
+                        MetadataErrorMessages.FollowsSource(topic, "partition count")
+                    )
                 : Check(image, growth, ref added, out var record) ?? Grow(record!);
             results.Add(result);
 

@@ -221,6 +221,7 @@ public static class RestoreDecisions
             TopicsById = source.TopicsById.Clear(),
             DeletedTopics = source.DeletedTopics.Clear(),
             Backup = null,
+            Mirrors = source.Mirrors.Clear(),
             Users = source.Users.RemoveRange(image.Users.Keys.Append(target.Administrator).OfType<string>()),
             Acls = source.Acls.Except(image.Acls),
             NextProducerId = Math.Max(source.NextProducerId, image.NextProducerId) + SkippedProducerIds,

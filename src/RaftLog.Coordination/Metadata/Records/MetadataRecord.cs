@@ -88,6 +88,15 @@ public enum MetadataRecordType
 
     /// <summary><see cref="BackupRevisionRecord"/></summary>
     BackupRevision = 57,
+
+    /// <summary><see cref="SetMirrorRecord"/></summary>
+    SetMirror = 64,
+
+    /// <summary><see cref="RemoveMirrorRecord"/></summary>
+    RemoveMirror = 65,
+
+    /// <summary><see cref="SetTopicMirrorRecord"/></summary>
+    SetTopicMirror = 66,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

@@ -68,6 +68,9 @@ internal static class RecordMapping
             BackupRecord r => BackupMapping.ToLayout(r.Backup),
             BackupRevisionRecord r => BackupMapping.ToLayout(r.Revision),
             SetQuotasRecord r => QuotaMapping.ToLayout(r),
+            SetMirrorRecord r => SetMirrorLayout.Of(r.Mirror),
+            RemoveMirrorRecord r => new RemoveMirrorLayout { Source = r.Source },
+            SetTopicMirrorRecord r => SetTopicMirrorLayout.Of(r),
             _ => throw new InvariantBrokenException($"No layout for {record.Type}"),
         };
 
@@ -114,6 +117,9 @@ internal static class RecordMapping
                 Read<BackupRevisionLayout>(ref reader, version, out layout)
             ),
             SetQuotas => QuotaMapping.FromLayout(Read<SetQuotasLayout>(ref reader, version, out layout)),
+            SetMirror => Read<SetMirrorLayout>(ref reader, version, out layout).ToRecord(),
+            RemoveMirror => new RemoveMirrorRecord(Read<RemoveMirrorLayout>(ref reader, version, out layout).Source),
+            SetTopicMirror => Read<SetTopicMirrorLayout>(ref reader, version, out layout).ToRecord(),
             _ => throw new InvariantBrokenException($"No layout for {type}"),
         };
 

@@ -38,4 +38,8 @@ public sealed partial class OffsetCommitValue
 
     [Field("4+", Tag = 0, Ignorable = true)]
     public partial Guid TopicId { get; set; }
+
+    /// <summary>RaftLog's extension: true if a mirror has copied the offset from its source.</summary>
+    [Field("4+", Tag = FieldAttribute.FirstExtensionTag, Ignorable = true)]
+    public partial bool IsMirrored { get; set; }
 }

@@ -151,6 +151,8 @@ internal sealed class DeleteRecordsHandler(
             return ErrorCode.UnknownTopicOrPartition;
         if (topic.IsInternal)
             return ErrorCode.InvalidTopicException;
+        if (topic.IsMirrored)
+            return ErrorCode.PolicyViolation;
         isCompactOnly = cluster.Configs.TopicSettings(image, topic).CleanupPolicy == CleanupPolicy.Compact;
         if (!partitions.TryGet(topic.GroupOf(index), out partition))
             return ErrorCode.NotLeaderOrFollower;

@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using RaftLog.Configs;
+using RaftLog.Coordination.Metadata.Records;
+
+namespace RaftLog.Coordination.Metadata.Decisions;
+
+/// <summary>Selects the configs that a mirrored topic takes from its source.</summary>
+internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
+{
+    /// <summary>
+    /// The configs that decide which records are accepted and kept. They are copied even if the source's topic inherits
+    /// them, because this cluster's defaults would otherwise delete records or reject producers after the promotion.
+    /// </summary>
+    private static readonly string[] Essential =
+    [
+        TopicConfigs.CleanupPolicy,
+        TopicConfigs.RetentionMs,
+        TopicConfigs.RetentionBytes,
+        TopicConfigs.DeleteRetentionMs,
+        TopicConfigs.MinCompactionLagMs,
+        TopicConfigs.MaxCompactionLagMs,
+        TopicConfigs.MaxMessageBytes,
+        TopicConfigs.CompressionType,
+        TopicConfigs.MessageTimestampType,
+        TopicConfigs.MessageTimestampBeforeMaxMs,
+        TopicConfigs.MessageTimestampAfterMaxMs,
+    ];
+
+    private readonly ImmutableSortedDictionary<string, string> _defaults = RestoreDecisions.DefaultsOf(lookup, image);
+
+    /// <summary>False for the configs that describe one cluster's object store or brokers.</summary>
+    internal static bool Follows(string name) =>
+        !name.StartsWith("remote.", StringComparison.Ordinal)
+        && !name.StartsWith("local.retention.", StringComparison.Ordinal)
+        && !name.EndsWith(".replication.throttled.replicas", StringComparison.Ordinal);
+
+    /// <summary>Returns the changes that make a topic's configs follow the source, and the rejected configs.</summary>
+    internal (ImmutableArray<ConfigChange> Changes, ImmutableArray<(SourceConfig, string)> Rejected) Follow(
+        ImmutableSortedDictionary<string, string> current,
+        SourceTopic source
+    )
+    {
+        var wanted = current.RemoveRange(current.Keys.Where(Follows));
+        List<(SourceConfig, string)> rejected = [];
+        foreach (var config in source.Configs.Where(IsCopied))
+        {
+            var reason = TopicConfigRules.Check(
+                MetadataImage.NoConfigs.Add(config.Name, config.Value),
+                isInternal: false
+            ) ?? image.CheckConfigLevels([config.Name]);
+            if (reason is null)
+                wanted = wanted.SetItem(config.Name, config.Value);
+            else
+                rejected.Add((config, reason));
+        }
+
+        wanted = TieringConfigRules.WithLocalRetentionCapped(wanted);
+        var changes =
+            from name in current.Keys.Union(wanted.Keys)
+            where current.GetValueOrDefault(name) != wanted.GetValueOrDefault(name)
+            select new ConfigChange(name, wanted.GetValueOrDefault(name));
+        return ([.. changes], [.. rejected]);
+    }
+
+    private bool IsCopied(SourceConfig config) =>
+        config.IsOverride
+            ? Follows(config.Name)
+            : Essential.Contains(config.Name) && config.Value != _defaults.GetValueOrDefault(config.Name);
+}

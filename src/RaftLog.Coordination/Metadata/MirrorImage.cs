@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+
+namespace RaftLog.Coordination.Metadata;
+
+/// <summary>The topics and groups that the cluster copies from one source (ADR 0041).</summary>
+/// <param name="Source">The source's name in <c>mirrorSources</c>, which has its address and credentials.</param>
+/// <param name="ClusterId">The source's cluster id when the mirror was started.</param>
+public sealed record MirrorImage(string Source, string ClusterId)
+{
+    /// <summary>The patterns of the topics to create. A topic stays mirrored if it no longer matches.</summary>
+    public ImmutableArray<string> Topics { get; init; } = [NamePatterns.All];
+
+    /// <summary>The patterns of the topics to leave out.</summary>
+    public ImmutableArray<string> ExcludedTopics { get; init; } = [];
+
+    /// <summary>The patterns of the groups whose offsets are copied.</summary>
+    public ImmutableArray<string> Groups { get; init; } = [NamePatterns.All];
+
+    /// <summary>The replication factor of new topics; -1 for the cluster's default.</summary>
+    public short ReplicationFactor { get; init; } = -1;
+
+    /// <summary>The limit on the bytes per second that each broker fetches; 0 for none.</summary>
+    public long BytesPerSecondMax { get; init; }
+
+    /// <summary>True while nothing is copied or created.</summary>
+    public bool IsStopped { get; init; }
+
+    /// <summary>True if a topic of the source is to be mirrored. The brokers' own topics never are.</summary>
+    public bool Selects(string topic) =>
+        !topic.StartsWith("__", StringComparison.Ordinal)
+        && NamePatterns.AnyMatches(Topics, topic)
+        && !NamePatterns.AnyMatches(ExcludedTopics, topic);
+}
+
+/// <summary>The origin of a topic that is mirrored, or was promoted recently.</summary>
+/// <param name="Source">See <see cref="MirrorImage.Source"/>.</param>
+/// <param name="SourceTopicId">The topic's id at the source; empty if the source has no topic ids.</param>
+/// <param name="PromotedAtMs">The time of the promotion in Unix ms; 0 before.</param>
+public sealed record TopicMirror(string Source, Guid SourceTopicId, long PromotedAtMs = 0)
+{
+    /// <summary>The time for which the source is watched for new records after a promotion.</summary>
+    public const long WatchMs = 3_600_000;
+
+    /// <summary>True if the source's topic of this name, which has the given id, is another topic.</summary>
+    public bool IsRecreated(Guid sourceTopicId) =>
+        SourceTopicId != Guid.Empty && sourceTopicId != Guid.Empty && SourceTopicId != sourceTopicId;
+}

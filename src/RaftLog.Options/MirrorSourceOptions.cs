@@ -1,0 +1,52 @@
+namespace RaftLog.Server.Configuration;
+
+/// <summary>A Kafka-compatible cluster from which topics may be mirrored.</summary>
+public sealed class MirrorSourceOptions
+{
+    /// <summary>The name that <c>raftlog mirror</c> uses. Required, and the same on every broker.</summary>
+    public string Name { get; set; } = "";
+
+    /// <summary>A comma-separated list of the source's brokers as <c>host:port</c>. Required.</summary>
+    public string BootstrapServers { get; set; } = "";
+
+    /// <summary>The security protocol of the source's listener.</summary>
+    public ListenerSecurity Security { get; set; } = ListenerSecurity.Plaintext;
+
+    /// <summary>The TLS files.</summary>
+    public MirrorSourceTlsOptions Tls { get; set; } = new();
+
+    /// <summary>The SASL credentials.</summary>
+    public MirrorSourceSaslOptions Sasl { get; set; } = new();
+}
+
+/// <summary>The PEM files for TLS connections to a mirror's source.</summary>
+public sealed class MirrorSourceTlsOptions
+{
+    /// <summary>The trusted authorities; null for the system's.</summary>
+    public string? Ca { get; set; }
+
+    /// <summary>The client certificate for mutual TLS.</summary>
+    public string? Certificate { get; set; }
+
+    /// <summary>The certificate's private key, not encrypted.</summary>
+    public string? Key { get; set; }
+}
+
+/// <summary>The SASL credentials for a mirror's source.</summary>
+public sealed class MirrorSourceSaslOptions
+{
+    /// <summary>The mechanism.</summary>
+    public ListenerSaslMechanism Mechanism { get; set; } = ListenerSaslMechanism.ScramSha512;
+
+    /// <summary>The user name, or the OAuth client id.</summary>
+    public string? Username { get; set; }
+
+    /// <summary>A file with the password, or with the OAuth client secret.</summary>
+    public string? PasswordFile { get; set; }
+
+    /// <summary>The issuer's token endpoint, for <see cref="ListenerSaslMechanism.OAuthBearer"/>.</summary>
+    public string? TokenUrl { get; set; }
+
+    /// <summary>The OAuth scopes to request, separated by spaces.</summary>
+    public string? Scope { get; set; }
+}

@@ -1,0 +1,202 @@
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Records;
+using RaftLog.Replication.Mirroring;
+using RaftLog.Replication.Producers;
+using RaftLog.Replication.Reading;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.State;
+using RaftLog.Replication.Transactions;
+using RaftLog.Replication.Writing;
+
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>
+/// Appends another cluster's batches at their own offsets, and promotes the partition once its topic is no longer
+/// mirrored (ADR 0041). Public members are thread-safe; the others run on the pump.
+/// </summary>
+/// <remarks>
+/// A step takes several entries, and a failover may keep only the first few. Each sequence is therefore ordered so that
+/// the next leader can continue after any entry.
+/// </remarks>
+public sealed class PartitionMirror
+{
+    private readonly PublishedPartition _partition;
+    private readonly RaftNode _node;
+    private readonly ReplicatedLog _log;
+    private readonly ReplicaPump _pump;
+    private readonly ReplicatedCommands _commands;
+    private readonly ILogAppender _appender;
+    private readonly PartitionState _state;
+    private readonly ProduceAdmission _admission;
+    private readonly PayloadPool _payloads;
+
+    internal PartitionMirror(
+        PublishedPartition partition,
+        RaftNode node,
+        ReplicatedLog log,
+        ReplicaPump pump,
+        ReplicatedCommands commands,
+        ILogAppender appender,
+        PartitionState state,
+        ProduceAdmission admission,
+        PayloadPool payloads
+    )
+    {
+        (_partition, _node, _log, _pump, _commands) = (partition, node, log, pump, commands);
+        (_appender, _state, _admission, _payloads) = (appender, state, admission, payloads);
+    }
+
+    /// <summary>The state, including uncommitted commands.</summary>
+    public MirrorState State => _state.Mirror.State;
+
+    internal bool IsPromotionDue => State.AwaitsPromotion && !_partition.Settings.IsMirrored;
+
+    private Offset End => _node.EndOffset;
+
+    /// <summary>Returns the position to copy from; null unless this replica leads a mirrored partition.</summary>
+    public Task<MirrorPosition?> ReadPositionAsync() => _pump.QueryAsync(Position, static () => null);
+
+    /// <summary>Appends a range, and takes ownership of its payload references.</summary>
+    /// <returns>
+    /// The next position, before the range is committed. Null if only a part of the range was appended, or none.
+    /// </returns>
+    public async Task<MirrorPosition?> AppendAsync(MirroredRange range)
+    {
+        try
+        {
+            return await _pump.QueryAsync(() => TryAppend(range) ? Position() : null, static () => null);
+        }
+        finally
+        {
+            foreach (var batch in range.Batches)
+                batch.Release();
+        }
+    }
+
+    /// <summary>Completes when all appended entries are committed, or this replica no longer leads.</summary>
+    public Task WaitForCommitAsync() => _commands.SubmitAsync(static _ => null);
+
+    /// <summary>Ends the copy permanently, unless it has advanced beyond the position.</summary>
+    public Task FailAsync(MirrorPosition position, string reason) =>
+        _commands.SubmitAsync(_ =>
+            IsAt(position)
+                ? _state.Mirror.CommandFor(State with { Phase = MirrorPhase.Failed, Failure = reason })
+                : null
+        );
+
+    /// <summary>Takes the remaining steps of a promotion that is due. A refused step is repeated on a tick.</summary>
+    internal void Promote()
+    {
+        if (!IsPromotionDue || !_log.CanServe)
+            return;
+        if (State.Phase != MirrorPhase.Promoting)
+        {
+            var open = _state.Producers.Describe(_log.NowMs).Count(static p => p.TransactionFirstOffset is not null);
+            if (!TrySet(State with { Phase = MirrorPhase.Promoting, CopiedEnd = End, AbortedCount = open }))
+                return;
+        }
+
+        while (_state.Producers.FirstInTransaction is { } producer)
+        {
+            if (!TryAbort(producer))
+                return;
+        }
+
+        if (TryPropose(ClearProducersCommand.ToBytes()))
+            TrySet(State with { Phase = MirrorPhase.Promoted });
+    }
+
+    private MirrorPosition? Position() =>
+        _log.CanServe && _partition.Settings.IsMirrored && _state.Mirror.IsReadOnly(isTopicMirrored: true, End)
+            ? new(_node.Term, _state.PendingLogStartOffset, End, State, _state.Mirror.LastBatch)
+            : null;
+
+    private bool IsAt(MirrorPosition position) =>
+        Position() is { State.Phase: <= MirrorPhase.Copying } current
+        && (current.Term, current.End) == (position.Term, position.End);
+
+    private bool TryAppend(MirroredRange range)
+    {
+        var bytes = range.Batches.Sum(static batch => batch.Length);
+        if (!IsAt(range.From) || (bytes > 0 && (!_admission.HasSpace || _admission.IsBacklogged(bytes))))
+            return false;
+
+        // The epoch precedes its batches. An epoch that lagged behind them would look like a truncated source.
+        var next = range.State with { Phase = MirrorPhase.Copying };
+        return (next == State || TrySet(next))
+            && TryEndOvertakenTransactions(range)
+            && range.Batches.All(TryCopy)
+            && TrySkipTo(range.End)
+            && TryTrim(Offset.Min(range.SourceStart, End));
+    }
+
+    /// <summary>
+    /// The source may have deleted the markers of open transactions before they were copied. Their records are trimmed
+    /// too. The deleted offsets take abort markers as far as they suffice, because a mirror of this partition sees no
+    /// commands.
+    /// </summary>
+    private bool TryEndOvertakenTransactions(MirroredRange range)
+    {
+        var gapEnd = Offset.Min(
+            range.SourceStart,
+            range.Batches is [var first, ..] ? new RecordBatchHeader(first.Span).BaseOffset : range.End
+        );
+        if (gapEnd <= End || _state.Producers.FirstInTransaction is null)
+            return true;
+        if (!TryTrim(End))
+            return false;
+        while (_state.Producers.FirstInTransaction is { } producer)
+        {
+            if (!(End < gapEnd - 1 ? TryAbort(producer) : TryEndLast(producer)))
+                return false;
+        }
+
+        return true;
+
+        // The command precedes the last offset, so that a later leader still finds a gap if transactions are left.
+        bool TryEndLast(ProducerStateEntry producer) =>
+            TryPropose(ClearProducersCommand.ToBytes()) && TryAbort(producer);
+    }
+
+    private bool TryCopy(Payload batch)
+    {
+        if (!TrySkipTo(new RecordBatchHeader(batch.Span).BaseOffset))
+            return false;
+        batch.AddReference();
+        return TryAppendBatch(batch);
+    }
+
+    private bool TryAbort(ProducerStateEntry producer) =>
+        TryAppendBatch(
+            _payloads.Copy(
+                ControlBatch.Build(
+                    new(ControlRecordType.Abort, producer.Id, producer.Epoch, MarkerMetadata.NoCoordinator, _log.NowMs),
+                    End
+                )
+            )
+        );
+
+    /// <summary>Takes ownership of one reference to a batch whose base offset is the log end offset.</summary>
+    private bool TryAppendBatch(Payload batch)
+    {
+        var (length, span) = (batch.Length, new RecordBatchHeader(batch.Span).LastOffsetDelta + 1L);
+        RecordBatch.StampLeaderEpoch(batch.Span, _node.Term);
+        if (_appender.Propose(EntryKind.Data, span, _log.NowMs, batch, out _) != ProposeResult.Accepted)
+            return false;
+        batch.IsValidatedBatch = true;
+        _admission.Appended(length);
+        return true;
+    }
+
+    private bool TrySkipTo(Offset offset) =>
+        offset == End
+        || _appender.Propose(EntryKind.Gap, offset - End, _log.NowMs, payload: null, out _) == ProposeResult.Accepted;
+
+    private bool TryTrim(Offset start) =>
+        start <= _state.PendingLogStartOffset || TryPropose(TrimCommand.ToBytes(start));
+
+    private bool TrySet(MirrorState state) => TryPropose(_state.Mirror.CommandFor(state));
+
+    private bool TryPropose(byte[] command) => _commands.TryPropose(command) is not null;
+}

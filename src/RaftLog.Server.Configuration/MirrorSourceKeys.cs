@@ -1,0 +1,158 @@
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authentication;
+using static RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceOptions>;
+using Sasl = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceSaslOptions>;
+using Tls = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceTlsOptions>;
+
+namespace RaftLog.Server.Configuration;
+
+/// <summary>The keys of <c>mirrorSources</c>, and the constraints between them.</summary>
+internal static class MirrorSourceKeys
+{
+    internal const string Name = "mirrorSources";
+
+    internal static ListKey<BrokerOptions, MirrorSourceOptions> Section() =>
+        new(
+            Name,
+            o => o.MirrorSources,
+            "The clusters that `raftlog mirror` may copy topics from; the same on every broker. A broker connects to no other source, and to none before a mirror is checked or started.",
+            new ValueKey<MirrorSourceOptions, string>(
+                "name",
+                new Text("a name of letters, digits, hyphens and underscores", static text =>
+                    text.Length > 0 && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
+                ),
+                o => o.Name,
+                (o, v) => o.Name = v,
+                "The name in commands, logs and metrics."
+            )
+            {
+                IsRequired = true,
+            },
+            new ValueKey<MirrorSourceOptions, string>(
+                "bootstrapServers",
+                new Text("a comma-separated list of host:port", static text =>
+                    text.Split(',', StringSplitOptions.TrimEntries)
+                        .All(static each => HostAddress.TrySplit(each, out _, out _))
+                )
+                {
+                    MayContainSecret = true,
+                },
+                o => o.BootstrapServers,
+                (o, v) => o.BootstrapServers = v,
+                "Some of the source's brokers."
+            )
+            {
+                IsRequired = true,
+            },
+            Key(
+                "security",
+                ListenerKeys.Security,
+                o => o.Security,
+                (o, v) => o.Security = v,
+                "The security protocol of the source's listener."
+            ),
+            TlsSection(),
+            SaslSection()
+        );
+
+    internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
+    {
+        foreach (var (index, source) in options.MirrorSources.Index())
+        {
+            var (path, tls, sasl) = ($"{Name}.{index}", source.Tls, source.Sasl);
+            var first = options.MirrorSources.FindIndex(each => each.Name == source.Name);
+            if (first < index && errors.IsValid($"{path}.name"))
+                errors.Add($"{path}.name", $"'{source.Name}' is already the name of {Name}.{first}");
+            var security = $"{path}.security is {ListenerKeys.Security.Format(source.Security)}";
+            var (usesTls, usesSasl) = (source.Security.IsEncrypted(), source.Security.UsesSasl());
+            var usesTokens = usesSasl && sasl.Mechanism == ListenerSaslMechanism.OAuthBearer;
+            var mechanism = usesSasl
+                ? $"{path}.sasl.mechanism is {SecurityKeys.Mechanism.Format(sasl.Mechanism)}"
+                : security;
+            ReadOnlySpan<(string Key, string? Value, bool IsUsed, bool IsRequired, string Reason)> keys =
+            [
+                ("tls.ca", tls.Ca, usesTls, false, security),
+                (
+                    "tls.certificate",
+                    tls.Certificate,
+                    usesTls,
+                    tls.Key is not null,
+                    usesTls ? $"{path}.tls.key is set" : security
+                ),
+                ("tls.key", tls.Key, usesTls, false, security),
+                ("sasl.username", sasl.Username, usesSasl, true, security),
+                ("sasl.passwordFile", sasl.PasswordFile, usesSasl, true, security),
+                ("sasl.tokenUrl", sasl.TokenUrl, usesTokens, true, mechanism),
+                ("sasl.scope", sasl.Scope, usesTokens, false, mechanism),
+            ];
+            foreach (var (key, value, isUsed, isRequired, reason) in keys)
+            {
+                if (isUsed && isRequired && value is null && errors.IsValid($"{path}.{key}"))
+                    errors.Add($"{path}.{key}", $"is required because {reason}");
+                if (!isUsed && value is not null)
+                    errors.Add($"{path}.{key}", $"has no effect, because {reason}");
+            }
+        }
+    }
+
+    private static SectionKey<MirrorSourceOptions, MirrorSourceTlsOptions> TlsSection() =>
+        new(
+            "tls",
+            o => o.Tls,
+            "For `tls` and `saslTls`. The next connection uses renewed files.",
+            Tls.FileKey("ca", o => o.Ca, (o, v) => o.Ca = v, "The trusted authorities, PEM. Null trusts the system's."),
+            Tls.FileKey(
+                "certificate",
+                o => o.Certificate,
+                (o, v) => o.Certificate = v,
+                "The client certificate for mutual TLS, PEM, followed by any intermediate ones."
+            ),
+            Tls.FileKey("key", o => o.Key, (o, v) => o.Key = v, "Its private key, PEM, not encrypted.")
+        );
+
+    private static SectionKey<MirrorSourceOptions, MirrorSourceSaslOptions> SaslSection() =>
+        new(
+            "sasl",
+            o => o.Sasl,
+            "For `saslTls` and `saslPlaintext`.",
+            Sasl.Key(
+                "mechanism",
+                SecurityKeys.Mechanism,
+                o => o.Mechanism,
+                (o, v) => o.Mechanism = v,
+                "The SASL mechanism."
+            ),
+            Sasl.TextKey(
+                "username",
+                "a name",
+                o => o.Username,
+                (o, v) => o.Username = v,
+                "The user at the source, or the client id with `OAUTHBEARER`."
+            ),
+            Sasl.FileKey(
+                "passwordFile",
+                o => o.PasswordFile,
+                (o, v) => o.PasswordFile = v,
+                "A file with the password, or with the client secret. A change takes effect within seconds."
+            ),
+            Sasl.Key(
+                "tokenUrl",
+                new OptionalText(
+                    new Text("an https URL without credentials (http only for localhost)", KeyUrl.IsSafe)
+                    {
+                        MayContainSecret = true,
+                    }
+                ),
+                o => o.TokenUrl,
+                (o, v) => o.TokenUrl = v,
+                "The issuer's token endpoint, for `OAUTHBEARER` with the client credentials grant."
+            ),
+            Sasl.TextKey(
+                "scope",
+                "text",
+                o => o.Scope,
+                (o, v) => o.Scope = v,
+                "The OAuth scopes to request, separated by spaces."
+            )
+        );
+}

@@ -1,0 +1,45 @@
+using System.Text.Json.Serialization;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Server.Cluster.Network;
+
+namespace RaftLog.Server.Mirroring.Calls;
+
+/// <summary>The request of <see cref="PeerCallKind.Mirror"/>. Without a further field, it asks for a report.</summary>
+/// <param name="Source">The mirror's source.</param>
+/// <param name="Probes">True to have the receiver connect to the source.</param>
+/// <param name="ListsOffsets">True to ask which copied offsets the receiver's group coordinators have.</param>
+/// <param name="Offsets">For a group coordinator: the offsets to store, by group.</param>
+/// <param name="Start">For the controller.</param>
+/// <param name="Stop">For the controller.</param>
+/// <param name="Promotion">For the controller.</param>
+internal sealed record MirrorRequest(
+    string Source = "",
+    bool Probes = false,
+    bool ListsOffsets = false,
+    IReadOnlyDictionary<string, List<MirroredOffset>>? Offsets = null,
+    MirrorStart? Start = null,
+    MirrorStop? Stop = null,
+    MirrorPromotion? Promotion = null
+);
+
+/// <summary>The response of <see cref="PeerCallKind.Mirror"/>. Parts that were not requested are null.</summary>
+internal sealed record MirrorResponse(
+    ErrorCode Error = ErrorCode.None,
+    string? Message = null,
+    BrokerMirrors? Report = null,
+    string? ClusterId = null,
+    MirrorProblem? Problem = null,
+    IReadOnlyDictionary<string, MirroredOffsetsResult>? Offsets = null,
+    IReadOnlyDictionary<string, List<TopicPartition>>? CopiedOffsets = null,
+    MirrorReceipt? Receipt = null
+);
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    RespectNullableAnnotations = true
+)]
+[JsonSerializable(typeof(MirrorRequest))]
+[JsonSerializable(typeof(MirrorResponse))]
+internal sealed partial class MirrorJson : JsonSerializerContext;

@@ -1,0 +1,179 @@
+using System.Collections.Concurrent;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Sources;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>A group at the source.</summary>
+/// <param name="Id">The group id.</param>
+/// <param name="IsEmpty">True if the group has no members.</param>
+/// <param name="Offsets">Its committed offsets in the surveyed topics; at least one.</param>
+internal sealed record SourceGroup(
+    string Id,
+    bool IsEmpty,
+    Dictionary<TopicPartition, (long Offset, string Metadata)> Offsets
+);
+
+/// <summary>The source's groups that a mirror selects.</summary>
+/// <param name="Listed">The ids of all such groups.</param>
+/// <param name="Groups">The groups that have offsets in the surveyed topics, by id.</param>
+/// <param name="Problems">The problems of the groups whose offsets cannot be read.</param>
+/// <param name="Removed">The copied offsets that the source no longer has.</param>
+internal sealed record GroupSurvey(
+    List<string> Listed,
+    List<SourceGroup> Groups,
+    List<MirrorProblem> Problems,
+    List<(string GroupId, TopicPartition Partition)> Removed
+);
+
+/// <summary>Copies the committed offsets of the source's groups.</summary>
+internal sealed class GroupFollower(
+    SourceCluster source,
+    MirrorCalls calls,
+    OffsetWriter writer,
+    MirrorServices services
+)
+{
+    private const int ConcurrentReads = 64;
+    private const string ShareProtocol = "share";
+
+    /// <param name="mirror">Selects the groups.</param>
+    /// <param name="topics">The topics whose offsets matter.</param>
+    /// <param name="requireStable">See <see cref="SourceCluster.ReadOffsetsAsync"/>.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="SourceException">The groups cannot be listed.</exception>
+    internal async Task<GroupSurvey> ReadAsync(
+        MirrorImage mirror,
+        IReadOnlySet<string> topics,
+        bool requireStable,
+        CancellationToken ct
+    )
+    {
+        if (mirror.Groups.IsEmpty)
+            return new([], [], [], []);
+        var listed = (await source.ListGroupsAsync(ct)).FindAll(each =>
+            NamePatterns.AnyMatches(mirror.Groups, each.GroupId)
+        );
+        var (copied, unknown) = await ListCopiedAsync(mirror, topics, ct);
+        var (read, failures) = (
+            new ConcurrentDictionary<string, Dictionary<TopicPartition, (long, string)>>(),
+            new ConcurrentBag<MirrorProblem>()
+        );
+        var shares = listed
+            .Where(static group => group.ProtocolType == ShareProtocol)
+            .Select(static group => group.GroupId)
+            .ToList();
+
+        // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone.
+        await Parallel.ForEachAsync(
+            listed.Select(static group => group.GroupId).Union(copied.Select(static group => group.Key)).Except(shares),
+            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads, CancellationToken = ct },
+            async (id, token) =>
+            {
+                try
+                {
+                    var offsets = await source.ReadOffsetsAsync(id, requireStable, token);
+                    read[id] = offsets.Where(each => topics.Contains(each.Key.Topic)).ToDictionary();
+                }
+                catch (SourceException e)
+                {
+                    failures.Add(e.Problem.For(id));
+                }
+            }
+        );
+        var active = listed
+            .Where(static group => group.GroupState is not ("Empty" or "Dead"))
+            .Select(static group => group.GroupId)
+            .ToHashSet();
+        var groups = read.OrderBy(static each => each.Key, StringComparer.Ordinal).ToList();
+        return new(
+            listed.ConvertAll(static each => each.GroupId),
+            [
+                .. groups
+                    .Where(static each => each.Value.Count > 0)
+                    .Select(each => new SourceGroup(each.Key, !active.Contains(each.Key), each.Value)),
+            ],
+            [
+                .. unknown,
+                .. failures.OrderBy(static each => each.Resources[0], StringComparer.Ordinal),
+                .. shares.Select(static id => Problems.ShareGroups.For(id)),
+            ],
+            [
+                .. groups.SelectMany(each =>
+                    copied[each.Key].Except(each.Value.Keys).Select(partition => (each.Key, partition))
+                ),
+            ]
+        );
+    }
+
+    /// <summary>
+    /// Stores the offsets, never beyond the copied records. A partition that does not follow the source keeps its
+    /// offsets, because the source's may refer to other records.
+    /// </summary>
+    /// <param name="survey">The groups.</param>
+    /// <param name="reports">The leaders' reports, gathered after the offsets were read.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <returns>The problems.</returns>
+    internal async Task<List<MirrorProblem>> WriteAsync(GroupSurvey survey, MirrorReports reports, CancellationToken ct)
+    {
+        var image = services.Cluster.Image;
+        var present = survey.Groups.SelectMany(
+            group => group.Offsets.SelectMany(each => Cap(each.Key, each.Value.Offset, each.Value.Metadata)),
+            static (group, offset) => (group.Id, Offset: offset)
+        );
+        var removed = survey.Removed.SelectMany(
+            each => Cap(each.Partition, MirroredOffset.Removed, ""),
+            static (each, offset) => (Id: each.GroupId, Offset: offset)
+        );
+        var offsets = present
+            .Concat(removed)
+            .GroupBy(static each => each.Id, static each => each.Offset)
+            .ToDictionary(static group => group.Key, static group => group.ToList());
+        var results = await writer.SendAsync(calls, offsets, ct);
+        return
+        [
+            .. from each in results
+            let problem = each.Value switch
+            {
+                { Error: { } error } => Problems.OffsetsNotCopied(error),
+                { Differs: true } => Problems.GroupDiffers,
+                { IsLocal: true } => Problems.GroupMoved,
+                _ => null,
+            }
+            where problem is not null
+            select problem.For(each.Key),
+        ];
+
+        IEnumerable<MirroredOffset> Cap(TopicPartition name, long offset, string metadata) =>
+            image.TryGetTopic(name.Topic, out var topic)
+            && reports[name] is { State: MirrorCondition.Copying, EndOffset: { } end }
+                ? [new(name.Topic, topic.Id, name.Partition, Math.Min(offset, end.Value), metadata)]
+                : [];
+    }
+
+    /// <summary>Returns the partitions in which this cluster has copied offsets, by group.</summary>
+    private async Task<(ILookup<string, TopicPartition> Copied, List<MirrorProblem> Problems)> ListCopiedAsync(
+        MirrorImage mirror,
+        IReadOnlySet<string> topics,
+        CancellationToken ct
+    )
+    {
+        var (responses, _) = await calls.BroadcastAsync(
+            new MirrorRequest(ListsOffsets: true),
+            MirrorCalls.BrokerTimeout,
+            ct
+        );
+        var copied =
+            from each in responses
+            from listed in each.Response.CopiedOffsets ?? new Dictionary<string, List<TopicPartition>>()
+            where NamePatterns.AnyMatches(mirror.Groups, listed.Key)
+            from partition in listed.Value
+            where topics.Contains(partition.Topic)
+            select (listed.Key, partition);
+        return (
+            copied.ToLookup(static each => each.Key, static each => each.partition),
+            [.. responses.Select(static each => each.Response.Problem).OfType<MirrorProblem>()]
+        );
+    }
+}

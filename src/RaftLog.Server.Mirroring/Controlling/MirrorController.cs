@@ -1,0 +1,139 @@
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Configuration;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>
+/// Starts, stops and promotes mirrors on the controller. A mirror whose source is no longer configured can still be
+/// stopped, or promoted by force.
+/// </summary>
+internal sealed class MirrorController(IReadOnlyDictionary<string, SourceController> sources, MirrorServices services)
+{
+    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Null unless this broker is the controller.</summary>
+    internal List<ControllerFindings>? Findings =>
+        services.Cluster.IsController
+            ?
+            [
+                .. services
+                    .Cluster.Image.Mirrors.Values.Where(static mirror => !mirror.IsStopped)
+                    .Select(mirror =>
+                        sources.TryGetValue(mirror.Source, out var source)
+                            ? source.Findings
+                            : new(mirror.Source, [NotConfigured(mirror.Source)])
+                    )
+                    .OfType<ControllerFindings>(),
+            ]
+            : null;
+
+    internal Task RunAsync(CancellationToken stopping) =>
+        Task.WhenAll([
+            Rounds.RunAsync(ExpireAsync, services.Time, services.Logger, stopping),
+            .. sources.Values.Select(source => source.RunAsync(stopping)),
+        ]);
+
+    internal Task<MirrorReceipt> StartAsync(string name, MirrorStart start, CancellationToken ct) =>
+        sources.TryGetValue(name, out var source)
+            ? source.StartAsync(start, ct)
+            : throw new MirrorException(
+                ErrorCode.ResourceNotFound,
+                $"The controller, broker {services.Cluster.SelfId}, has no source '{name}' in {MirrorSourceKeys.Name}. {(sources.Count == 0 ? "It has none." : $"It has {Phrases.List(sources.Keys)}.")}"
+            );
+
+    internal async Task<MirrorReceipt> StopAsync(string name, MirrorStop stop, CancellationToken ct)
+    {
+        var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, Find(name).Source, []);
+        if (!stop.DryRun)
+        {
+            await services.Cluster.DecideAsync(machine => MirrorDecisions.Stop(machine.Image, name), ct);
+            MirrorLog.Stopped(services.Logger, name);
+        }
+
+        return new(!stop.DryRun, topics.ConvertAll(static topic => topic.Name), [], []);
+    }
+
+    /// <summary>Promotes once, or returns the obstacles. Repeating it after its success changes nothing.</summary>
+    internal async Task<MirrorReceipt> PromoteAsync(string name, MirrorPromotion promotion, CancellationToken ct)
+    {
+        var (mirror, patterns) = (Find(name), promotion.Topics ?? []);
+        if (patterns.FirstOrDefault(pattern => TopicsOf(name, [pattern]).Count == 0) is { } unmatched)
+            throw new MirrorException(
+                ErrorCode.ResourceNotFound,
+                $"The pattern '{unmatched}' matches no topic of the mirror of '{name}'."
+            );
+        if (
+            (mirror.IsStopped || patterns.Count > 0)
+            && MirrorDecisions.TopicsToPromote(services.Cluster.Image, name, patterns).Count == 0
+        )
+            return new(!promotion.DryRun, TopicsOf(name, patterns), [], []);
+        var sample =
+            mirror.IsStopped ? new([], [], [], [Problems.Stopped])
+            : sources.TryGetValue(name, out var source)
+                ? await source.VerifyAsync(mirror, patterns, promotion.Force, ct)
+            : new Promotion.Sample([], [], [], [NotConfigured(name)]);
+        var isApplied = !promotion.DryRun && (promotion.Force || !SourceController.HasErrors(sample.Problems));
+        if (isApplied)
+        {
+            var result = await services.Cluster.DecideAsync(
+                machine =>
+                    MirrorDecisions.Promote(
+                        machine.Image,
+                        name,
+                        patterns,
+                        promotion.Force ? null : sample.Topics,
+                        services.NowMs
+                    ),
+                ct
+            );
+            isApplied = result.Succeeded;
+            if (isApplied)
+                MirrorLog.Promoted(services.Logger, name, TopicsOf(name, patterns).Count, promotion.Force);
+            else
+                sample.Problems.Add(Problems.NotCopying with { Message = result.Message ?? "" });
+        }
+
+        return new(
+            isApplied,
+            TopicsOf(name, patterns),
+            sample.Groups.ConvertAll(static group => group.Id),
+            MirrorProblem.Merge(sample.Problems)
+        );
+    }
+
+    private List<string> TopicsOf(string source, IReadOnlyList<string> patterns) =>
+        [
+            .. services
+                .Cluster.Image.TopicsOfMirror(source)
+                .Select(static topic => topic.Name)
+                .Where(topic => patterns.Count == 0 || NamePatterns.AnyMatches(patterns, topic)),
+        ];
+
+    private MirrorProblem NotConfigured(string source) => Problems.NotConfigured(services.Cluster.SelfId, source);
+
+    private MirrorImage Find(string name) =>
+        services.Cluster.Image.Mirrors.GetValueOrDefault(name)
+        ?? throw new MirrorException(ErrorCode.ResourceNotFound, $"There is no mirror of '{name}'.");
+
+    private async Task<TimeSpan> ExpireAsync(CancellationToken ct)
+    {
+        try
+        {
+            if (
+                services.Cluster is { IsController: true, Image: { Mirrors.IsEmpty: false } image }
+                && !MirrorDecisions.Expire(image, services.NowMs).Records.IsEmpty
+            )
+                await services.Cluster.DecideAsync(
+                    machine => MirrorDecisions.Expire(machine.Image, services.NowMs),
+                    ct
+                );
+        }
+        catch (MetadataUnavailableException)
+        {
+            // The next controller does it.
+        }
+
+        return ExpiryInterval;
+    }
+}

@@ -1,0 +1,113 @@
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Sources;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>
+/// Copies group offsets while a mirror runs. It holds them back until every record is copied that the source had when
+/// they were read. After a forced promotion, a group would otherwise skip input whose output is lost. Not thread-safe.
+/// </summary>
+internal sealed class OffsetRounds(
+    TopicFollower topics,
+    GroupFollower groups,
+    MirrorCalls calls,
+    MirrorServices services
+)
+{
+    /// <summary>Offsets that are older are reported as held back.</summary>
+    private const long UsualDelayMs = 30_000;
+
+    private readonly long _startedAtMs = services.NowMs;
+    private Held? _held;
+    private List<MirrorProblem> _readProblems = [];
+    private List<MirrorProblem> _writeProblems = [];
+    private List<string> _awaited = [];
+
+    /// <summary>The number of groups in the last copy; null before the first.</summary>
+    internal int? Groups { get; private set; }
+
+    /// <summary>The time at which the offsets of the last copy were read.</summary>
+    internal long? CopiedAtMs { get; private set; }
+
+    internal IEnumerable<MirrorProblem> Findings =>
+        [
+            .. _readProblems,
+            .. _writeProblems,
+            .. _awaited.Count > 0 && services.NowMs - (CopiedAtMs ?? _startedAtMs) > UsualDelayMs
+                ? [Problems.OffsetsHeld.For(_awaited)]
+                : Array.Empty<MirrorProblem>(),
+        ];
+
+    /// <summary>Drops the offsets that are held back, because newer ones are about to be written.</summary>
+    internal void Discard() => _held = null;
+
+    /// <exception cref="SourceException">The source cannot be read.</exception>
+    internal async Task RunAsync(MirrorImage mirror, SourceMetadata metadata, CancellationToken ct)
+    {
+        await TryWriteAsync(ct);
+        if (_held is not null)
+            return;
+        _held = await ReadAsync(mirror, metadata, ct);
+        await TryWriteAsync(ct);
+    }
+
+    /// <summary>True for a partition that only an operator can bring back.</summary>
+    private static bool IsLost(MirrorProblem? problem) =>
+        problem?.Code == Problems.Deleted.Code || problem?.Code == Problems.Recreated.Code;
+
+    private async Task<Held?> ReadAsync(MirrorImage mirror, SourceMetadata metadata, CancellationToken ct)
+    {
+        var (readAtMs, mirrored) = (
+            services.NowMs,
+            MirrorDecisions.TopicsToPromote(services.Cluster.Image, mirror.Source, [])
+        );
+        var survey = await groups.ReadAsync(
+            mirror,
+            mirrored.Select(static topic => topic.Name).ToHashSet(),
+            requireStable: false,
+            ct
+        );
+        List<MirrorProblem> unknownEnds = [];
+        var ends = await topics.ReadEndsAsync(metadata, survey.Groups.Count > 0 ? mirrored : [], unknownEnds, ct);
+        (_readProblems, _awaited) = (
+            survey.Problems,
+            [.. unknownEnds.Where(static each => !IsLost(each)).SelectMany(static each => each.Resources)]
+        );
+        return _awaited.Count == 0 ? new(survey, ends, readAtMs) : null;
+    }
+
+    private async Task TryWriteAsync(CancellationToken ct)
+    {
+        if (_held is not { } held)
+            return;
+        var (reports, image) = (await calls.GatherAsync(ct), services.Cluster.Image);
+
+        // A transaction's offsets can be committed before its markers are written.
+        _awaited =
+        [
+            .. from end in held.Ends
+            let copy = reports[end.Key]
+            where image.TryGetTopic(end.Key.Topic, out var topic) && topic.IsMirrored
+            where
+                !(
+                    copy.LastStableOffset?.Value >= end.Value
+                    || copy.State == MirrorCondition.Failed
+                    || IsLost(copy.Problem)
+                )
+            select end.Key.ToString(),
+        ];
+        if (_awaited.Count > 0)
+            return;
+        _writeProblems = await groups.WriteAsync(held.Survey, reports, ct);
+        var failed = _writeProblems.SelectMany(static each => each.Resources).ToHashSet();
+        (_held, Groups, CopiedAtMs) = (
+            null,
+            held.Survey.Groups.Count(each => !failed.Contains(each.Id)),
+            held.ReadAtMs
+        );
+    }
+
+    /// <summary>Offsets, and the source's high watermarks just after they were read.</summary>
+    private sealed record Held(GroupSurvey Survey, Dictionary<TopicPartition, long> Ends, long ReadAtMs);
+}

@@ -1,0 +1,129 @@
+using System.Globalization;
+using RaftLog.Configs;
+using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Sources;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>Finds what would keep a mirror from being complete, before it starts. Changes nothing.</summary>
+internal sealed class Preflight(
+    SourceCluster source,
+    TopicFollower topics,
+    GroupFollower groups,
+    MirrorCalls calls,
+    MirrorServices services
+)
+{
+    private const long DeleteRetentionMsMin = 3_600_000;
+
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
+
+    /// <exception cref="SourceException">The source cannot be read.</exception>
+    internal async Task<(TopicSurvey Topics, MirrorReceipt Receipt)> RunAsync(MirrorImage mirror, CancellationToken ct)
+    {
+        var survey = await topics.ReadAsync(mirror, ct, withOperations: true);
+        var followed = survey.Topics.Select(static each => each.Name).ToHashSet();
+        var found = await groups.ReadAsync(mirror, followed, requireStable: false, ct);
+        List<MirrorProblem> problems =
+        [
+            .. await ProbeBrokersAsync(mirror, ct),
+            .. Unmatched(
+                Severity.Error,
+                "topic",
+                mirror.Topics,
+                [.. survey.Metadata.Topics.Select(static each => each.Name)]
+            ),
+            .. topics.Preview(mirror, survey),
+            .. from each in survey.Metadata.Topics
+            let operations = each.Topic.TopicAuthorizedOperations
+            where
+                followed.Contains(each.Name)
+                && operations != int.MinValue
+                && (operations & (1 << (int)AclOperation.Read)) == 0
+            select Problems.Unauthorized("Read on the topic").For(each.Name),
+            .. survey.Topics.SelectMany(Risks),
+            .. Unmatched(Severity.Warning, "group", mirror.Groups, found.Listed),
+            .. found.Problems,
+            .. await ListUsersAsync(ct),
+        ];
+        return (
+            survey,
+            new(
+                IsApplied: false,
+                [.. survey.Topics.Select(static each => each.Name)],
+                found.Groups.ConvertAll(static each => each.Id),
+                MirrorProblem.Merge(problems)
+            )
+        );
+    }
+
+    private static IEnumerable<MirrorProblem> Unmatched(
+        Severity severity,
+        string noun,
+        IEnumerable<string> patterns,
+        List<string> names
+    ) =>
+        from pattern in patterns
+        where !names.Exists(name => NamePatterns.Matches(pattern, name))
+        select Problems.NoMatch(pattern == NamePatterns.All ? Severity.Warning : severity, noun, pattern);
+
+    private IEnumerable<MirrorProblem> Risks(SourceTopic topic)
+    {
+        if (ValueOf(TopicConfigs.RemoteStorageEnable) == "true" && !services.Cluster.Configs.HasObjectStore)
+            yield return Problems.Tiered.For(topic.Name);
+        if (
+            ValueOf(TopicConfigs.CleanupPolicy)?.Contains("compact", StringComparison.Ordinal) == true
+            && long.TryParse(ValueOf(TopicConfigs.DeleteRetentionMs), CultureInfo.InvariantCulture, out var retentionMs)
+            && retentionMs < DeleteRetentionMsMin
+        )
+            yield return Problems.ShortDeleteRetention.For(topic.Name);
+
+        string? ValueOf(string name) => topic.Configs.FirstOrDefault(each => each.Name == name).Value;
+    }
+
+    /// <summary>Every broker may come to lead a mirrored partition.</summary>
+    private async Task<IEnumerable<MirrorProblem>> ProbeBrokersAsync(MirrorImage mirror, CancellationToken ct)
+    {
+        var (responses, missing) = await calls.BroadcastAsync(
+            new MirrorRequest(mirror.Source, Probes: true),
+            ProbeTimeout,
+            ct
+        );
+        var problems =
+            from each in responses
+            let problem = each.Response.Problem
+                ?? (
+                    each.Response.ClusterId == mirror.ClusterId
+                        ? null
+                        : Problems.OtherCluster(mirror.ClusterId, each.Response.ClusterId)
+                )
+            where problem is not null
+            select problem.For($"broker {each.Broker}");
+        return problems.Concat(
+            missing.Select(static gap => Problems.Unavailable(gap.Reason) with { Severity = Severity.Warning })
+        );
+    }
+
+    /// <summary>The mirror works without the right to list users.</summary>
+    private async Task<IEnumerable<MirrorProblem>> ListUsersAsync(CancellationToken ct)
+    {
+        try
+        {
+            var users = (await source.ListUsersAsync(ct)).FindAll(name =>
+                !services.Cluster.Image.Users.ContainsKey(name)
+            );
+            return users.Count > 0 ? [Problems.Users.For(users)] : [];
+        }
+        catch (SourceException e)
+        {
+            return
+            [
+                e.Problem with
+                {
+                    Severity = Severity.Warning,
+                    Message = $"The source's SCRAM users are not listed. {e.Message}",
+                },
+            ];
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Sources;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>
+/// Checks that the source's clients have stopped and that everything is copied, and copies the groups' offsets a last
+/// time. The mirror never writes to the source, so two equal samples are the only evidence that it stands still.
+/// </summary>
+/// <param name="mirror">The mirror.</param>
+/// <param name="patterns">The topics to promote; empty for all.</param>
+/// <param name="topics">Follows new topics and partitions.</param>
+/// <param name="groups">Copies the offsets.</param>
+/// <param name="calls">Asks the leaders.</param>
+/// <param name="services">The broker.</param>
+internal sealed class Promotion(
+    MirrorImage mirror,
+    IReadOnlyList<string> patterns,
+    TopicFollower topics,
+    GroupFollower groups,
+    MirrorCalls calls,
+    MirrorServices services
+)
+{
+    private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns the last sample. Its topics may be promoted if it has no errors.</summary>
+    /// <exception cref="SourceException">The source cannot be read.</exception>
+    internal async Task<Sample> VerifyAsync(CancellationToken ct)
+    {
+        var first = await TakeSampleAsync(ct);
+        if (first.Problems.Exists(static each => each.Severity == Severity.Error))
+            return first;
+        await Task.Delay(QuietPeriod, services.Time, ct);
+        var second = await TakeSampleAsync(ct);
+        var committed = first.Groups.ToDictionary(static group => group.Id, static group => group.Offsets);
+        second.Problems.InsertRange(
+            0,
+            [
+                .. from end in second.Ends
+                where first.Ends.GetValueOrDefault(end.Key, -1) != end.Value
+                select Problems.StillWritten.For(end.Key.ToString()),
+                .. from each in second.Groups
+                where committed.GetValueOrDefault(each.Id) is not { } earlier || each.Offsets.Except(earlier).Any()
+                select Problems.GroupActive.For(each.Id),
+            ]
+        );
+        return second;
+    }
+
+    private async Task<Sample> TakeSampleAsync(CancellationToken ct)
+    {
+        var survey = await topics.ReadAsync(mirror, ct);
+        var problems = (await topics.FollowAsync(mirror, survey, ct)).FindAll(each =>
+            each.Severity == Severity.Error
+            && (patterns.Count == 0 || NamePatterns.AnyMatches(patterns, each.Resources[0]))
+        );
+        var promoted = MirrorDecisions.TopicsToPromote(services.Cluster.Image, mirror.Source, patterns);
+        var found = await groups.ReadAsync(
+            mirror,
+            promoted.Select(static topic => topic.Name).ToHashSet(),
+            requireStable: true,
+            ct
+        );
+        var ends = await topics.ReadEndsAsync(survey.Metadata, promoted, problems, ct);
+        var reports = await calls.GatherAsync(ct);
+        problems.AddRange(
+            ends.SelectMany(end => Compare(reports[end.Key], end.Value).Select(each => each.For(end.Key.ToString())))
+        );
+
+        // The groups must not get ahead of their output, even if the promotion is then forced.
+        if (problems.Count == 0)
+            problems.AddRange(await groups.WriteAsync(found, reports, ct));
+        problems.AddRange(found.Problems);
+        problems.AddRange(
+            found
+                .Groups.Where(static group => !group.IsEmpty)
+                .Select(static group => Problems.GroupActive.For(group.Id))
+        );
+        return new(promoted, ends, found.Groups, problems);
+    }
+
+    private static IEnumerable<MirrorProblem> Compare(MirrorPartition copy, long sourceEnd) =>
+        copy switch
+        {
+            { Problem: { } problem } => [problem],
+            not { State: MirrorCondition.Copying, EndOffset: not null } => [Problems.NotCopying],
+            _ when copy.EndOffset?.Value < sourceEnd => [Problems.Lagging],
+            // The leader was asked after the source.
+            _ when copy.EndOffset?.Value > sourceEnd => [Problems.StillWritten],
+            { HasOpenTransaction: true } => [Problems.OpenTransaction],
+            _ => [],
+        };
+
+    /// <summary>The state of both clusters at about one time.</summary>
+    /// <param name="Topics">The topics to promote.</param>
+    /// <param name="Ends">The source's high watermarks.</param>
+    /// <param name="Groups">The source's groups that have offsets in those topics.</param>
+    /// <param name="Problems">The obstacles, and warnings.</param>
+    internal sealed record Sample(
+        List<TopicImage> Topics,
+        Dictionary<TopicPartition, long> Ends,
+        List<SourceGroup> Groups,
+        List<MirrorProblem> Problems
+    );
+}

@@ -1,0 +1,218 @@
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Sources;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>The controller's work for one source. It is idle while this broker is not the controller.</summary>
+internal sealed class SourceController(
+    SourceCluster source,
+    MirrorCalls calls,
+    OffsetWriter writer,
+    MirrorServices services
+) : IDisposable
+{
+    /// <summary>
+    /// The pause is at least this multiple of a round's duration, so that a large source is read less often.
+    /// </summary>
+    private const int PausePerDuration = 4;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
+
+    /// <summary>A forced promotion does not wait long for a source that may be lost.</summary>
+    private static readonly TimeSpan ForcedTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly TopicFollower _topics = new(source, services);
+    private readonly GroupFollower _groups = new(source, calls, writer, services);
+    private readonly ProblemLogger _problems = new(source.Name, services.Logger);
+
+    /// <summary>Keeps offsets that were read earlier from overwriting those that a promotion has read.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
+
+    private volatile ControllerFindings? _findings;
+    private OffsetRounds? _offsets;
+
+    /// <summary>Null before the first round as controller, and while the mirror is stopped.</summary>
+    internal ControllerFindings? Findings => RunningMirror is null ? null : _findings;
+
+    private MirrorImage? RunningMirror =>
+        services.Cluster.IsController
+        && services.Cluster.Image.Mirrors.GetValueOrDefault(source.Name) is { IsStopped: false } mirror
+            ? mirror
+            : null;
+
+    internal Task RunAsync(CancellationToken stopping) =>
+        Rounds.RunAsync(RunRoundAsync, services.Time, services.Logger, stopping);
+
+    /// <exception cref="MirrorException">The source cannot be read, or the mirror cannot be started.</exception>
+    internal async Task<MirrorReceipt> StartAsync(MirrorStart start, CancellationToken ct)
+    {
+        try
+        {
+            var clusterId = (await source.ReadMetadataAsync([], ct)).ClusterId;
+            var mirror = WithSettings(
+                services.Cluster.Image.Mirrors.GetValueOrDefault(source.Name) ?? new(source.Name, clusterId),
+                start.Settings ?? new()
+            ) with
+            {
+                ClusterId = clusterId,
+                IsStopped = false,
+            };
+            Require(MirrorDecisions.Start(services.Cluster.Image, mirror).Result);
+            var (survey, receipt) = await new Preflight(source, _topics, _groups, calls, services).RunAsync(mirror, ct);
+            if (start.DryRun || (HasErrors(receipt.Problems) && !start.Force))
+                return receipt;
+            Require(await services.Cluster.DecideAsync(machine => MirrorDecisions.Start(machine.Image, mirror), ct));
+            MirrorLog.Started(
+                services.Logger,
+                source.Name,
+                string.Join(',', mirror.Topics),
+                string.Join(',', mirror.Groups)
+            );
+            _findings = new(source.Name, await _topics.FollowAsync(mirror, survey, ct));
+            return receipt with { IsApplied = true };
+        }
+        catch (SourceException e)
+        {
+            return new(IsApplied: false, [], [], [e.Problem]);
+        }
+    }
+
+    /// <summary>Lists the obstacles to a promotion, and copies the groups' offsets as far as possible.</summary>
+    internal async Task<Promotion.Sample> VerifyAsync(
+        MirrorImage mirror,
+        IReadOnlyList<string> patterns,
+        bool isForced,
+        CancellationToken ct
+    )
+    {
+        using var limit = new CancellationTokenSource(
+            isForced ? ForcedTimeout : Timeout.InfiniteTimeSpan,
+            services.Time
+        );
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
+        try
+        {
+            return await TakeTurnAsync(
+                () =>
+                {
+                    _offsets?.Discard();
+                    return new Promotion(mirror, patterns, _topics, _groups, calls, services).VerifyAsync(either.Token);
+                },
+                either.Token
+            );
+        }
+        catch (SourceException e)
+        {
+            return await DescribeOutageAsync(e.Problem, isForced, ct);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return await DescribeOutageAsync(
+                Problems.Unreachable(
+                    $"The source could not be checked within {DisplayFormat.Duration(ForcedTimeout)}."
+                ),
+                isForced,
+                ct
+            );
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    internal static bool HasErrors(IEnumerable<MirrorProblem> problems) =>
+        problems.Any(static each => each.Severity == Severity.Error);
+
+    private static void Require(MetadataResult result)
+    {
+        if (!result.Succeeded)
+            throw new MirrorException(result.Error, result.Message ?? "");
+    }
+
+    private static MirrorImage WithSettings(MirrorImage mirror, MirrorSettings settings) =>
+        mirror with
+        {
+            Topics = [.. settings.Topics ?? mirror.Topics],
+            ExcludedTopics = [.. settings.ExcludedTopics ?? mirror.ExcludedTopics],
+            Groups = [.. settings.Groups ?? mirror.Groups],
+            ReplicationFactor = settings.ReplicationFactor ?? mirror.ReplicationFactor,
+            BytesPerSecondMax = settings.BytesPerSecondMax ?? mirror.BytesPerSecondMax,
+        };
+
+    /// <summary>
+    /// A forced promotion also reports the topics and partitions that were incomplete before the outage.
+    /// </summary>
+    private async Task<Promotion.Sample> DescribeOutageAsync(MirrorProblem outage, bool isForced, CancellationToken ct)
+    {
+        var image = services.Cluster.Image;
+        var known =
+            isForced && image.Mirrors.TryGetValue(source.Name, out var mirror)
+                ? (await calls.GatherAsync(ct)).Describe(image, mirror, withPartitions: false).Problems
+                : [];
+        return new([], [], [], [outage, .. known.Where(each => each.Code != outage.Code)]);
+    }
+
+    private async Task<T> TakeTurnAsync<T>(Func<Task<T>> work, CancellationToken ct)
+    {
+        await _turn.WaitAsync(ct);
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async Task<TimeSpan> RunRoundAsync(CancellationToken ct)
+    {
+        if (RunningMirror is not { } mirror)
+        {
+            (_findings, _offsets) = (null, null);
+            return IdleInterval;
+        }
+
+        var started = services.Time.GetTimestamp();
+        var (offsets, pause) = (_offsets ??= new(_topics, _groups, calls, services), Interval);
+        List<MirrorProblem> problems = [];
+        try
+        {
+            var survey = await _topics.ReadAsync(mirror, ct);
+            problems.AddRange(await _topics.FollowAsync(mirror, survey, ct));
+            problems.AddRange(
+                await TakeTurnAsync(
+                    async () =>
+                    {
+                        await offsets.RunAsync(mirror, survey.Metadata, ct);
+                        return offsets.Findings;
+                    },
+                    ct
+                )
+            );
+            pause = TimeSpan.FromTicks(
+                Math.Clamp(
+                    services.Time.GetElapsedTime(started).Ticks * PausePerDuration,
+                    Interval.Ticks,
+                    PauseMax.Ticks
+                )
+            );
+        }
+        catch (SourceException e)
+        {
+            // The problems of topics and groups last, even if they cannot be confirmed.
+            problems = [e.Problem, .. _findings?.Problems.Where(static each => each.Resources.Count > 0) ?? []];
+        }
+        catch (MetadataUnavailableException)
+        {
+            return IdleInterval;
+        }
+
+        _findings = new(source.Name, problems, offsets.Groups, offsets.CopiedAtMs);
+        _problems.Log(problems);
+        return pause;
+    }
+}

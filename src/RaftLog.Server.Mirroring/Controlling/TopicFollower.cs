@@ -1,0 +1,121 @@
+using System.Collections.Immutable;
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Server.Mirroring.Sources;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>The source's topics that a mirror follows.</summary>
+/// <param name="Metadata">The source's metadata.</param>
+/// <param name="Topics">The topics whose configs could be read.</param>
+/// <param name="Problems">The problems of the other topics.</param>
+internal sealed record TopicSurvey(SourceMetadata Metadata, List<SourceTopic> Topics, List<MirrorProblem> Problems);
+
+/// <summary>Creates the source's topics here, and copies their partition counts and configs.</summary>
+internal sealed class TopicFollower(SourceCluster source, MirrorServices services)
+{
+    /// <summary>Bounds the size of a metadata entry, and the time for which one decision holds up the others.</summary>
+    private const int TopicsPerDecision = 100;
+
+    /// <exception cref="SourceException">The source cannot be read.</exception>
+    internal async Task<TopicSurvey> ReadAsync(MirrorImage mirror, CancellationToken ct, bool withOperations = false)
+    {
+        var metadata = (await source.ReadMetadataAsync(topics: null, ct, withOperations)).RequireClusterOf(mirror);
+        var image = services.Cluster.Image;
+        var followed = metadata.Topics.Where(each => MirroredTopics.IsFollowed(image, mirror, each.Name)).ToList();
+        var configs = await source.ReadConfigsAsync(followed.Select(static each => each.Name), ct);
+        var survey = new TopicSurvey(metadata, [], []);
+        foreach (var (name, topic) in followed)
+        {
+            var (error, values) = configs.GetValueOrDefault(name, (ErrorCode.UnknownServerError, []));
+            if (error == ErrorCode.None)
+                survey.Topics.Add(new SourceTopic(name, topic.TopicId, topic.Partitions.Count, values));
+            else
+                survey.Problems.Add(SourceException.Describe(error, AclOperation.DescribeConfigs).For(name));
+        }
+
+        return survey;
+    }
+
+    /// <summary>Returns the problems that <see cref="FollowAsync"/> would find, and changes nothing.</summary>
+    internal IEnumerable<MirrorProblem> Preview(MirrorImage mirror, TopicSurvey survey) =>
+        survey.Problems.Concat(Decide(services.Cluster.Image, mirror, survey.Topics).Result.SelectMany(ProblemsOf));
+
+    /// <summary>Commits the changes that the survey calls for, and returns the problems.</summary>
+    internal async Task<List<MirrorProblem>> FollowAsync(MirrorImage mirror, TopicSurvey survey, CancellationToken ct)
+    {
+        List<MirrorProblem> problems = [.. survey.Problems];
+        foreach (var topics in survey.Topics.Chunk(TopicsPerDecision))
+        {
+            // Most rounds change nothing, and so need not occupy the metadata group.
+            var (records, results) = Decide(services.Cluster.Image, mirror, topics);
+            if (!records.IsEmpty)
+                results = await services.Cluster.DecideAsync(
+                    machine =>
+                        machine.Image.Mirrors.GetValueOrDefault(mirror.Source) is { IsStopped: false } current
+                        && current.ClusterId == mirror.ClusterId
+                            ? Decide(machine.Image, current, topics)
+                            : new([], []),
+                    ct
+                );
+            problems.AddRange(results.SelectMany(ProblemsOf));
+        }
+
+        return problems;
+    }
+
+    /// <summary>
+    /// Reads the source's high watermarks of mirrored topics. Adds a problem for each that is unknown.
+    /// </summary>
+    internal async Task<Dictionary<TopicPartition, long>> ReadEndsAsync(
+        SourceMetadata metadata,
+        List<TopicImage> topics,
+        List<MirrorProblem> problems,
+        CancellationToken ct
+    )
+    {
+        List<SourcePartition> partitions = [];
+        foreach (var topic in topics)
+        {
+            var origin = topic.Mirror!; // The topic is mirrored.
+            foreach (var name in topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Index)))
+            {
+                var (leader, problem) = metadata.FindLeader(name, origin);
+                if (leader is not null)
+                    partitions.Add(new(name, origin.SourceTopicId, leader));
+                else if (problem is not null)
+                    problems.Add(problem.For(name.ToString()));
+            }
+        }
+
+        var found = await source.Leaders.ReadEndsAsync(partitions, ct);
+        problems.AddRange(
+            found.Select(static each => each.Value.Problem?.For(each.Key.ToString())).OfType<MirrorProblem>()
+        );
+        return found
+            .Where(static each => each.Value.Problem is null)
+            .ToDictionary(static each => each.Key, static each => each.Value.End);
+    }
+
+    private static IEnumerable<MirrorProblem> ProblemsOf(FollowedTopic topic)
+    {
+        if (topic.HasNameClash)
+            yield return Problems.NameClash.For(topic.Name);
+        if (topic.Error is { } error)
+            yield return Problems.NotCreated(Phrases.WithPeriod(error)).For(topic.Name);
+        foreach (var (config, reason) in topic.RejectedConfigs)
+            yield return Problems.RejectedConfig(config, reason).For(topic.Name);
+    }
+
+    private Decision<ImmutableArray<FollowedTopic>> Decide(
+        MetadataImage image,
+        MirrorImage mirror,
+        IEnumerable<SourceTopic> topics
+    ) =>
+        new MirroredTopics(
+            image,
+            services.Cluster.Configs,
+            mirror,
+            services.ReplicasPerBrokerMax,
+            services.Cluster.NewTopicId
+        ).Decide(topics);
+}

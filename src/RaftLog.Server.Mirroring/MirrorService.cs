@@ -1,0 +1,190 @@
+using RaftLog.Admin;
+using RaftLog.Configs;
+using RaftLog.PeerProtocol;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Controlling;
+using RaftLog.Server.Mirroring.Copying;
+using RaftLog.Server.Mirroring.Sources;
+using RaftLog.Server.Observability;
+
+namespace RaftLog.Server.Mirroring;
+
+/// <summary>
+/// A broker's part in all mirrors (ADR 0041). Assembles the parts, and serves the admin API. Thread-safe.
+/// </summary>
+internal sealed class MirrorService : IAsyncDisposable
+{
+    private readonly MirrorServices _services;
+    private readonly Dictionary<string, SourceCluster> _sources = [];
+    private readonly Dictionary<string, SourceCopier> _copiers = [];
+    private readonly Dictionary<string, SourceController> _controllers = [];
+    private readonly MirrorController _controller;
+    private readonly MirrorCalls _calls;
+    private readonly OffsetWriter _offsets;
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _running = Task.CompletedTask;
+
+    /// <exception cref="BrokerStartException">A source's file cannot be read.</exception>
+    internal MirrorService(
+        IEnumerable<MirrorSourceOptions> sources,
+        GroupCoordinator groups,
+        IPeerCalls peers,
+        MirrorServices services
+    )
+    {
+        (_services, _calls, _offsets) = (
+            services,
+            new MirrorCalls(peers, HandleAsync, services),
+            new OffsetWriter(groups, services)
+        );
+        var memory = new CopyMemory(services.MemoryBytesMax);
+        foreach (var (index, configured) in sources.Index())
+        {
+            var (options, watch) = SourceClientOptions.Of(
+                configured,
+                $"{MirrorSourceKeys.Name}.{index}",
+                services.Time,
+                services.Logger
+            );
+            var source = _sources[configured.Name] = new SourceCluster(configured.Name, options, watch);
+            _copiers[source.Name] = new SourceCopier(source, memory, services);
+            _controllers[source.Name] = new SourceController(source, _calls, _offsets, services);
+        }
+
+        _controller = new MirrorController(_controllers, services);
+    }
+
+    internal void Register(PeerCallDispatcher dispatcher) => _calls.Register(dispatcher);
+
+    /// <summary>Starts the background work. Call it once the broker has applied the current metadata.</summary>
+    internal void Start() =>
+        _running = Task.WhenAll([
+            _controller.RunAsync(_stopping.Token),
+            .. _copiers.Values.Select(copier => copier.RunAsync(_stopping.Token)),
+        ]);
+
+    /// <summary>Describes the mirrors from the reports of all brokers.</summary>
+    internal async Task<MirrorList> ListAsync(bool withPartitions, CancellationToken ct)
+    {
+        var image = _services.Cluster.Image;
+        var reports = image.Mirrors.IsEmpty ? new MirrorReports([], []) : await _calls.GatherAsync(ct);
+        return new(
+            [.. image.Mirrors.Values.Select(mirror => reports.Describe(image, mirror, withPartitions))],
+            [.. _sources.Keys],
+            reports.Missing
+        );
+    }
+
+    /// <summary>Has the controller start, stop or promote a mirror.</summary>
+    /// <exception cref="MirrorException">The request is rejected, or its outcome is unknown.</exception>
+    internal async Task<MirrorReceipt> ChangeAsync(MirrorRequest request)
+    {
+        var cluster = _services.Cluster;
+        if (cluster.Image.CheckFormatLevel(ClusterFeatures.MirrorLevel, "Mirroring") is { } tooEarly)
+            throw new MirrorException(ErrorCode.PolicyViolation, tooEarly);
+        if (cluster.Controller is not { IsNone: false } controller)
+            throw new MirrorException(ErrorCode.NotController, "Nothing was changed, because there is no controller.");
+        var response = await _calls.CallAsync(controller, request, AdminContract.MirrorTimeout, CancellationToken.None);
+
+        // The caller's next request to this broker should see the change, which is committed either way.
+        await (
+            (Task)cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, CancellationToken.None)
+        ).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return response.Receipt ?? throw new InvalidDataException("The response lacks the receipt.");
+    }
+
+    /// <summary>
+    /// Returns null unless this broker leads the partition, and it is mirrored or was promoted recently.
+    /// </summary>
+    internal MirrorPartition? Describe(RaftGroupId id)
+    {
+        var image = _services.Cluster.Image;
+        return
+            image.TryGetTopic(id.TopicId, out var topic)
+            && topic.Mirror is { } origin
+            && image.Mirrors.TryGetValue(origin.Source, out var mirror)
+            && _services.Partitions.TryGet(id, out var partition)
+            && partition.Status.CanServe
+            ? Describe(new LedPartition(mirror, origin, partition))
+            : null;
+    }
+
+    internal MirrorSample Sample() =>
+        new(
+            [.. LedPartitions().Select(led => (led.Mirror.Source, Describe(led)))],
+            [
+                .. (_controller.Findings ?? []).SelectMany(static each =>
+                    each.Problems.Select(problem => (each.Source, problem))
+                ),
+            ]
+        );
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _running;
+        foreach (var controller in _controllers.Values)
+            controller.Dispose();
+        foreach (var source in _sources.Values)
+            await source.DisposeAsync();
+    }
+
+    private IEnumerable<LedPartition> LedPartitions()
+    {
+        var image = _services.Cluster.Image;
+        return image.Mirrors.Values.SelectMany(mirror => LedPartition.Of(image, mirror, _services.Partitions));
+    }
+
+    private MirrorPartition Describe(LedPartition led)
+    {
+        if (_copiers.TryGetValue(led.Mirror.Source, out var copier))
+            return copier.Describe(led);
+        return led.IsCopied
+            ? led.Describe() with
+            {
+                State = MirrorCondition.Blocked,
+                Problem = NotConfigured(led.Mirror.Source),
+            }
+            : led.Describe();
+    }
+
+    private MirrorProblem NotConfigured(string source) => Problems.NotConfigured(_services.Cluster.SelfId, source);
+
+    private async Task<MirrorResponse> HandleAsync(MirrorRequest request)
+    {
+        var (source, ct) = (request.Source, _stopping.Token);
+        if (
+            (request.Start ?? request.Stop ?? (object?)request.Promotion) is not null
+            && !_services.Cluster.IsController
+        )
+            throw new MetadataUnavailableException(ErrorCode.NotController);
+        return request switch
+        {
+            { Start: { } start } => new(Receipt: await _controller.StartAsync(source, start, ct)),
+            { Stop: { } stop } => new(Receipt: await _controller.StopAsync(source, stop, ct)),
+            { Promotion: { } promotion } => new(Receipt: await _controller.PromoteAsync(source, promotion, ct)),
+            { Offsets: { } offsets } => new(Offsets: await _offsets.WriteAsync(offsets)),
+            { ListsOffsets: true } => await _offsets.ListAsync(),
+            { Probes: true } => await ProbeAsync(source, ct),
+            _ => new(Report: new([.. LedPartitions().Select(Describe)], _controller.Findings)),
+        };
+    }
+
+    private async Task<MirrorResponse> ProbeAsync(string name, CancellationToken ct)
+    {
+        try
+        {
+            return _sources.TryGetValue(name, out var source)
+                ? new(ClusterId: (await source.ReadMetadataAsync([], ct)).ClusterId)
+                : new(Problem: NotConfigured(name));
+        }
+        catch (SourceException e)
+        {
+            return new(Problem: e.Problem);
+        }
+    }
+}

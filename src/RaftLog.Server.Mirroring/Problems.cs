@@ -1,0 +1,221 @@
+using RaftLog.Server.Configuration;
+
+namespace RaftLog.Server.Mirroring;
+
+/// <summary>
+/// The problems that mirrors report. Scripts and alerts rely on their codes. A message names no partition, so that
+/// equal problems merge.
+/// </summary>
+internal static class Problems
+{
+    internal const string OtherClusterCode = "otherCluster";
+
+    private const string CopyAgain =
+        "The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. To copy the topic again, delete it in this cluster.";
+
+    private const string Wait = "Wait, or see 'raftlog mirror status'.";
+
+    internal static MirrorProblem NotCopying { get; } =
+        Error("notCopying", "The partition has no leader here, or has not been compared with the source yet.", Wait);
+
+    internal static MirrorProblem Stopped { get; } =
+        Error("stopped", "The mirror is stopped.", "Resume it with 'raftlog mirror start'.");
+
+    internal static MirrorProblem Recreated { get; } =
+        Error("recreated", "The topic was deleted and created again at the source.", CopyAgain);
+
+    internal static MirrorProblem Deleted { get; } =
+        Error("deleted", "The source does not have the topic or partition.", $"If it was deleted there: {CopyAgain}");
+
+    internal static MirrorProblem NoSourceLeader { get; } =
+        Error(
+            "noSourceLeader",
+            "The partition has no leader at the source.",
+            "Check the source's brokers. Copying resumes automatically."
+        );
+
+    internal static MirrorProblem OldFormat { get; } =
+        Error(
+            "oldFormat",
+            "The next records are in a message format before v2, which RaftLog does not store.",
+            "Copying resumes when retention or DeleteRecords has removed them at the source."
+        );
+
+    internal static MirrorProblem NoSpace { get; } =
+        Error(
+            "noSpace",
+            "The leader's disk accepts no records.",
+            "See 'raftlog cluster health'. Copying resumes automatically."
+        );
+
+    internal static MirrorProblem NameClash { get; } =
+        Error(
+            "nameClash",
+            "This cluster has another topic of the same name.",
+            "Delete that topic, or leave it out with 'raftlog mirror start --exclude'."
+        );
+
+    internal static MirrorProblem Lagging { get; } =
+        Error("lagging", "The source has records that are not copied yet.", Wait);
+
+    internal static MirrorProblem StillWritten { get; } =
+        Error("stillWritten", "The source is still receiving records.", "Stop the producers at the source.");
+
+    internal static MirrorProblem OpenTransaction { get; } =
+        Error(
+            "openTransaction",
+            "A transaction is open at the source.",
+            "Let its producer end the transaction, or wait for its timeout."
+        );
+
+    internal static MirrorProblem GroupActive { get; } =
+        Error(
+            "groupActive",
+            "The group has members at the source, or is still committing offsets there.",
+            "Stop its consumers, or leave the group out with 'raftlog mirror start --groups'."
+        );
+
+    internal static MirrorProblem GroupMoved { get; } =
+        Warning(
+            "groupMoved",
+            "The group has had members or commits in this cluster, so its offsets are not copied.",
+            "If those were a trial, delete the group here."
+        );
+
+    internal static MirrorProblem GroupDiffers { get; } =
+        Error(
+            "groupDiffers",
+            "The group has had members or commits in this cluster, so its offsets are not copied. They differ from the source's, so it may skip or repeat records here.",
+            "After a trial, delete the group here. If the group has moved here already, delete it at the source."
+        );
+
+    internal static MirrorProblem OffsetsHeld { get; } =
+        Warning(
+            "offsetsHeld",
+            "Group offsets are held back until these partitions have caught up, and their transactions have ended.",
+            "Wait, or solve the partitions' problems. After a forced promotion, groups would repeat more records."
+        );
+
+    internal static MirrorProblem ShareGroups { get; } =
+        Warning(
+            "shareGroups",
+            "The delivery state of share groups is not copied.",
+            "Let them finish their records at the source, and set their start here with 'raftlog group seek'."
+        );
+
+    internal static MirrorProblem Users { get; } =
+        Warning(
+            "users",
+            "No API gives out SCRAM credentials, so these users must be created again.",
+            "Export them with 'raftlog cluster export', and supply their passwords to 'raftlog cluster apply'."
+        );
+
+    internal static MirrorProblem Tiered { get; } =
+        Warning(
+            "tiered",
+            "The topic uses tiered storage at the source, and this cluster has no object store.",
+            "Set tiering.url, or make sure that the disks hold the whole topic."
+        );
+
+    internal static MirrorProblem ShortDeleteRetention { get; } =
+        Warning(
+            "shortDeleteRetention",
+            "The compacted topic's delete.retention.ms is below one hour. Its copy fails if it falls further behind than that.",
+            "Raise delete.retention.ms at the source."
+        );
+
+    internal static MirrorProblem SourceAhead { get; } =
+        Error(
+            "sourceAhead",
+            "The source has records that were not copied before the promotion.",
+            "Find their producer, and move it here. 'raftlog mirror status --partitions' shows their offsets; 'raftlog topic copy --from' appends them."
+        );
+
+    internal static MirrorProblem NotConfigured(NodeId broker, string source) =>
+        Error(
+            "notConfigured",
+            $"Broker {broker} has no source '{source}' in {MirrorSourceKeys.Name}.",
+            "Add the source to every broker's configuration, and restart those brokers."
+        );
+
+    internal static MirrorProblem Unreachable(string detail) =>
+        Error(
+            "unreachable",
+            detail,
+            "Check that the source runs, and that every broker here reaches the addresses that it advertises."
+        );
+
+    internal static MirrorProblem Unauthenticated(string detail) =>
+        Error("unauthenticated", detail, $"Check the source's security, tls and sasl keys in {MirrorSourceKeys.Name}.");
+
+    internal static MirrorProblem Unauthorized(string acl) =>
+        Error("unauthorized", $"The mirror's user lacks {acl} at the source.", "Add that ACL at the source.");
+
+    internal static MirrorProblem SourceError(string detail) =>
+        Error("sourceError", detail, "Check the log of the source's broker. The request is repeated automatically.");
+
+    internal static MirrorProblem Unavailable(string detail) =>
+        Error("unavailable", detail, "See 'raftlog cluster health'.");
+
+    internal static MirrorProblem OtherCluster(string expected, string? found) =>
+        Error(
+            OtherClusterCode,
+            $"The source's address leads to cluster {found}, but the mirror was started from cluster {expected}.",
+            $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote or delete the mirrored topics."
+        );
+
+    internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);
+
+    internal static MirrorProblem SourceBehind(string detail) =>
+        Error(
+            "sourceBehind",
+            detail,
+            $"This is brief after a failover at the source. If it lasts, the source has lost data. {CopyAgain}"
+        );
+
+    internal static MirrorProblem Corrupt(Offset offset) =>
+        Error(
+            "corrupt",
+            $"The source's batch at offset {offset} is corrupt.",
+            "Repair the source's replica, or move its leadership. Copying resumes automatically."
+        );
+
+    internal static MirrorProblem TooLarge(Offset offset, int bytes, int bytesMax) =>
+        Error(
+            "tooLarge",
+            $"The source's batch at offset {offset} has {bytes} bytes, and this broker accepts {bytesMax}.",
+            "Raise network.requestBytesMax or the memory budget on every broker."
+        );
+
+    internal static MirrorProblem NotCreated(string reason) =>
+        Error("notCreated", reason, "Remove the cause, or leave the topic out with 'raftlog mirror start --exclude'.");
+
+    internal static MirrorProblem RejectedConfig(SourceConfig config, string reason) =>
+        Warning(
+            "rejectedConfig",
+            $"The config {config.Name}={config.Value} is not copied: {Phrases.WithPeriod(reason)}",
+            "Check that the topic's applications do not depend on it."
+        );
+
+    internal static MirrorProblem NoMatch(Severity severity, string noun, string pattern) =>
+        new(
+            severity,
+            "noMatch",
+            $"The pattern '{pattern}' matches no {noun} of the source.",
+            $"Check its spelling, and that the mirror's user has Describe on the {noun}s.",
+            []
+        );
+
+    internal static MirrorProblem OffsetsNotCopied(string reason) =>
+        Error(
+            "offsetsNotCopied",
+            $"The group's offsets are not copied: {Phrases.WithPeriod(reason)}",
+            "The copy is repeated every few seconds."
+        );
+
+    private static MirrorProblem Error(string code, string message, string advice) =>
+        new(Severity.Error, code, message, advice, []);
+
+    private static MirrorProblem Warning(string code, string message, string advice) =>
+        new(Severity.Warning, code, message, advice, []);
+}

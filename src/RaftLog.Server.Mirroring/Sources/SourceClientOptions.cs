@@ -1,0 +1,90 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Client;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Security;
+
+namespace RaftLog.Server.Mirroring.Sources;
+
+/// <summary>Converts an item of <c>mirrorSources</c> to the options of a client.</summary>
+internal static class SourceClientOptions
+{
+    /// <summary>The source's operators can set a quota for this <c>client.id</c>.</summary>
+    private const string ClientId = "raftlog-mirror";
+
+    /// <summary>Each round starts over, so a call need not retry for long.</summary>
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
+
+    /// <param name="source">The configuration.</param>
+    /// <param name="path">The item's key, for errors.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="logger">Logs reloads of the password.</param>
+    /// <returns>The options, and the watch that keeps their password current until it is disposed.</returns>
+    /// <exception cref="BrokerStartException">A file cannot be read.</exception>
+    internal static (RaftLogClientOptions Options, IDisposable? Watch) Of(
+        MirrorSourceOptions source,
+        string path,
+        TimeProvider time,
+        ILogger logger
+    )
+    {
+        var (tls, sasl) = (source.Tls, source.Sasl);
+        foreach (var (key, file) in new[] { ("ca", tls.Ca), ("certificate", tls.Certificate), ("key", tls.Key) })
+        {
+            if (file is not null && !File.Exists(file))
+                throw new BrokerStartException(
+                    $"{path}.tls.{key}: {(SecretFile.MayBeSecret(file) ? "the file" : file)} does not exist."
+                );
+        }
+
+        var options = new RaftLogClientOptions
+        {
+            BootstrapServers = source.BootstrapServers,
+            ClientId = ClientId,
+            CallTimeout = CallTimeout,
+            TimeProvider = time,
+            Tls = source.Security.IsEncrypted()
+                ? new()
+                {
+                    CaFile = tls.Ca,
+                    CertificateFile = tls.Certificate,
+                    KeyFile = tls.Key,
+                }
+                : null,
+        };
+        if (sasl.PasswordFile is not { } passwordFile)
+            return (options, null);
+        var secret = new ReloadedSecret($"{path}.sasl.passwordFile", passwordFile, logger);
+        var credentials = options.Sasl = SaslOf(sasl);
+        SetSecret();
+        return (options, secret.Watch(time, SetSecret));
+
+        void SetSecret()
+        {
+            credentials.Password = secret.Value;
+            credentials.Oidc?.ClientSecret = secret.Value;
+        }
+    }
+
+    private static SaslOptions SaslOf(MirrorSourceSaslOptions sasl) =>
+        new()
+        {
+            Mechanism = sasl.Mechanism switch
+            {
+                ListenerSaslMechanism.Plain => SaslMechanism.Plain,
+                ListenerSaslMechanism.ScramSha256 => SaslMechanism.ScramSha256,
+                ListenerSaslMechanism.ScramSha512 => SaslMechanism.ScramSha512,
+                _ => SaslMechanism.OAuthBearer,
+            },
+            Username = sasl.Username,
+            // The operator has chosen between saslTls and saslPlaintext.
+            AllowUnencryptedSecrets = true,
+            Oidc = sasl.TokenUrl is { } url
+                ? new()
+                {
+                    TokenEndpoint = new Uri(url),
+                    ClientId = sasl.Username,
+                    Scope = sasl.Scope,
+                }
+                : null,
+        };
+}

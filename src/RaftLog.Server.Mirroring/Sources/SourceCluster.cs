@@ -1,0 +1,187 @@
+using System.Collections.Immutable;
+using RaftLog.Client;
+using RaftLog.Client.Admin;
+using RaftLog.Client.Metadata;
+using RaftLog.Configs;
+using RaftLog.Protocol.Messages;
+
+namespace RaftLog.Server.Mirroring.Sources;
+
+/// <summary>
+/// Reads a source's metadata, configs and groups. Connects on first use. Every method throws a
+/// <see cref="SourceException"/> if its request fails as a whole. Thread-safe.
+/// </summary>
+internal sealed class SourceCluster : IAsyncDisposable
+{
+    private const int TopicsPerRequest = 200;
+
+    private readonly ClientCore _client;
+    private readonly AdminCalls _calls;
+    private readonly IDisposable? _passwordWatch;
+
+    internal SourceCluster(string name, RaftLogClientOptions options, IDisposable? passwordWatch)
+    {
+        (Name, _client, _passwordWatch) = (name, new ClientCore(options), passwordWatch);
+        _calls = new AdminCalls(_client);
+        Leaders = new SourceLeaders(_client);
+    }
+
+    internal string Name { get; }
+
+    internal SourceLeaders Leaders { get; }
+
+    /// <param name="topics">The topics; null for all.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="withOperations">True to learn what the user may do with each topic.</param>
+    internal Task<SourceMetadata> ReadMetadataAsync(
+        IEnumerable<string>? topics,
+        CancellationToken ct,
+        bool withOperations = false
+    ) =>
+        SourceException.TranslateAsync(async () =>
+        {
+            // This teaches the client the brokers beyond the bootstrap servers.
+            await _client.Metadata.RequestAsync([], mayCreate: false, ct);
+            var request = topics is null
+                ? new MetadataRequest { Topics = null }
+                : ClusterMetadata.RequestFor(topics, mayCreate: false);
+            (request.AllowAutoTopicCreation, request.IncludeTopicAuthorizedOperations) = (false, withOperations);
+            using var response = await _client.Probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(
+                _client.Metadata.View,
+                request,
+                ct
+            );
+
+            // Such a response lists no topics either, which must not look like their deletion.
+            return response.Body.Brokers.Count > 0
+                ? new SourceMetadata(response.Body)
+                : throw new SourceException(Problems.Unreachable("The source lists no brokers. It may be starting."));
+        });
+
+    internal async Task<Dictionary<string, (ErrorCode Error, ImmutableArray<SourceConfig> Configs)>> ReadConfigsAsync(
+        IEnumerable<string> topics,
+        CancellationToken ct
+    )
+    {
+        Dictionary<string, (ErrorCode, ImmutableArray<SourceConfig>)> found = [];
+        foreach (var names in topics.Chunk(TopicsPerRequest))
+        {
+            var request = new DescribeConfigsRequest
+            {
+                Resources =
+                [
+                    .. names.Select(static name => new DescribeConfigsRequest.DescribeConfigsResource
+                    {
+                        ResourceType = (sbyte)ConfigResourceType.Topic,
+                        ResourceName = name,
+                        ConfigurationKeys = null,
+                    }),
+                ],
+            };
+            var response = await ReadAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+                request,
+                static _ => ErrorCode.None,
+                ct
+            );
+            foreach (var result in response.Results)
+            {
+                var configs =
+                    from config in result.Configs
+                    let value = config.Value
+                    where value is not null
+                    select new SourceConfig(
+                        config.Name,
+                        value,
+                        config.ConfigSource == (sbyte)ConfigSource.TopicOverride
+                    );
+                found[result.ResourceName] = (result.ErrorCode, [.. configs]);
+            }
+        }
+
+        return found;
+    }
+
+    internal Task<List<ListGroupsResponse.ListedGroup>> ListGroupsAsync(CancellationToken ct) =>
+        SourceException.TranslateAsync(() =>
+            _calls.ListAsync<ListGroupsRequest, ListGroupsResponse, ListGroupsResponse.ListedGroup>(
+                _calls.NewDeadline("Listing groups"),
+                new ListGroupsRequest(),
+                static response => (response.ErrorCode, response.Groups),
+                static group => group.GroupId,
+                ct
+            )
+        );
+
+    /// <param name="groupId">The group.</param>
+    /// <param name="requireStable">True to wait for the offsets of open transactions (KIP-447).</param>
+    /// <param name="ct">Cancels the wait.</param>
+    internal Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadOffsetsAsync(
+        string groupId,
+        bool requireStable,
+        CancellationToken ct
+    ) =>
+        SourceException.TranslateAsync(async () =>
+        {
+            var response = await _calls.ReadCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
+                _calls.NewDeadline($"Reading the offsets of group {groupId}"),
+                new Coordinator(_client, groupId),
+                new OffsetFetchRequest
+                {
+                    GroupId = groupId,
+                    Topics = null,
+                    RequireStable = requireStable,
+                },
+                static response =>
+                    AdminCalls.FirstProblem(
+                        response
+                            .Topics.SelectMany(static topic => topic.Partitions)
+                            .Select(static each => each.ErrorCode)
+                            .Prepend(response.ErrorCode)
+                            .Select(static error => (error, (string?)null))
+                    ),
+                ct
+            );
+            return (
+                from topic in response.Topics
+                from partition in topic.Partitions
+                where partition.CommittedOffset >= 0
+                select (
+                    new TopicPartition(topic.Name, partition.PartitionIndex),
+                    (partition.CommittedOffset, partition.Metadata ?? "")
+                )
+            ).ToDictionary();
+        });
+
+    internal async Task<List<string>> ListUsersAsync(CancellationToken ct)
+    {
+        var response = await ReadAnyAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(
+            new() { Users = null },
+            static response => response.ErrorCode,
+            ct
+        );
+        return [.. response.Results.Select(static each => each.User).Order(StringComparer.Ordinal)];
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _passwordWatch?.Dispose();
+        Leaders.Dispose();
+        return _client.DisposeAsync();
+    }
+
+    private Task<TResponse> ReadAnyAsync<TRequest, TResponse>(
+        TRequest request,
+        Func<TResponse, ErrorCode> errorOf,
+        CancellationToken ct
+    )
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        SourceException.TranslateAsync(() =>
+            _calls.ReadAnyAsync<TRequest, TResponse>(
+                _calls.NewDeadline(TRequest.Api.ToString()),
+                request,
+                response => AdminCalls.ProblemOf(errorOf(response)),
+                ct
+            )
+        );
+}
