@@ -9,6 +9,7 @@ using RaftLog.Cli.Completion;
 using RaftLog.Cli.Debugging;
 using RaftLog.Cli.Explaining;
 using RaftLog.Cli.Groups;
+using RaftLog.Cli.Mirrors;
 using RaftLog.Cli.Monitoring;
 using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Queues;
@@ -27,7 +28,7 @@ internal sealed class CommandTree : CliRootCommand
     public CommandTree()
         : base(
             "raftlog",
-            "The RaftLog command-line tool. All commands except dev, broker, explain and topic discard-corrupt also work with Apache Kafka."
+            "The RaftLog command-line tool. All commands except dev, broker, explain, mirror and topic discard-corrupt also work with Apache Kafka."
         )
     {
         Add(new Dev());
@@ -47,6 +48,16 @@ internal sealed class CommandTree : CliRootCommand
         Add(Group());
         Add(Queue());
         Add(Cluster());
+        Add(
+            new Command("mirror", "Copy topics and groups from another cluster, with the same offsets (RaftLog only).")
+            {
+                new MirrorStartVerb(isCheck: true),
+                new MirrorStartVerb(isCheck: false),
+                new MirrorStatus(),
+                new MirrorStopVerb(),
+                new MirrorPromote(),
+            }
+        );
         Add(new Top());
         Add(Explain());
         Add(Txn());

@@ -122,10 +122,15 @@ public class EveryVerbTests(LiveCluster live)
         command is Verb verb ? [verb] : command.Subcommands.Where(static c => !c.Hidden).SelectMany(Below);
 
     private static Task<Outcome> FirstExample(string verb, CliScenario scene, Shell shell, params string[] more) =>
-        Example
-            .Of(scene.Own(All[verb].Examples[0]))
-            .Start(shell, [.. VerbTraits.Of(verb).More, "-o", "json", .. more])
-            .Ended;
+        Start(verb, scene.Own(All[verb].Examples[0]), shell, ["-o", "json", .. more]).Ended;
+
+    private static RunningCommand Start(string verb, string example, Shell shell, string[] more)
+    {
+        var traits = VerbTraits.Of(verb);
+        foreach (var (name, text) in traits.Files)
+            shell.Write(name, text);
+        return Example.Of(example).Start(shell, [.. traits.More, .. more]);
+    }
 
     private static void AssertFails(Outcome outcome, ExitCode exitCode) =>
         Assert.Equal(
@@ -136,9 +141,14 @@ public class EveryVerbTests(LiveCluster live)
     private async Task<Outcome> RunAsync(string verb, string example, params string[] more)
     {
         var traits = VerbTraits.Of(verb);
+        await using var source = traits.HasMirrorSource ? await Mirrors.MirrorPair.StartSourceAsync() : null;
         await using var own =
             traits.OwnBrokers > 0
-                ? await LiveCluster.StartAsync(traits.OwnBrokers, store: traits.HasObjectStore ? new() : null)
+                ? await LiveCluster.StartAsync(
+                    traits.OwnBrokers,
+                    store: traits.HasObjectStore ? new() : null,
+                    mirrorSource: source
+                )
                 : null;
         var hasGroup =
             example.Contains("billing", StringComparison.Ordinal) || verb.StartsWith("group", StringComparison.Ordinal);
@@ -146,8 +156,7 @@ public class EveryVerbTests(LiveCluster live)
         await using var prepared = traits.Prepare is null ? null : await traits.Prepare(scene);
         await scene.SettleAsync();
 
-        RunningCommand Start() => Example.Of(scene.Own(example)).Start(scene.Shell, [.. traits.More, .. more]);
-        var command = Start();
+        var command = Start(verb, scene.Own(example), scene.Shell, more);
 
         // These commands fail while a broker is lagging or fenced, which happens briefly on a busy machine.
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
@@ -159,7 +168,7 @@ public class EveryVerbTests(LiveCluster live)
         )
         {
             await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
-            command = Start();
+            command = Start(verb, scene.Own(example), scene.Shell, more);
         }
 
         if (traits.RunsUntilItSays is null)

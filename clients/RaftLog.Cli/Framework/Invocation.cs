@@ -73,6 +73,10 @@ internal sealed class Invocation : IAsyncDisposable
     /// <summary>True if the option was given on the command line.</summary>
     internal bool Has(Option option) => _parseResult.GetResult(option) is { Implicit: false };
 
+    /// <summary>Returns an option's value as it was typed; null if the option is absent.</summary>
+    internal string? TextOf(Option option) =>
+        _parseResult.GetResult(option)?.Tokens is [var token] ? token.Value : null;
+
     /// <summary>Returns a connected client, owned by this invocation.</summary>
     internal Task<RaftLogClient> ConnectAsync() => Connection.ClientAsync();
 

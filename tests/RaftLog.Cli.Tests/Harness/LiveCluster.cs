@@ -20,6 +20,7 @@ public sealed class LiveCluster : IAsyncLifetime
 {
     internal const string User = "admin";
     internal const string Password = "correct-horse-battery";
+    internal const string MirrorUser = "mirror";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-cli-");
 
@@ -47,14 +48,22 @@ public sealed class LiveCluster : IAsyncLifetime
     /// <summary>Null for a cluster without tiered storage.</summary>
     internal TestObjectStore? Store { get; private init; }
 
+    /// <summary>
+    /// The cluster that <c>mirrorSources</c> names <c>kafka</c>. The brokers authenticate as its user <c>mirror</c>.
+    /// </summary>
+    internal LiveCluster? MirrorSource { get; private init; }
+
     internal string AdminUrl { get; private set; } = "";
+
+    private string PasswordFile => Path.Combine(_folder.FullName, "password");
 
     internal static async Task<LiveCluster> StartAsync(
         int nodes,
         bool isSteady = false,
         TestObjectStore? store = null,
         TimeSpan? uploadInterval = null,
-        TimeSpan? stableAfter = null
+        TimeSpan? stableAfter = null,
+        LiveCluster? mirrorSource = null
     )
     {
         var live = new LiveCluster
@@ -64,6 +73,7 @@ public sealed class LiveCluster : IAsyncLifetime
             _uploadInterval = uploadInterval,
             _stableAfter = stableAfter,
             Store = store,
+            MirrorSource = mirrorSource,
         };
         await live.InitializeAsync();
         return live;
@@ -93,6 +103,7 @@ public sealed class LiveCluster : IAsyncLifetime
         _nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var token = Path.Combine(_folder.FullName, "token");
         await File.WriteAllTextAsync(token, "a-token-that-makes-the-admin-endpoint-want-logins");
+        await File.WriteAllTextAsync(PasswordFile, Password);
         var sessionTimeout = _isSteady ? TimeSpan.FromMinutes(1) : (TimeSpan?)null;
         Cluster = await TestCluster.StartAsync(
             _nodes,
@@ -167,6 +178,7 @@ public sealed class LiveCluster : IAsyncLifetime
                 Address = "127.0.0.1",
                 Port = 0,
                 Security = ListenerSecurity.SaslPlaintext,
+                Sasl = { Mechanisms = { ListenerSaslMechanism.Plain } },
             }
         );
         options.Security = new SecurityOptions
@@ -176,5 +188,15 @@ public sealed class LiveCluster : IAsyncLifetime
         };
         options.Admin.TokenFile = tokenFile;
         options.SchemaRegistry.Listener = options.Listeners[1].Name;
+        if (MirrorSource is not null)
+            options.MirrorSources.Add(
+                new MirrorSourceOptions
+                {
+                    Name = "kafka",
+                    BootstrapServers = MirrorSource.LoginServers,
+                    Security = ListenerSecurity.SaslPlaintext,
+                    Sasl = { Username = MirrorUser, PasswordFile = PasswordFile },
+                }
+            );
     }
 }

@@ -66,6 +66,11 @@ internal sealed record VerbTraits
             HasObjectStore = true,
             Prepare = Operating.BackupTests.BackUpAsync,
         },
+        ["mirror check"] = Mirrors.MirrorPair.Traits(isStarted: false),
+        ["mirror start"] = Mirrors.MirrorPair.Traits(isStarted: false),
+        ["mirror status"] = Mirrors.MirrorPair.Traits(isStarted: true),
+        ["mirror stop"] = Mirrors.MirrorPair.Traits(isStarted: true),
+        ["mirror promote"] = Mirrors.MirrorPair.Traits(isStarted: true),
         ["topic list"] = new() { HidesWhatIsForbidden = true },
         ["topic copy"] = new() { Prepare = Samples.PaymentsAsync },
         ["schema list"] = new() { Prepare = SchemaTests.RegisterOrderAsync },
@@ -123,6 +128,12 @@ internal sealed record VerbTraits
 
     /// <summary>True if the dedicated cluster uses tiered storage.</summary>
     internal bool HasObjectStore { get; init; }
+
+    /// <summary>The files that the verb reads before it connects.</summary>
+    internal (string Name, string Text)[] Files { get; init; } = [];
+
+    /// <summary>True if the dedicated cluster has a <see cref="LiveCluster.MirrorSource"/>.</summary>
+    internal bool HasMirrorSource { get; init; }
 
     internal static IEnumerable<string> Verbs => ByVerb.Keys;
 

@@ -1,0 +1,143 @@
+using RaftLog.Cli.Tests.Operating;
+using RaftLog.Testing;
+
+namespace RaftLog.Cli.Tests.Mirrors;
+
+/// <summary>Mirroring together with each other feature that moves or removes records.</summary>
+[Slow(SlowBecause.RealTime)]
+public class MirrorFeatureTests
+{
+    private const string Compacted =
+        "-c cleanup.policy=compact -c segment.ms=60000 -c min.cleanable.dirty.ratio=0.01 -c delete.retention.ms=30d";
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Compaction_in_either_cluster_leaves_the_last_value_of_each_key()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("prices", records: 10, configs: Compacted);
+        await pair.WriteAsync("prices", records: 10);
+        await pair.WriteAsync("prices", records: 4);
+        await MirrorPair.CompactAsync(pair.Source, "prices", until: 10);
+
+        await pair.MirrorAsync();
+        await pair.AssertCopiedAsync("prices");
+
+        await pair.WriteAsync("prices", records: 7);
+        await pair.AwaitOffsetsAsync("prices");
+        await MirrorPair.CompactAsync(pair.Target, "prices", until: 10);
+        await MirrorPair.CompactAsync(pair.Source, "prices", until: 10);
+
+        // The restart compares the logs, which now consist of rewritten batches.
+        await pair.Target.Cluster[1].CrashAsync();
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+        await pair.AssertCopiedAsync("prices");
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+        await pair.AtTarget.DoAsync("produce prices -k k0", "new\n");
+        await MirrorPair.CompactAsync(pair.Target, "prices", until: 10);
+        await pair.Target.Cluster[1].CrashAsync();
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+        await pair.AtTarget.DoAsync("produce prices -k k1", "newer\n");
+    }
+
+    [Fact]
+    public async Task Tiering_serves_mirrored_records_and_gaps_from_the_object_store()
+    {
+        await using var pair = await MirrorPair.StartAsync(store: new());
+        await pair.CreateAsync("orders", records: 10);
+        await pair.AtSource.DoAsync("topic trim orders --before end --yes");
+        await pair.WriteAsync("orders", records: 10);
+        await pair.MirrorAsync();
+
+        await pair.AtTarget.DoAsync("topic config set orders remote.storage.enable=true local.retention.ms=1 --yes");
+        await BackupTests.BackUpAsync(new CliScenario(pair.Target));
+        await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromDays(30));
+
+        await pair.AssertCopiedAsync("orders");
+        await pair.WriteAsync("orders", records: 5);
+        await pair.AtSource.DoAsync("topic trim orders --before @13 --yes");
+        await pair.AssertCopiedAsync("orders");
+        await pair.AtTarget.DoAsync("cluster verify");
+    }
+
+    [Fact]
+    public async Task A_restored_backup_has_writable_topics_without_open_transactions()
+    {
+        var store = new TestObjectStore();
+        await using (var pair = await MirrorPair.StartAsync(store: store))
+        {
+            await pair.CreateAsync("orders", records: 2);
+            await pair.CommitAtSourceAsync("billing", "orders", 1);
+            await pair.MirrorAsync();
+            await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
+            await using var producer = pair.Source.Client.CreateProducer<string, string>(
+                new() { TransactionalId = "checkout" }
+            );
+            await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+            await pair.AwaitOffsetsAsync("orders");
+            await BackupTests.BackUpAsync(new CliScenario(pair.Target));
+        }
+
+        await using var restored = await LiveCluster.StartAsync(1, store: store);
+        var shell = restored.Administrator();
+        await shell.DoAsync("cluster restore");
+
+        await shell.DoAsync("produce orders", "a\nb\n");
+        Assert.Equal("1\na\nb\n", (await shell.DoAsync("consume orders -g billing -n 3")).Out);
+        Assert.Empty((await shell.DoAsync("mirror status -o json")).Items);
+    }
+
+    [Fact]
+    public async Task A_queue_delivers_mirrored_records_once_across_gaps_and_the_promotion()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("jobs", records: 10, configs: Compacted);
+        await pair.WriteAsync("jobs", records: 10);
+        await pair.WriteAsync("jobs", records: 9);
+        await MirrorPair.CompactAsync(pair.Source, "jobs", until: 10);
+        await pair.MirrorAsync();
+        await pair.AtTarget.DoAsync("group config set workers share.auto.offset.reset=earliest");
+        await using var consumer = pair.Target.Client.CreateShareConsumer(
+            new ShareConsumerOptions<string, string> { GroupId = "workers", Topics = ["jobs"] }
+        );
+        List<long> offsets = [];
+
+        await foreach (var each in consumer.ReadAsync(Ct).Take(11))
+        {
+            offsets.Add(each.Record.Offset);
+            if (offsets.Count != 10)
+                continue;
+            await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+            await pair.AtTarget.DoAsync("produce jobs -k new", "new\n");
+        }
+
+        Assert.Equal(Enumerable.Range(19, 11).Select(static each => (long)each), offsets.Order());
+    }
+
+    [Fact]
+    public async Task A_witness_lets_the_copy_continue_and_reassigned_replicas_keep_the_mirror_state()
+    {
+        await using var pair = await MirrorPair.StartAsync(targetBrokers: 3);
+        await pair.CreateAsync("orders", records: 10);
+        await pair.AtSource.DoAsync("topic trim orders --before @5 --yes");
+        await pair.MirrorAsync("--replication-factor 2");
+        var replicas = (await pair.Target.Client.Admin.DescribeTopicAsync("orders", Ct)).Partitions[0].Replicas;
+        var witness = Enumerable.Range(1, 3).Except(replicas).Single();
+
+        var leader = pair.Target.Cluster[await pair.Target.Cluster.LeaderOfAsync("orders", cancellationToken: Ct)];
+        await leader.CrashAsync();
+        await pair.WriteAsync("orders", records: 10);
+        await leader.StartAgainAsync(Ct);
+        await pair.AssertCopiedAsync("orders");
+
+        await pair.AtTarget.UntilAsync($"partition reassign orders-0 --to {witness} --yes", static outcome =>
+            outcome.ExitCode == ExitCode.Success
+        );
+        await pair.WriteAsync("orders", records: 10);
+        await pair.AssertCopiedAsync("orders");
+        (await pair.AtTarget.RunAsync("produce orders", "early\n")).Expect(ExitCode.Failed);
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+        await pair.AtTarget.DoAsync("produce orders", "new\n");
+    }
+}

@@ -1,0 +1,216 @@
+using RaftLog.Cli.Tests.Explaining;
+using RaftLog.Protocol;
+
+namespace RaftLog.Cli.Tests.Mirrors;
+
+/// <summary>Sources that cannot be followed. Each problem stops only the affected partitions.</summary>
+public class MirrorProblemTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_check_lists_missing_acls_clashing_names_and_users_and_changes_nothing()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        foreach (var topic in (string[])["orders", "secret", "taken"])
+            await pair.CreateAsync(topic, records: 1);
+        await pair.Source.Client.Admin.CreateAclsAsync([DenyRead("secret")], Ct);
+        await pair.AtTarget.DoAsync("topic create taken");
+
+        var check = (await pair.AtTarget.RunAsync("mirror check kafka -o json")).Fails(ExitCode.Conflict);
+
+        Assert.Superset(
+            new HashSet<string> { "nameClash", "unauthorized", "users" },
+            MirrorPair.CodesOf(check.Item).ToHashSet()
+        );
+        (await pair.AtTarget.RunAsync("mirror start kafka")).Fails(ExitCode.Conflict, "was not started");
+        (await pair.AtTarget.RunAsync("mirror start kafka --topics ordres")).Fails(
+            ExitCode.Conflict,
+            "'ordres' matches no topic"
+        );
+        (await pair.AtTarget.RunAsync("mirror start kafak")).Fails(ExitCode.NotFound, "kafka");
+        (await pair.AtTarget.RunAsync("topic describe orders")).Fails(ExitCode.NotFound);
+        await pair.AtTarget.DoAsync("mirror check kafka --exclude secret,taken");
+    }
+
+    [Fact]
+    public async Task A_revoked_acl_blocks_one_topic_until_it_is_granted_again()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.CreateAsync("payments", records: 1);
+        await pair.MirrorAsync();
+
+        await pair.Source.Client.Admin.CreateAclsAsync([DenyRead("orders")], Ct);
+
+        Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("unauthorized"));
+        await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorBlocked");
+        using var http = pair.Target.CreateAdminApiClient();
+        var metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative), Ct);
+        Assert.Contains(
+            "raftlog_mirror_errors{source=\"kafka\",code=\"unauthorized\"} 1\n",
+            metrics,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "raftlog_mirror_lag{source=\"kafka\",topic=\"payments\"} 0\n",
+            metrics,
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain(
+            "raftlog_mirror_lag{source=\"kafka\",topic=\"orders\"}",
+            metrics,
+            StringComparison.Ordinal
+        );
+        await pair.WriteAsync("orders", records: 1);
+        await pair.WriteAsync("payments", records: 1);
+        await pair.AssertCopiedAsync("payments");
+
+        await pair.Source.Client.Admin.DeleteAclsAsync([AclFilter.Of(DenyRead("orders"))], Ct);
+        await pair.AssertCopiedAsync("orders");
+    }
+
+    [Fact]
+    public async Task A_wrong_password_is_named()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.Source.Client.Admin.SetUserPasswordAsync(LiveCluster.MirrorUser, "another password", ct: Ct);
+
+        var check = (await pair.AtTarget.RunAsync("mirror check kafka")).Fails(
+            ExitCode.Conflict,
+            "SASL_AUTHENTICATION_FAILED",
+            "mirrorSources"
+        );
+
+        Assert.DoesNotContain(LiveCluster.Password, check.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task An_unreachable_source_has_an_unknown_lag_and_is_followed_again()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.MirrorAsync();
+
+        await pair.Source.Cluster[1].CrashAsync();
+
+        await pair.AwaitProblemAsync("unreachable");
+        Assert.Contains(
+            "lag unknown",
+            (await pair.AtTarget.RunAsync("mirror status")).Expect(ExitCode.Failed).Out,
+            StringComparison.Ordinal
+        );
+        await pair.Source.Cluster[1].StartAgainAsync(Ct);
+        await pair.WriteAsync("orders", records: 1);
+        await pair.AssertCopiedAsync("orders");
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_recreated_topic_keeps_its_copy_until_that_is_deleted()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 2);
+        await pair.MirrorAsync();
+        var copied = await MirrorPair.ReadAsync(pair.Target, "orders");
+
+        await pair.AtSource.DoAsync("topic delete orders --yes");
+        await pair.AwaitProblemAsync("deleted");
+        await pair.CreateAsync("orders", records: 5);
+
+        Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("recreated"));
+        await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorFailed");
+        Assert.Equal(copied, await MirrorPair.ReadAsync(pair.Target, "orders"));
+        await pair.AtTarget.DoAsync("topic delete orders --yes");
+        await pair.AssertCopiedAsync("orders");
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_source_that_has_lost_copied_records_fails_the_partition_permanently(int laterRecords)
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("payments", records: 1);
+        await pair.CreateAsync("orders", records: 10, configs: "-c raftlog.durability=quorum-memory");
+        await pair.MirrorAsync();
+        var copied = await MirrorPair.ReadAsync(pair.Target, "orders");
+        await pair.Target.Cluster[1].StopAsync();
+
+        await pair.Source.Cluster[1].CrashAsync();
+        await pair.Source.Cluster[1].StartAgainAsync(Ct);
+        Assert.Empty(await MirrorPair.ReadAsync(pair.Source, "orders"));
+        await pair.WriteAsync("orders", laterRecords);
+        await pair.WriteAsync("payments", records: 1);
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+
+        Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("diverged"));
+        await pair.WriteAsync("orders", records: 20);
+        await pair.AssertCopiedAsync("payments");
+        (await pair.AtTarget.RunAsync("mirror promote kafka --yes")).Fails(
+            ExitCode.Conflict,
+            "truncated, restored or recreated"
+        );
+        await pair.AtTarget.DoAsync("mirror promote kafka --topics orders --force --yes");
+        Assert.Equal(copied, await MirrorPair.ReadAsync(pair.Target, "orders"));
+    }
+
+    [Fact]
+    public async Task A_restart_does_not_reset_the_time_since_the_copy_was_complete()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.MirrorAsync();
+        var partition = pair
+            .Target.Cluster[1]
+            .Server!.Node.Host.Partitions.Single(static each => each.Name.Topic == "orders");
+        await Waiting.UntilAsync(() => partition.Mirror.State.WasComplete);
+        await pair.Source.Cluster[1].StopAsync();
+
+        await pair.Target.Cluster[1].StopAsync();
+        await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromHours(1));
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+
+        var status = await pair.AtTarget.UntilAsync("mirror status -o json", static status =>
+            status.Items is [var mirror] && mirror.GetProperty("behindMs").ToString() != ""
+        );
+        Assert.InRange(
+            status.Items[0].GetProperty("behindMs").GetDouble(),
+            TimeSpan.FromHours(1).TotalMilliseconds,
+            TimeSpan.FromHours(2).TotalMilliseconds
+        );
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_compacted_topic_that_paused_beyond_its_tombstones_fails_although_their_retention_was_raised()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync(
+            "prices",
+            records: 2,
+            configs: "-c cleanup.policy=compact -c segment.ms=60000 -c min.cleanable.dirty.ratio=0.01"
+        );
+        await pair.MirrorAsync();
+        await pair.AtTarget.DoAsync("mirror stop kafka");
+        await pair.AtTarget.UntilAsync("mirror status", static status =>
+            status.Out.Contains("stopped", StringComparison.Ordinal)
+        );
+        await pair.Target.Cluster[1].StopAsync();
+        await pair.WriteAsync("prices", records: 2);
+        await pair.WriteAsync("prices", records: 1);
+        await MirrorPair.CompactAsync(pair.Source, "prices", until: 2);
+        await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromDays(2));
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+
+        await pair.AtSource.DoAsync("topic config set prices delete.retention.ms=30d");
+        await pair.AtTarget.DoAsync("mirror start kafka");
+
+        Assert.Equal(["prices-0"], await pair.AwaitProblemAsync("diverged"));
+    }
+
+    private static AclRule DenyRead(string topic) =>
+        new(MirrorPair.Principal, AclOperation.Read, AclResource.Topic, topic) { Permission = AclPermission.Deny };
+}

@@ -1,0 +1,198 @@
+using RaftLog.Cli.Tests.Explaining;
+
+namespace RaftLog.Cli.Tests.Mirrors;
+
+/// <summary>Moving clients to a mirror. A promotion watches the source for some seconds.</summary>
+public class MirrorPromotionTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_group_continues_at_its_last_offset_and_a_producer_with_a_mirrored_id_loses_nothing()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 5);
+        await pair.MirrorAsync();
+        await pair.AtSource.DoAsync("consume orders -g billing -n 3");
+
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+
+        // Both clusters give their first producer the same id, and the same sequence numbers would be duplicates.
+        await pair.AtTarget.DoAsync("produce orders", "a\nb\nc\nd\ne\n");
+        var ids = await Task.WhenAll(
+            ((LiveCluster[])[pair.Source, pair.Target]).Select(static async cluster =>
+                (await cluster.Client.Admin.DescribeProducersAsync("orders", Ct))[0].Single().ProducerId
+            )
+        );
+        Assert.Equal(ids[0], ids[1]);
+        Assert.Equal("3\n4\na\nb\nc\nd\ne\n", (await pair.AtTarget.DoAsync("consume orders -g billing -n 7")).Out);
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+    }
+
+    [Fact]
+    public async Task An_open_transaction_and_an_active_group_prevent_the_promotion()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.CommitAtSourceAsync("billing", "orders", 0);
+        await using var consumer = pair.Source.Client.CreateConsumer(
+            new ConsumerOptions<string, string> { GroupId = "billing", Topics = ["orders"] }
+        );
+        await consumer.ReadAsync(Ct).FirstAsync(Ct);
+        await using var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "checkout" }
+        );
+        await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await pair.MirrorAsync();
+
+        var outcome = (await pair.AtTarget.RunAsync("mirror promote kafka --wait 1ms --yes -o json")).Fails(
+            ExitCode.Conflict
+        );
+
+        Assert.Equal(["groupActive", "openTransaction"], MirrorPair.CodesOf(outcome.Item).Order());
+        (await pair.AtTarget.RunAsync("produce orders", "early\n")).Expect(ExitCode.Failed);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_forced_promotion_aborts_open_transactions_and_reports_what_may_be_missing()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "checkout", DisposeTimeout = TimeSpan.FromMilliseconds(1) }
+        );
+        await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await pair.WriteAsync("orders", records: 1);
+        await pair.MirrorAsync();
+        await pair.AtTarget.DoAsync("topic create taken");
+        await pair.CreateAsync("taken", records: 1);
+        await pair.AwaitProblemAsync("nameClash");
+        await pair.Source.Cluster[1].CrashAsync();
+        await producer.DisposeAsync();
+
+        (await pair.AtTarget.RunAsync("mirror promote kafka --wait 1ms --yes")).Fails(
+            ExitCode.Conflict,
+            "Nothing was promoted"
+        );
+        var forced = (await pair.AtTarget.DoAsync("mirror promote kafka --force --yes -o json")).Item;
+
+        var partition = forced.GetProperty("partitions")[0];
+        Assert.Equal(
+            (3, 1),
+            (partition.GetProperty("end").GetInt64(), partition.GetProperty("abortedTransactions").GetInt32())
+        );
+        Assert.InRange(
+            partition.GetProperty("completeAt").GetDateTimeOffset(),
+            CliScenario.Dawn,
+            DateTimeOffset.UtcNow
+        );
+        Assert.Equal(["unreachable", "nameClash"], MirrorPair.CodesOf(forced));
+        await pair.AtTarget.DoAsync("produce orders", "new\n");
+        await pair.Target.Cluster[1].CrashAsync();
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+        Assert.Equal("0\n0\nnew\n", (await pair.AtTarget.DoAsync("consume orders --until end")).Out);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_producer_that_was_forgotten_at_the_source_is_reported()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 2);
+        await pair.CreateAsync("payments", records: 2);
+        await pair.MirrorAsync();
+        await pair.AtTarget.DoAsync("mirror promote kafka --topics orders --yes");
+
+        await pair.WriteAsync("orders", records: 1);
+        await pair.WriteAsync("payments", records: 1);
+
+        Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("sourceAhead"));
+        await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorSourceAhead");
+        Assert.Equal(2, (await MirrorPair.ReadAsync(pair.Target, "orders")).Count);
+        await pair.AssertCopiedAsync("payments");
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Offsets_are_capped_at_the_copied_records_and_never_overwrite_a_local_group()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 5);
+        await pair.CommitAtSourceAsync("billing", "orders", 2);
+        await pair.CommitAtSourceAsync("ahead", "orders", 99);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 2);
+        await pair.AwaitGroupOffsetAsync("ahead", "orders", 5);
+
+        Assert.Equal("2\n", (await pair.AtTarget.DoAsync("consume orders -g billing -n 1")).Out);
+        await pair.CommitAtSourceAsync("billing", "orders", 5);
+
+        Assert.Equal(["billing"], await pair.AwaitProblemAsync("groupDiffers"));
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 3);
+        (await pair.AtTarget.RunAsync("mirror promote kafka --yes")).Fails(ExitCode.Conflict, "skip or repeat records");
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_group_does_not_get_ahead_of_output_that_a_forced_promotion_loses()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("input", records: 5);
+        await pair.CreateAsync("output", records: 1);
+        await pair.CommitAtSourceAsync("processor", "input", 1);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("processor", "input", 1);
+        await pair.AtSource.DoAsync(
+            $"acl add --user {LiveCluster.MirrorUser} --deny --operation read --topic output --yes"
+        );
+        await pair.AwaitProblemAsync("unauthorized");
+
+        await pair.WriteAsync("output", records: 4);
+        await pair.CommitAtSourceAsync("processor", "input", 5);
+        await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(["output-0"], await pair.AwaitProblemAsync("offsetsHeld"));
+        await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
+        Assert.Equal([1], (await pair.Target.Client.Admin.ListGroupOffsetsAsync("processor", Ct)).Values);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Offsets_that_the_source_has_deleted_are_deleted_and_offsets_committed_here_stay()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 5);
+        await pair.CommitAtSourceAsync("billing", "orders", 2);
+        await pair.CommitAtSourceAsync("assigned", "orders", 2);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 2);
+        await pair.AwaitGroupOffsetAsync("assigned", "orders", 2);
+        await pair.Target.Cluster[1].CrashAsync();
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+
+        await pair.AtTarget.DoAsync("group seek assigned --to end --yes");
+        (await pair.AtTarget.RunAsync("mirror promote kafka --yes")).Fails(ExitCode.Conflict, "skip or repeat records");
+        await pair.AtSource.DoAsync("group delete billing assigned --yes");
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+
+        Assert.Empty(await pair.Target.Client.Admin.ListGroupOffsetsAsync("billing", Ct));
+        Assert.Equal([5], (await pair.Target.Client.Admin.ListGroupOffsetsAsync("assigned", Ct)).Values);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_mirror_is_forgotten_an_hour_after_its_promotion()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 2);
+        await pair.MirrorAsync();
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+
+        await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromMinutes(61));
+
+        await pair.AtTarget.UntilAsync("mirror status -o json", static status => status.Items.Length == 0);
+        (await pair.AtTarget.RunAsync("mirror start kafka")).Fails(ExitCode.Conflict, "another topic of the same name");
+        await pair.AtTarget.DoAsync("produce orders", "new\n");
+    }
+}
