@@ -101,6 +101,32 @@ export interface Balancer extends PartialResponse {
     excluded: number[];
 }
 
+export interface Mirror {
+    source: string;
+    state: string;
+    lag: number | null;
+    lagMs: number | null;
+    groups: number | null;
+    groupsCopiedAt: number | null;
+    topics: MirrorTopic[];
+    problems: MirrorProblem[];
+}
+
+export interface MirrorTopic {
+    name: string;
+    state: string;
+    partitionCount: number;
+    lag: number | null;
+    lagMs: number | null;
+}
+
+export interface MirrorProblem {
+    severity: Severity;
+    message: string;
+    advice: string;
+    resources: string[];
+}
+
 export interface Backups extends Partial<PartialResponse> {
     items: BackupSummary[];
 }

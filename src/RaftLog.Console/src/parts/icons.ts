@@ -13,6 +13,7 @@ const paths = {
     reassignments: 'M2.5 5h10.5M10.5 2.5L13 5l-2.5 2.5M13.5 11H3M5.5 8.5L3 11l2.5 2.5',
     balancer: 'M8 2.5v11M5 13.5h6M3.5 4.5h9M1.5 9.5l2-5 2 5zM10.5 9.5l2-5 2 5z',
     backups: 'M2 3h12v3H2zM3 6v7.5h10V6M6.5 8.75h3',
+    mirrors: 'M8 2v12M5.5 4.5v7h-4zM10.5 4.5v7h4z',
     users: 'M8 7.5a2.5 2.5 0 1 0-.01 0M3 13.5a5.2 5.2 0 0 1 10 0',
     acls: 'M3.5 7h9v6.5h-9zM5.5 7V5a2.5 2.5 0 0 1 5 0v2M8 9.75v1',
     quotas: 'M3 12.5a6 6 0 1 1 10 0M8 9.5l2.5-3',

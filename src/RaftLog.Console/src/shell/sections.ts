@@ -10,6 +10,7 @@ import '../pages/disks';
 import '../pages/events';
 import '../pages/groups/group';
 import '../pages/groups/list';
+import '../pages/mirrors';
 import '../pages/overview';
 import '../pages/raft';
 import '../pages/reassignments/list';
@@ -45,6 +46,7 @@ export const sections: readonly Section[] = [
     { name: 'raft', title: 'Raft', key: 'r' },
     { name: 'disks', title: 'Disks', key: 'd' },
     { name: 'backups', title: 'Backups', key: 'c' },
+    { name: 'mirrors', title: 'Mirrors', key: 'i' },
     { name: 'events', title: 'Events', key: 'e' },
     { name: 'users', title: 'Users', key: 'u' },
     { name: 'acls', title: 'ACLs', key: 'a' },
@@ -70,6 +72,8 @@ export function pageAt([section = 'overview', name, tab = '']: readonly string[]
             return html`<rl-balancer></rl-balancer>`;
         case 'backups':
             return name ? keyed(name, html`<rl-backup .name=${name}></rl-backup>`) : html`<rl-backups .cluster=${cluster}></rl-backups>`;
+        case 'mirrors':
+            return html`<rl-mirrors></rl-mirrors>`;
         case 'raft':
             return html`<rl-raft></rl-raft>`;
         case 'disks':
