@@ -260,6 +260,31 @@ tests:
         eval_time: 15m
         exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBackupBehind",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
 
+  - name: a mirror that is behind alerts unless it is stopped
+    interval: 1m
+    input_series:
+      - { series: 'raftlog_mirror_lag_seconds{job="raftlog",instance="a",source="kafka",topic="orders"}', values: 1x9 400x60 }
+      - { series: 'raftlog_mirror_lag_seconds{job="raftlog",instance="a",source="paused",topic="notes"}', values: 400x70 }
+      - { series: 'raftlog_mirror_partitions{job="raftlog",instance="a",source="paused",topic="notes",state="stopped"}', values: 1x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorBehind",alertstate="firing",severity="warning",job="raftlog",source="kafka",topic="orders"}', value: 1 }]
+
+  - name: records at the source of a promoted mirror alert at once, and other errors if they last
+    interval: 1m
+    input_series:
+      - { series: 'raftlog_mirror_errors{job="raftlog",instance="a",source="kafka",code="sourceAhead"}', values: 1x2 stale }
+      - { series: 'raftlog_mirror_errors{job="raftlog",instance="a",source="kafka",code="diverged"}', values: 1x70 }
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 1m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorSourceAhead",alertstate="firing",severity="critical",job="raftlog",source="kafka"}', value: 1 }]
+      - expr: ALERTS
+        eval_time: 6m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorFails",alertstate="firing",severity="warning",job="raftlog",source="kafka",code="diverged"}', value: 1 }]
+
   - name: a broker is down in a job with any name, and other targets of the job are ignored
     interval: 1m
     input_series:

@@ -66,6 +66,23 @@ check "each alert fires when it should, and not before" promtool test rules "$he
 check "no alert fires during a rolling restart" rolling_restart_is_quiet
 check "the manual lists each alert" page_lists_each_alert
 
+post() { curl -sS --noproxy '*' --fail-with-body -H 'Content-Type: application/json' "$1/api/v1/$2" -d "$3"; }
+delete_topic() { curl -sS --noproxy '*' --fail-with-body -X DELETE "$1/api/v1/topics/$2"; }
+
+# Leaves one mirror stopped, and gives the other a deleted source topic and a promoted topic whose source has moved on.
+upset_mirrors() {
+  local topic
+  for topic in paused deleted promoted; do echo 1 | timeout 60 kcat -b "$source" -P -t $topic || return; done
+  post "$admin" mirrors/idle/start '{"settings": {"topics": ["paused"]}}' && post "$admin" mirrors/idle/stop '{}' &&
+    post "$admin" mirrors/busy/start '{"settings": {"topics": ["deleted", "promoted"]}}' &&
+    post "$admin" mirrors/busy/promote '{"topics": ["promoted"], "force": true}' && delete_topic "$source_admin" deleted &&
+    echo 2 | timeout 60 kcat -b "$source" -P -t promoted
+}
+remove_mirrors() { post "$admin" mirrors/busy/stop '{}' && delete_topic "$admin" deleted && delete_topic "$admin" promoted; }
+admin_of() { sed -n 's|^RaftLog is ready.* admin=\([^ ]*\) .*|\1|p' "$1"; }
+
+start_broker
+source=$servers source_admin=$(admin_of "$work/broker")
 read -r -a ports < <(free_ports 3)
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=localhost -keyout "$work/key" -out "$work/certificate" 2>/dev/null
 mkdir "$work/bucket"
@@ -82,6 +99,7 @@ storage: { minFreeDisk: 0 }
 tiering: { url: "file://$work/bucket" }
 schemaRegistry: { port: 0 }
 metrics: { kafkaNames: true }
+mirrorSources: [{ name: idle, bootstrapServers: "$source" }, { name: busy, bootstrapServers: "$source" }]
 END
 for id in 1 2 3; do
   "$broker" --config "$work/broker.yaml" --set node.id=$id >"$work/broker-$id" 2>&1 &
@@ -110,7 +128,6 @@ for dashboard in "$monitoring"/*.json; do
   check "each panel of ${dashboard##*/} shows something" soon panels_show_something "$dashboard"
   check "each variable of ${dashboard##*/} has values" soon variables_have_values "$dashboard"
 done
-check "what the rules select has series" soon rules_select_something
 check "each rule is evaluated, and has a sentence and a next step" soon rules_are_sound
 check "a healthy cluster has no alert" soon alerts_are
 check "Kafka's names that the page lists have series" soon page_names_what_is_there
@@ -127,6 +144,12 @@ check "under Kafka's names, sums over the brokers count everything once" soon ho
 check "only the controller exports the balancer's state" soon holds \
   'count(raftlog_cluster_balancer_state) == 1' \
   'raftlog_cluster_balancer_state{state="off"} and on (instance) raftlog_cluster_active_controller == 1'
+
+admin=$(admin_of "$work/broker-1")
+check "mirrors get problems" upset_mirrors
+check "the mirrors' problems are noticed" soon alerts_are RaftLogMirrorFails RaftLogMirrorSourceAhead
+check "what the rules select has series" soon rules_select_something
+check "the mirrors' problems are removed" remove_mirrors
 
 { kill -9 "${pids[3]}" && wait "${pids[3]}"; } 2>/dev/null
 check "the loss of a broker is noticed" soon alerts_are RaftLogBrokerDown RaftLogBrokerFenced RaftLogPartitionsUnderReplicated

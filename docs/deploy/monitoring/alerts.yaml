@@ -363,3 +363,28 @@ groups:
         annotations:
           summary: The backup lacks records that {{ $labels.instance }} committed more than two upload intervals ago.
           description: The object store is slow or down, or a transaction is open. raftlog cluster backup lists the partitions.
+
+      - alert: RaftLogMirrorBehind
+        expr: >-
+          max by (job, namespace, source, topic) (raftlog_mirror_lag_seconds) > 300
+          unless on (job, namespace, source, topic) raftlog_mirror_partitions{state="stopped"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The mirror of {{ $labels.topic }} from {{ $labels.source }} is more than 5 minutes behind. A forced promotion would lose those records.
+          description: raftlog mirror status shows the lag, the rate limit and the problems. A first copy is behind until it is complete.
+
+      - alert: RaftLogMirrorFails
+        expr: sum by (job, namespace, source, code) (raftlog_mirror_errors{code!="sourceAhead"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Partitions or groups of the mirror of {{ $labels.source }} are not copied, because of {{ $labels.code }}.
+          description: raftlog mirror status names them and the next step. See docs/operating/mirroring.md.
+
+      - alert: RaftLogMirrorSourceAhead
+        expr: sum by (job, namespace, source) (raftlog_mirror_errors{code="sourceAhead"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The source {{ $labels.source }} has records that the promoted topics lack. A producer may still write there.
+          description: raftlog mirror status --partitions shows their offsets. Move the producer, and append the records with raftlog topic copy.
