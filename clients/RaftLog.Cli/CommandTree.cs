@@ -15,6 +15,7 @@ using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Queues;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Records;
+using RaftLog.Cli.Records.Copying;
 using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Cli.Transactions;

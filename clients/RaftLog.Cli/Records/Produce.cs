@@ -108,9 +108,10 @@ internal sealed class Produce : Verb
         if (run.IsDryRun)
         {
             var count = await CheckAsync(client, topic, records, run.Token);
-            run.Output.ItemWithMessage(
-                "RecordsWritten",
-                RecordSink.Planned(topic, count),
+            WrittenRecords.PrintPlanned(
+                run,
+                topic,
+                count,
                 $"Would write {DisplayFormat.Count(count, "record")} to topic {topic}."
             );
             return;

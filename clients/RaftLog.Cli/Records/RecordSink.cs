@@ -7,16 +7,15 @@ namespace RaftLog.Cli.Records;
 /// Produces records to a topic, pipelined and in order, and prints their partitions and offsets. It also prints them
 /// after a failure, so the user knows what not to resend.
 /// </summary>
-internal sealed class RecordSink
+internal sealed class RecordSink(string topic)
 {
     /// <summary>The grace period for in-flight records after Ctrl-C.</summary>
     private static readonly TimeSpan ShutdownGracePeriod = TimeSpan.FromSeconds(5);
 
     private readonly Queue<(Delivery Delivery, long? Line)> _inFlight = new();
     private readonly LineAckTracker _lines = new();
-    private readonly SortedDictionary<int, (long Records, long First, long Last)> _written = [];
+    private readonly WrittenRecords _written = new(topic);
     private RaftLogException? _failure;
-    private long _records;
     private int? _partitions;
 
     internal static Option<CompressionCodec> CompressionOption() =>
@@ -31,16 +30,6 @@ internal sealed class RecordSink
             "Choose an existing partition, or ignore the input's partitions with --repartition."
         );
 
-    /// <summary>The result of <c>--dry-run</c>.</summary>
-    internal static Row Planned(string topic, long records) =>
-        new()
-        {
-            { "topic", topic },
-            { "records", records },
-            { "partitions", Cell.Table([]) },
-            { "status", "planned" },
-        };
-
     /// <summary>
     /// Stops reading records after the first delivery failure. That failure takes precedence over an input error on a
     /// later line, even one detected earlier.
@@ -53,7 +42,7 @@ internal sealed class RecordSink
         IAsyncEnumerable<OutgoingRecord> records
     )
     {
-        var sink = new RecordSink();
+        var sink = new RecordSink(topic);
         var producer = client.CreateProducer(
             run.ClientSettings.Apply(
                 new ProducerOptions<byte[], byte[]>
@@ -64,7 +53,7 @@ internal sealed class RecordSink
                 }
             )
         );
-        var sending = sink.SendAsync(run, client, producer, topic, records);
+        var sending = sink.SendAsync(run, client, producer, records);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Records before an invalid line still get their full delivery timeout.
@@ -75,7 +64,7 @@ internal sealed class RecordSink
         if (sink._partitions is null && sending.Exception?.InnerException is RaftLogException)
             await sending;
         var succeeded = sending.IsCompletedSuccessfully && sink._failure is null;
-        sink.Print(run, topic, succeeded);
+        sink.Print(run, succeeded);
         if (succeeded)
             return;
 
@@ -93,11 +82,10 @@ internal sealed class RecordSink
         Invocation run,
         RaftLogClient client,
         Producer<byte[], byte[]> producer,
-        string topic,
         IAsyncEnumerable<OutgoingRecord> records
     )
     {
-        var progress = () => $"{DisplayFormat.Count(_records, "record")} written";
+        Func<string> progress = _written.Progress;
         await foreach (var record in records)
         {
             // The lookup may create the topic, so it waits for the first record.
@@ -142,10 +130,7 @@ internal sealed class RecordSink
         try
         {
             var (_, partition, offset) = delivery.GetAwaiter().GetResult();
-            _written[partition] = _written.TryGetValue(partition, out var earlier)
-                ? (earlier.Records + 1, earlier.First, offset)
-                : (1, offset, offset);
-            _records++;
+            _written.Add(partition, offset, count: 1);
             return true;
         }
         catch (RaftLogException e)
@@ -155,34 +140,13 @@ internal sealed class RecordSink
         }
     }
 
-    private void Print(Invocation run, string topic, bool succeeded)
+    private void Print(Invocation run, bool succeeded)
     {
-        Row[] partitions =
-        [
-            .. _written.Select(static p => new Row
-            {
-                { "partition", p.Key },
-                { "records", p.Value.Records },
-                { "firstOffset", p.Value.First },
-                { "lastOffset", p.Value.Last },
-            }),
-        ];
-        var row = new Row
+        _written.Print(run, succeeded, row =>
         {
-            { "topic", topic },
-            { "records", _records },
-            { "partitions", Cell.Table(partitions) },
-            { "status", succeeded ? "done" : "failed" },
-        };
-        var where =
-            _records == 1 ? $", partition {_written.Keys.Single()}, offset {_written.Values.Single().First}" : "";
-        var lines = Table
-            .FormatNested(row, isWide: true)
-            .Where(_ => run.Output.IsWide)
-            .Prepend($"Wrote {DisplayFormat.Count(_records, "record")} to topic {topic}{where}.");
-        if (!succeeded)
-            _lines.AddTo(row);
-        run.Output.ItemWithMessage("RecordsWritten", row, run.Terminal.IsQuiet ? [] : lines);
+            if (!succeeded)
+                _lines.AddTo(row);
+        });
         if (!succeeded && _lines.Summary is { } summary)
             run.Terminal.WriteLines(summary);
     }

@@ -9,16 +9,16 @@ namespace RaftLog.Cli.Topics;
 internal sealed class PositionSpec
 {
     internal const string Help =
-        "start, end, @OFFSET, -N (N offsets before the end of each partition), -2h (two hours ago), or a timestamp such as 2026-01-31T10:00Z.";
+        "start, end, @OFFSET, @0:42,1:17 (an offset for each partition), -N (N offsets before the end of each partition), -2h (two hours ago), or a timestamp such as 2026-01-31T10:00Z.";
 
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
 
-    /// <summary>Maps a partition's end offset to the requested offset.</summary>
-    private readonly Func<long, long>? _offsetOf;
+    /// <summary>Maps a partition and its end offset to the requested offset.</summary>
+    private readonly Func<int, long, long>? _offsetOf;
 
     private PositionSpec(Position position) => Position = position;
 
-    private PositionSpec(Func<long, long> offsetOf) => _offsetOf = offsetOf;
+    private PositionSpec(Func<int, long, long> offsetOf) => _offsetOf = offsetOf;
 
     internal static PositionSpec Start { get; } = new(Position.Earliest);
 
@@ -26,6 +26,14 @@ internal sealed class PositionSpec
 
     /// <summary>Null for absolute and relative offsets, which must be resolved against each partition.</summary>
     internal Position? Position { get; }
+
+    /// <summary>
+    /// True if the position names offsets. Scripts use <c>@0</c> for the start, so it does not count.
+    /// </summary>
+    internal bool IsAbsolute { get; private init; }
+
+    /// <summary>Returns the offset that the position names, before it is clamped; null if it names none.</summary>
+    internal long? NamedOffsetIn(int partition) => IsAbsolute ? _offsetOf?.Invoke(partition, 0) : null;
 
     internal static Option<PositionSpec?> Option(string name, string description) =>
         Values.Of<PositionSpec?>(name, "POSITION", description, Parse);
@@ -36,11 +44,20 @@ internal sealed class PositionSpec
         {
             "start" or "earliest" or "beginning" or "oldest" => Start,
             "end" or "latest" or "newest" => End,
-            ['@', .. var digits] when TryParseCount(digits, out var offset) => new PositionSpec(_ => offset),
-            ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec(end => end - count),
+            ['@', .. var digits] when TryParseCount(digits, out var offset) => new PositionSpec((_, _) => offset)
+            {
+                IsAbsolute = offset > 0,
+            },
+            ['@', .. var list] when OffsetsOf(list) is { } offsets => new PositionSpec(
+                (partition, _) => OffsetIn(offsets, partition)
+            )
+            {
+                IsAbsolute = true,
+            },
+            ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec((_, end) => end - count),
             _ when TimeOf(text) is { } time => new PositionSpec(Position.AtTime(time)),
             _ => throw new FormatException(
-                "start, end, an offset (@42), records before the end (-100), a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"
+                "start, end, an offset (@42), each partition's offset (@0:42,1:17), records before the end (-100), a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"
             ),
         };
 
@@ -70,15 +87,7 @@ internal sealed class PositionSpec
         AdminClient admin,
         string topic,
         CancellationToken ct
-    )
-    {
-        if (_offsetOf is null)
-            return await admin.ListOffsetsAsync(topic, Position!, ct); // Position is not null when _offsetOf is null.
-        return (await Partitions.ReadRangesAsync(admin, topic, ct)).ToDictionary(
-            static log => log.Key,
-            log => log.Value.Clamp(_offsetOf(log.Value.End))
-        );
-    }
+    ) => await ResolveOffsetsAsync(admin, topic, [], ct);
 
     /// <summary>
     /// Like <see cref="ResolveOffsetsAsync(AdminClient, string, CancellationToken)"/>, for the given partitions. An
@@ -92,12 +101,22 @@ internal sealed class PositionSpec
         CancellationToken ct
     )
     {
-        var all = await ResolveOffsetsAsync(admin, topic, ct);
-        foreach (var partition in partitions)
-            Partitions.Check(topic, partition, all.Count);
-        return new SortedDictionary<int, long>(
-            all.Where(p => partitions.Length == 0 || partitions.Contains(p.Key)).ToDictionary()
-        );
+        // Position is not null when _offsetOf is null.
+        return _offsetOf is null
+            ? Select(await admin.ListOffsetsAsync(topic, Position!, ct), static (_, offset) => offset)
+            : Select(await Partitions.ReadRangesAsync(admin, topic, ct), (partition, log) =>
+                log.Clamp(_offsetOf(partition, log.End))
+            );
+
+        SortedDictionary<int, long> Select<T>(IReadOnlyDictionary<int, T> all, Func<int, T, long> offsetOf)
+        {
+            foreach (var partition in partitions)
+                Partitions.Check(topic, partition, all.Count);
+            return new(
+                all.Where(each => partitions.Length == 0 || partitions.Contains(each.Key))
+                    .ToDictionary(static each => each.Key, each => offsetOf(each.Key, each.Value))
+            );
+        }
     }
 
     /// <summary>Converts to a reader position for the given partitions. An empty array means all.</summary>
@@ -110,6 +129,31 @@ internal sealed class PositionSpec
         partitions.Length == 0 && Position is not null
             ? Position
             : Position.AtOffsets(await ResolveOffsetsAsync(admin, topic, partitions, ct));
+
+    /// <summary>Parses <c>0:42,1:17</c>. Returns null for other text, and if a partition is repeated.</summary>
+    private static Dictionary<long, long>? OffsetsOf(string list)
+    {
+        Dictionary<long, long> offsets = [];
+        return list.Split(',')
+            .All(item =>
+                item.Split(':') is [var left, var right]
+                && TryParseCount(left, out var partition)
+                && TryParseCount(right, out var offset)
+                && offsets.TryAdd(partition, offset)
+            )
+            ? offsets
+            : null;
+    }
+
+    private static long OffsetIn(Dictionary<long, long> offsets, int partition) =>
+        offsets.TryGetValue(partition, out var offset)
+            ? offset
+            : throw new CliException(
+                ExitCode.UsageError,
+                "The position is incomplete.",
+                $"It has no offset for partition {partition}.",
+                $"Add {partition}:OFFSET to the list."
+            );
 
     private static bool TryParseCount(string digits, out long count) =>
         long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out count);

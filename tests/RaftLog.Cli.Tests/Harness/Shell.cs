@@ -11,7 +11,8 @@ internal sealed class Shell(string folder)
 {
     internal string Folder => folder;
 
-    internal Dictionary<string, string> Variables { get; } = new() { ["XDG_CONFIG_HOME"] = folder };
+    internal Dictionary<string, string> Variables { get; } =
+        new() { ["XDG_CONFIG_HOME"] = folder, ["XDG_STATE_HOME"] = folder };
 
     /// <summary>True if all three standard streams are a terminal; the input then simulates typing.</summary>
     internal bool IsTerminal { get; set; }

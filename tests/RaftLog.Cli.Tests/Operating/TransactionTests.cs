@@ -71,7 +71,8 @@ public class TransactionTests(LiveCluster live)
         var whole = await scene.Shell.UntilAsync(scene.Own("topic copy orders payments"), static outcome =>
             outcome.ExitCode != ExitCode.Conflict
         );
-        Assert.StartsWith("Wrote 7 records", whole.Expect(ExitCode.Success).Out, StringComparison.Ordinal);
+        Assert.StartsWith("Wrote 1 record ", whole.Expect(ExitCode.Success).Out, StringComparison.Ordinal);
+        Assert.Equal(7, (await scene.DoAsync("consume payments --until end")).Lines.Length);
     }
 
     [Fact]
