@@ -16,6 +16,7 @@ using RaftLog.Cli.Queues;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Records;
 using RaftLog.Cli.Records.Copying;
+using RaftLog.Cli.Resources;
 using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Cli.Transactions;
@@ -159,6 +160,8 @@ internal sealed class CommandTree : CliRootCommand
             new ClusterHealth(),
             new ClusterNodes(),
             new ClusterRaft(),
+            new ClusterExport(),
+            new ClusterApply(),
             new Command("config", "Show and change broker configs at run time.")
             {
                 new ClusterConfigGet(),

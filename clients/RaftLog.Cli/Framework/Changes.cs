@@ -39,6 +39,11 @@ internal static class Changes
                 change.Row.Add("status", "planned");
                 run.Output.AddWithMessage(change.Row, $"Would {change.Plan}.");
             }
+            else if (change.NeedsEarlier && failures.Count > 0)
+            {
+                change.Row.Add("status", "skipped");
+                run.Output.AddWithMessage(change.Row, $"Did not {change.Plan}, because an earlier change failed.");
+            }
             else if (await TryApplyAsync(change) is { } failure)
             {
                 change.Row.Add("status", "failed");

@@ -36,7 +36,10 @@ internal sealed partial class YamlResult(Stream output) : IDocument
             Write(new Row { { "error", error } });
     }
 
-    private void Write(Cell part)
+    private void Write(Cell part) => Write(output, part);
+
+    /// <summary>Writes a value as YAML, without the envelope of a result.</summary>
+    internal static void Write(Stream output, Cell part)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
         var emitter = new Emitter(text, EmitterSettings.Default.WithNewLine("\n"));

@@ -35,12 +35,19 @@ internal sealed class QuotaCommandOptions
         var (name, value) = Values.ParsePair(text);
         if (!Names.Contains(name))
             throw new FormatException($"NAME=VALUE, where NAME is one of {KnownNames}");
-        if (IsInBytes(name))
+
+        // Brokers return a very large quota, which stands for no limit, with an exponent.
+        if (IsInBytes(name) && !value.Contains("e+", StringComparison.OrdinalIgnoreCase))
             return Units.TryParseSize(value, out var bytes) && bytes > 0
                 ? new(name, bytes)
                 : throw new FormatException($"bytes per second above 0, such as {name}=10MiB");
         return
-            double.TryParse(value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
+            double.TryParse(
+                value,
+                NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent,
+                CultureInfo.InvariantCulture,
+                out var number
+            )
             && number > 0
             && double.IsFinite(number)
             ? new(name, number)

@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Topics;
 internal abstract class TopicConfigChange : Verb
 {
     /// <summary>The configs that can cause records to be deleted.</summary>
-    private static readonly string[] DestructiveConfigs = ["retention.ms", "retention.bytes", "cleanup.policy"];
+    internal static readonly string[] DestructiveConfigs = ["retention.ms", "retention.bytes", "cleanup.policy"];
 
     private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
 

@@ -42,14 +42,8 @@ internal static class UserCredentials
         var password = path is null
             ? await run.Terminal.PromptSecretAsync($"New password for {user}", run.Token)
             : UserFile.ReadSecret(file.Name, run.CliEnvironment.FullPath(path));
-        if (password.Length == 0)
-            throw InvalidPasswordError("The password is empty.");
-
-        // Password files are trimmed when read, so a password with surrounding whitespace would be unusable.
-        if (password.Any(static c => char.IsControl(c) || c == '\uFFFD') || password.Trim() != password)
-            throw InvalidPasswordError(
-                "The password contains line breaks, control characters, leading or trailing whitespace, or invalid UTF-8."
-            );
+        if (CheckPassword(password) is { } problem)
+            throw InvalidPasswordError(problem);
         var isTyped = path is null && run.CliEnvironment.IsStdinTerminal;
         return !isTyped || await run.Terminal.PromptSecretAsync("Confirm password", run.Token) == password
             ? password
@@ -63,4 +57,12 @@ internal static class UserCredentials
                 $"Enter the password at the prompt, pipe it to stdin, or use {file.Name}."
             );
     }
+
+    /// <summary>Returns the reason that a password is unusable, or null.</summary>
+    internal static string? CheckPassword(string password) =>
+        password.Length == 0 ? "The password is empty."
+        // Password files are trimmed when read, so a password with surrounding whitespace would be unusable.
+        : password.Any(static c => char.IsControl(c) || c == '\uFFFD') || password.Trim() != password
+            ? "The password contains line breaks, control characters, leading or trailing whitespace, or invalid UTF-8."
+        : null;
 }

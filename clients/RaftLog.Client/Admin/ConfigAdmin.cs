@@ -17,6 +17,28 @@ internal sealed class ConfigAdmin(AdminCalls calls)
     internal Task<Dictionary<string, ConfigValue>> DescribeGroupAsync(string groupId, CancellationToken ct) =>
         DescribeAsync($"group {groupId}", RequestFor(GroupResource, groupId), ConfigSource.Group, ct);
 
+    /// <summary>Describes the dynamic defaults of all brokers.</summary>
+    internal Task<Dictionary<string, ConfigValue>> DescribeDefaultsAsync(CancellationToken ct) =>
+        DescribeAsync("all brokers", RequestFor(BrokerResource, ""), ConfigSource.Cluster, ct);
+
+    /// <summary>Lists the groups that have configs, whether or not they exist (KIP-1142).</summary>
+    internal async Task<IEnumerable<string>> ListGroupsAsync(CancellationToken ct)
+    {
+        var response = await calls
+            .ReadAnyAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(
+                calls.NewDeadline("Listing the groups that have configs"),
+                new ListConfigResourcesRequest { ResourceTypes = [GroupResource] },
+                static response => AdminCalls.ProblemOf(response.ErrorCode),
+                ct
+            )
+            .ConfigureAwait(false);
+        return response.ConfigResources.Select(static resource => resource.ResourceName);
+    }
+
+    /// <summary>Fails as a change of all brokers' defaults would, but changes nothing.</summary>
+    internal Task ValidateDefaultsAsync(IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
+        ValidateAsync("all brokers", RequestFor(BrokerResource, "", changes), ct);
+
     internal async Task<Dictionary<string, ConfigValue>> DescribeBrokerAsync(int broker, CancellationToken ct)
     {
         var request = RequestFor(BrokerResource, broker.ToString(CultureInfo.InvariantCulture));

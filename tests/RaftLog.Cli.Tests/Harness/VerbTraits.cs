@@ -66,6 +66,8 @@ internal sealed record VerbTraits
             HasObjectStore = true,
             Prepare = Operating.BackupTests.BackUpAsync,
         },
+        ["cluster apply"] = new() { OwnBrokers = 1, Files = [("cluster.yaml", "topics: { payments: {} }")] },
+        ["cluster export"] = new() { OwnBrokers = 1 },
         ["mirror check"] = Mirrors.MirrorPair.Traits(isStarted: false),
         ["mirror start"] = Mirrors.MirrorPair.Traits(isStarted: false),
         ["mirror status"] = Mirrors.MirrorPair.Traits(isStarted: true),

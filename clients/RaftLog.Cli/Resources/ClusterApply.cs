@@ -1,0 +1,128 @@
+namespace RaftLog.Cli.Resources;
+
+/// <summary><c>raftlog cluster apply</c></summary>
+internal sealed class ClusterApply : Verb
+{
+    private readonly Argument<string> _file = Values.NameArgument(
+        "file",
+        "The resource file, as 'cluster export' prints it."
+    );
+    private readonly Option<ResourceKind[][]> _only = ClusterResources.OnlyOption();
+    private readonly Option<bool> _prune = new("--prune")
+    {
+        Description = "Also delete the topics, configs, users, ACLs and quotas that the file's sections do not list.",
+    };
+
+    private readonly Option<bool> _skipRejected = new("--skip-rejected-configs")
+    {
+        Description = "Leave out every config that the cluster rejects, instead of changing nothing.",
+    };
+
+    private readonly Option<int?> _replicationFactor = Values.Number(
+        "--replication-factor",
+        "Use this replication factor for all topics, instead of the file's.",
+        min: 1,
+        max: short.MaxValue
+    );
+
+    public ClusterApply()
+        : base(
+            "apply",
+            "Show a plan, and then make the cluster match a file of topics, configs, users, ACLs and quotas.\nIt deletes nothing without --prune, and changes nothing if the cluster already matches.",
+            "raftlog cluster apply cluster.yaml",
+            "raftlog cluster apply cluster.yaml --prune --dry-run"
+        )
+    {
+        Add(_file);
+        Add(_only);
+        Add(_prune);
+        Add(_skipRejected);
+        Add(_replicationFactor);
+    }
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var name = run.Get(_file);
+        var path = run.CliEnvironment.FullPath(name);
+        var (wanted, errors) = ResourceFile.Parse(name, UserFile.ReadText("cluster apply", path));
+        Reject(run, ExitCode.UsageError, errors, "Correct the file.");
+        var plan = await PlanAsync(run, wanted, Path.GetDirectoryName(path) ?? path);
+        run.Terminal.WriteLines(plan.Skipped.Select(static each => $"Warning: skipping {each}"));
+        Reject(
+            run,
+            ExitCode.Conflict,
+            plan.Errors,
+            $"Correct the file, or see {_only.Name}, {_skipRejected.Name} and {_replicationFactor.Name}."
+        );
+        await run.ConfirmAndApplyAsync("ClusterApply", plan.Changes);
+        if (plan.Withheld.Count > 0)
+            run.Terminal.WriteInfo(
+                $"The cluster has more than the file. {_prune.Name} would {Phrases.List(plan.Withheld.Select(static each => each.Plan))}."
+            );
+        else if (plan.Changes.Count == 0)
+            run.Terminal.WriteInfo(
+                plan.Skipped.Count == 0
+                    ? "The cluster matches the file."
+                    : "The cluster matches the file, apart from the skipped configs."
+            );
+    }
+
+    private static void Reject(Invocation run, ExitCode exitCode, List<string> errors, string advice)
+    {
+        if (errors.Count > 1)
+            run.Terminal.WriteLines(errors.Select(Redaction.Apply));
+        if (errors.Count > 0)
+            throw new CliException(
+                exitCode,
+                "Nothing was changed.",
+                errors.Count == 1 ? errors[0] : $"There are {errors.Count} errors; see above.",
+                advice
+            );
+    }
+
+    private async Task<ResourcePlan> PlanAsync(Invocation run, ClusterResources wanted, string folder)
+    {
+        var client = await run.ConnectAsync();
+        var live = new LiveResources(run, client.Admin);
+        var current = await live.ReadAsync(wanted.Kinds.Intersect(ClusterResources.KindsOf(run, _only)).ToHashSet());
+        var plan = new ResourcePlan(run.Get(_prune));
+        plan.Errors.AddRange(
+            live.Unsupported.Where(each => wanted.CountOf(each.Key) > 0)
+                .Select(static each => $"{ResourceFile.KeyOf(each.Key)}: {each.Value}")
+        );
+        var configs = new ConfigPlanner(plan, client.Admin, run.Get(_skipRejected), run.Token)
+        {
+            KeepsDefaults =
+                current.BrokerDefaults is null
+                || ConfigPlanner.AreEqual(wanted.BrokerDefaults ?? [], current.BrokerDefaults),
+        };
+        var access = new AccessPlanner(plan, run, client, folder);
+        if ((wanted.Topics, current.Topics) is ({ } topics, { } currentTopics))
+            await configs.PlanTopicsAsync(
+                topics.ToDictionary(
+                    static each => each.Key,
+                    each =>
+                        each.Value with
+                        {
+                            ReplicationFactor = (short?)run.Get(_replicationFactor) ?? each.Value.ReplicationFactor,
+                        }
+                ),
+                currentTopics
+            );
+        if ((wanted.Groups, current.Groups) is ({ } groups, { } currentGroups))
+            await configs.PlanGroupsAsync(groups, currentGroups);
+
+        // A shorter default retention must not reach a topic before its override does.
+        if ((wanted.BrokerDefaults, current.BrokerDefaults) is ({ } defaults, { } currentDefaults))
+            await configs.PlanDefaultsAsync(defaults, currentDefaults);
+        if ((wanted.Quotas, current.Quotas) is ({ } quotas, { } currentQuotas))
+            access.PlanQuotas(quotas, currentQuotas);
+        if ((wanted.Users, current.Users) is ({ } users, { } currentUsers))
+            access.PlanUsers(users, currentUsers);
+
+        // ACLs come last, because they may take the right to make the other changes from this command's user.
+        if ((wanted.Acls, current.Acls) is ({ } acls, { } currentAcls))
+            access.PlanAcls(acls, currentAcls);
+        return plan;
+    }
+}

@@ -1,0 +1,38 @@
+namespace RaftLog.Cli.Resources;
+
+/// <summary><c>raftlog cluster export</c></summary>
+internal sealed class ClusterExport : Verb
+{
+    private readonly Option<ResourceKind[][]> _only = ClusterResources.OnlyOption();
+
+    public ClusterExport()
+        : base(
+            "export",
+            "Print the topics, configs, users, ACLs and quotas as a YAML file for 'cluster apply'.\nIt has no passwords, records or offsets.",
+            "raftlog cluster export > cluster.yaml",
+            "raftlog cluster export --only users,acls,quotas > access.yaml"
+        ) => Add(_only);
+
+    internal override async Task RunAsync(Invocation run)
+    {
+        var live = new LiveResources(run, await run.ConnectAdminAsync());
+        var resources = await live.ReadAsync(ClusterResources.KindsOf(run, _only));
+        run.Terminal.WriteInfo(
+            live.Unsupported.Select(static each =>
+                $"The section {ResourceFile.KeyOf(each.Key)} is left out: {each.Value}"
+            )
+        );
+        if (live.Secrets.Count > 0)
+            run.Terminal.WriteLines(
+                $"Warning: these secret configs are left out: {string.Join(", ", live.Secrets.Distinct())}."
+            );
+        if (!run.Output.IsHumanReadable)
+        {
+            run.Output.Item(ClusterResources.Kind, resources.ToRow());
+            return;
+        }
+
+        YamlResult.Write(run.Output.Raw, resources.ToRow());
+        run.Output.Flush();
+    }
+}

@@ -1,0 +1,252 @@
+using System.Globalization;
+using RaftLog.Cli.Topics;
+
+namespace RaftLog.Cli.Resources;
+
+/// <summary>
+/// Plans the changes of broker defaults, topics and group configs. The cluster validates each in advance.
+/// </summary>
+/// <param name="plan">Receives the changes.</param>
+/// <param name="admin">The cluster.</param>
+/// <param name="skipsAllRejected">
+/// True to leave out every rejected config, and not only those of other products.
+/// </param>
+/// <param name="ct">Cancels the requests.</param>
+internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool skipsAllRejected, CancellationToken ct)
+{
+    /// <summary>Valid elsewhere, but rejected by RaftLog. Any other rejection may be a typing error.</summary>
+    private static readonly string[] ForeignPrefixes =
+    [
+        "confluent.",
+        "redpanda.",
+        "streams.",
+        "unclean.leader.election.enable",
+        "remote.storage.enable",
+    ];
+
+    private delegate Task ConfigCall(IReadOnlyDictionary<string, string?> changes);
+
+    /// <summary>True if the file changes no broker default.</summary>
+    internal required bool KeepsDefaults { get; init; }
+
+    internal static bool AreEqual(Dictionary<string, string> wanted, Dictionary<string, string> current) =>
+        wanted.Count == current.Count && wanted.All(each => AreEqual(each.Value, current.GetValueOrDefault(each.Key)));
+
+    internal Task PlanDefaultsAsync(Dictionary<string, string> wanted, Dictionary<string, string> current) =>
+        PlanConfigsAsync(
+            (ResourceKind.BrokerDefaults, null, "all brokers"),
+            wanted,
+            current,
+            changes => admin.Configs.ValidateDefaultsAsync(changes, ct),
+            changes => admin.AlterBrokerConfigAsync(broker: null, changes, ct)
+        );
+
+    internal async Task PlanGroupsAsync(
+        Dictionary<string, Dictionary<string, string>> wanted,
+        Dictionary<string, Dictionary<string, string>> current
+    )
+    {
+        foreach (var id in wanted.Keys.Union(current.Keys))
+            await PlanConfigsAsync(
+                (ResourceKind.Groups, id, $"group {id}"),
+                wanted.GetValueOrDefault(id) ?? [],
+                current.GetValueOrDefault(id) ?? [],
+                changes => admin.Configs.ValidateGroupAsync(id, changes, ct),
+                changes => admin.Configs.AlterGroupAsync(id, changes, ct)
+            );
+    }
+
+    internal async Task PlanTopicsAsync(
+        Dictionary<string, TopicResource> wanted,
+        Dictionary<string, TopicResource> current
+    )
+    {
+        foreach (var (name, topic) in wanted)
+            await (
+                current.TryGetValue(name, out var existing)
+                    ? PlanChangeAsync(name, topic, existing)
+                    : PlanCreationAsync(name, topic)
+            );
+        foreach (var name in current.Keys.Except(wanted.Keys))
+            plan.Add(ResourceKind.Topics, name, ResourceAction.Delete, $"topic {name} with all its records", [], () =>
+                admin.DeleteTopicAsync(name, ct)
+            );
+    }
+
+    /// <summary>Brokers may return a value in another spelling than it was set in.</summary>
+    private static bool AreEqual(string wanted, string? current) =>
+        current is not null
+        && (
+            wanted
+                .Split(',', StringSplitOptions.TrimEntries)
+                .SequenceEqual(current.Split(',', StringSplitOptions.TrimEntries))
+            || (bool.TryParse(wanted, out var flag) && bool.TryParse(current, out var other) && flag == other)
+            || (NumberOf(wanted) is { } number && number == NumberOf(current))
+        );
+
+    private static decimal? NumberOf(string text) =>
+        decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    /// <summary>A broker default has the name of its topic config after a prefix.</summary>
+    private static string SubjectOf(Dictionary<string, string?> changes, string owner)
+    {
+        var mayDelete = changes.Keys.Any(static name =>
+            TopicConfigChange.DestructiveConfigs.Any(each => name == each || name == $"log.{each}")
+        );
+        return $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(mayDelete ? ", which may delete records permanently" : "")}";
+    }
+
+    private static IEnumerable<Row> RowsOf(Dictionary<string, string?> changes, Dictionary<string, string> current) =>
+        changes.Select(each => new Row
+        {
+            { "config", each.Key },
+            { "before", current.GetValueOrDefault(each.Key) },
+            { "after", each.Value },
+        });
+
+    /// <summary>Returns the reason that the cluster rejects a request's content, or null.</summary>
+    private static async Task<string?> FindRejectionAsync(ConfigCall validate, Dictionary<string, string?> changes)
+    {
+        try
+        {
+            await validate(changes);
+            return null;
+        }
+        catch (RaftLogException e)
+            when (e.ErrorCode
+                    is ErrorCode.InvalidConfig
+                        or ErrorCode.InvalidRequest
+                        or ErrorCode.PolicyViolation
+                        or ErrorCode.InvalidReplicationFactor
+                        or ErrorCode.InvalidPartitions
+                        or ErrorCode.InvalidTopicException
+            )
+        {
+            return Phrases.WithPeriod(e.Problem.Description);
+        }
+    }
+
+    private async Task PlanCreationAsync(string name, TopicResource topic)
+    {
+        if (
+            await FindAcceptedAsync($"topic {name}", topic.Configs, changes =>
+                admin.Topics.ValidateAsync(TopicWith(changes), ct)
+            )
+            is not { } configs
+        )
+            return;
+        var partitions = topic.Partitions is { } count ? $" with {DisplayFormat.Count(count, "partition")}" : "";
+        plan.Add(
+            ResourceKind.Topics,
+            name,
+            ResourceAction.Create,
+            $"topic {name}{partitions}",
+            RowsOf(configs, []),
+            () => admin.CreateTopicAsync(TopicWith(configs), ct: ct)
+        );
+
+        NewTopic TopicWith(IReadOnlyDictionary<string, string?> changes) =>
+            new(name)
+            {
+                Partitions = topic.Partitions,
+                ReplicationFactor = topic.ReplicationFactor,
+                Config = changes.ToDictionary(static each => each.Key, static each => each.Value ?? ""),
+            };
+    }
+
+    private Task PlanChangeAsync(string name, TopicResource wanted, TopicResource current)
+    {
+        if (wanted.ReplicationFactor is { } factor && factor != current.ReplicationFactor)
+            plan.Errors.Add(
+                $"topic {name}: It has a replication factor of {current.ReplicationFactor}, not {factor}. Change the file, or move the replicas with 'raftlog partition reassign'."
+            );
+        if (wanted.Partitions < current.Partitions)
+            plan.Errors.Add(
+                $"topic {name}: It has {current.Partitions} partitions, and cannot shrink to {wanted.Partitions}."
+            );
+        else if (wanted.Partitions is { } total && total > current.Partitions)
+            plan.Add(
+                ResourceKind.Topics,
+                name,
+                ResourceAction.Change,
+                $"topic {name} from {current.Partitions} to {total} partitions, which maps keys to other partitions",
+                [],
+                () => admin.CreatePartitionsAsync(name, total, ct)
+            );
+        return PlanConfigsAsync(
+            (ResourceKind.Topics, name, $"topic {name}"),
+            wanted.Configs,
+            current.Configs,
+            changes => admin.Configs.ValidateTopicAsync(name, changes, ct),
+            changes => admin.Configs.AlterTopicAsync(name, changes, ct)
+        );
+    }
+
+    /// <summary>Removing a config counts as a deletion, because a default retention may delete records.</summary>
+    private async Task PlanConfigsAsync(
+        (ResourceKind Kind, string? Name, string Subject) owner,
+        Dictionary<string, string> wanted,
+        Dictionary<string, string> current,
+        ConfigCall validate,
+        ConfigCall alter
+    )
+    {
+        var differing = wanted.Where(each => !AreEqual(each.Value, current.GetValueOrDefault(each.Key))).ToDictionary();
+        var changes = (differing.Count > 0 ? await FindAcceptedAsync(owner.Subject, differing, validate) : null) ?? [];
+        var removed = current.Keys.Except(wanted.Keys).ToDictionary(static name => name, static string? (_) => null);
+        var all = changes.Concat(removed).ToDictionary();
+        if (plan.Prunes && removed.Count > 0 && await FindRejectionAsync(validate, all) is { } rejection)
+            plan.Errors.Add($"{owner.Subject}: Cannot delete {Phrases.List(removed.Keys)}. {rejection}");
+
+        // The state between two requests could delete records. So could a fallback to a default that is yet to change.
+        if (plan.Prunes && changes.Count > 0 && KeepsDefaults)
+            (changes, removed) = (all, []);
+        Add(ResourceAction.Change, changes);
+        Add(ResourceAction.Delete, removed);
+
+        void Add(ResourceAction action, Dictionary<string, string?> configs)
+        {
+            if (configs.Count > 0)
+                plan.Add(
+                    owner.Kind,
+                    owner.Name,
+                    action,
+                    SubjectOf(configs, owner.Subject),
+                    RowsOf(configs, current),
+                    () => alter(configs)
+                );
+        }
+    }
+
+    /// <summary>Returns the configs without the skipped ones; null if the cluster rejects the rest.</summary>
+    private async Task<Dictionary<string, string?>?> FindAcceptedAsync(
+        string subject,
+        Dictionary<string, string> configs,
+        ConfigCall validate
+    )
+    {
+        var accepted = configs.ToDictionary(static each => each.Key, static string? (each) => each.Value);
+        var rejection = await FindRejectionAsync(validate, accepted);
+        if (rejection is not null && await FindRejectionAsync(validate, []) is null)
+        {
+            foreach (
+                var (name, value) in configs.Where(each =>
+                    skipsAllRejected
+                    || Array.Exists(ForeignPrefixes, prefix => each.Key.StartsWith(prefix, StringComparison.Ordinal))
+                )
+            )
+            {
+                if (await FindRejectionAsync(validate, new() { [name] = value }) is not { } reason)
+                    continue;
+                accepted.Remove(name);
+                plan.Skipped.Add($"{name}={value} of {subject}: {reason}");
+            }
+
+            rejection = await FindRejectionAsync(validate, accepted);
+        }
+
+        if (rejection is not null)
+            plan.Errors.Add($"{subject}: {rejection}");
+        return rejection is null ? accepted : null;
+    }
+}

@@ -1,0 +1,59 @@
+namespace RaftLog.Cli.Resources;
+
+/// <summary>The changes that make a cluster match a file, and what keeps it from matching.</summary>
+/// <param name="prunes">True to delete what the file lacks.</param>
+internal sealed class ResourcePlan(bool prunes)
+{
+    private readonly List<Change> _additions = [];
+    private readonly List<Change> _deletions = [];
+
+    /// <summary>The deletions come last, so that the command keeps the ACLs that it needs for the rest.</summary>
+    internal List<Change> Changes => [.. _additions, .. prunes ? _deletions : []];
+
+    /// <summary>The deletions that need <c>--prune</c>.</summary>
+    internal IReadOnlyList<Change> Withheld => prunes ? [] : _deletions;
+
+    internal bool Prunes => prunes;
+
+    /// <summary>The differences that cannot be applied. With any of them, nothing is.</summary>
+    internal List<string> Errors { get; } = [];
+
+    /// <summary>The configs that the cluster rejects, and that are left out.</summary>
+    internal List<string> Skipped { get; } = [];
+
+    /// <summary>Adds a change.</summary>
+    /// <param name="kind">The section.</param>
+    /// <param name="name">The resource.</param>
+    /// <param name="action">Decides whether the change needs <c>--prune</c>.</param>
+    /// <param name="subject">The resource and what happens to it, to follow the action.</param>
+    /// <param name="details">The table of the affected configs, ACLs or limits.</param>
+    /// <param name="apply">Makes the change.</param>
+    internal void Add(
+        ResourceKind kind,
+        string? name,
+        ResourceAction action,
+        string subject,
+        IEnumerable<Row> details,
+        Func<Task> apply
+    )
+    {
+        var verb = action.ToString().ToLowerInvariant();
+        var row = new Row
+        {
+            { "section", ResourceFile.KeyOf(kind) },
+            { "name", name },
+            { "action", verb },
+            { "details", Cell.Table(details) },
+        };
+        (action == ResourceAction.Delete ? _deletions : _additions).Add(
+            new Change($"{verb} {subject}", $"{action}d {subject}.", row, apply) { NeedsEarlier = true }
+        );
+    }
+}
+
+internal enum ResourceAction
+{
+    Create,
+    Change,
+    Delete,
+}

@@ -1,0 +1,225 @@
+using System.Text;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary><c>raftlog cluster export</c> and <c>apply</c>.</summary>
+public class ResourceFileTests(LiveCluster shared)
+{
+    private const string Everything = """
+        brokerDefaults:
+          log.retention.ms: 3d
+        topics:
+          orders:
+            partitions: 3
+            configs: { cleanup.policy: [compact, delete], max.message.bytes: 2MiB }
+          "007": {}
+          "no": { partitions: 2 }
+        groups:
+          "mailers: #1 ü": { configs: { share.record.lock.duration.ms: 43210 } }
+        users:
+          alice: { passwordVariable: ALICE }
+          bob: { mechanisms: [SCRAM-SHA-256], passwordFile: secrets/bob }
+        acls:
+          - { principal: "User:alice", operation: read, resource: topic, name: orders }
+          - { principal: "User:CN=a, O=b", operation: describe-configs, resource: topic, name: "*", permission: deny, host: 10.0.0.1 }
+          - { principal: "User:*", operation: describe, resource: cluster }
+        quotas:
+          - { user: alice, limits: { producer_byte_rate: 1MiB, consumer_byte_rate: 9223372036854775807 } }
+          - { user: { default: true }, clientId: "true", limits: { request_percentage: 12.5 } }
+        """;
+
+    [Fact]
+    public async Task An_export_creates_an_equal_cluster_and_a_second_apply_changes_nothing()
+    {
+        await using var first = await LiveCluster.StartAsync(1);
+        await using var second = await LiveCluster.StartAsync(1);
+        var shell = await ApplyEverythingAsync(first);
+        var exported = (await shell.DoAsync("cluster export")).Out;
+        var other = second.Administrator();
+        other.Write("cluster.yaml", exported);
+
+        (await other.RunAsync("cluster apply cluster.yaml --yes")).Fails(
+            ExitCode.Conflict,
+            "RAFTLOG_PASSWORD_ALICE",
+            "RAFTLOG_PASSWORD_BOB"
+        );
+        Assert.Empty((await other.DoAsync("topic list -o json")).Items);
+        other.Variables["RAFTLOG_PASSWORD_ALICE"] = other.Variables["RAFTLOG_PASSWORD_BOB"] = "open sesame";
+        await other.DoAsync("cluster apply cluster.yaml --yes");
+
+        Assert.Equal(exported, (await other.DoAsync("cluster export")).Out);
+        Assert.DoesNotContain("sesame", exported, StringComparison.Ordinal);
+        foreach (var each in (Shell[])[shell, other])
+            Assert.Empty((await each.DoAsync("cluster apply cluster.yaml -o json")).Items);
+        (other.Variables["RAFTLOG_SASL_USER"], other.Variables["RAFTLOG_SASL_PASSWORD"]) = ("alice", "open sesame");
+        await other.DoAsync("consume orders --until end");
+    }
+
+    [Fact]
+    public async Task Only_prune_deletes_and_only_in_the_sections_of_the_file()
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = await ApplyEverythingAsync(live);
+        var before = (await shell.DoAsync("cluster export")).Out;
+        shell.Write("less.yaml", "topics:\n  orders: {}\nquotas: []\n");
+
+        Assert.Contains(
+            "--prune would",
+            (await shell.DoAsync("cluster apply less.yaml --yes")).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "with all its records",
+            (await shell.DoAsync("cluster apply less.yaml --prune --dry-run")).Out,
+            StringComparison.Ordinal
+        );
+        Assert.NotEqual(ExitCode.Success, (await shell.RunAsync("cluster apply less.yaml --prune")).ExitCode);
+        Assert.Equal(before, (await shell.DoAsync("cluster export")).Out);
+
+        await shell.DoAsync("cluster apply less.yaml --prune --yes");
+        Assert.Equal(
+            "topics:\n  orders:\n    partitions: 3\n    replicationFactor: 1\nquotas: []\n",
+            (await shell.DoAsync("cluster export --only topics,quotas")).Out
+        );
+        Assert.Equal(3, (await shell.DoAsync("acl list -o json")).Items.Length);
+    }
+
+    [Theory]
+    [InlineData("topics:\n  payments: { partitons: 3 }", "f.yaml:2", "did you mean partitions?")]
+    [InlineData("topics:\n  payments: { partitions: 0 }", "f.yaml:2", "must be")]
+    [InlineData("topics:\n  payments: {}\n  payments: {}", "f.yaml:3", "")]
+    [InlineData("topics:\n", "f.yaml:1", "is empty")]
+    [InlineData("", "f.yaml", "no sections")]
+    [InlineData("topics: [", "f.yaml:", "")]
+    [InlineData("topics:\n  __consumer_offsets: {}", "f.yaml:2", "belong to the brokers")]
+    [InlineData("users:\n  alice: { password: hunter2 }", "f.yaml:2", "must not be in this file")]
+    [InlineData("users:\n  alice: { password:hunter2 }", "f.yaml:2", "unknown key")]
+    [InlineData("acls:\n  - { principal: alice, operation: read, resource: topic, name: a }", "f.yaml:2", "User:alice")]
+    [InlineData("acls:\n  - { principal: 'User:a', operation: any, resource: topic, name: a }", "f.yaml:2", "one of")]
+    [InlineData(
+        "acls:\n  - { principal: 'User:a', operation: alter, resource: cluster, name: prod }",
+        "f.yaml:2",
+        "kafka-cluster"
+    )]
+    [InlineData("quotas:\n  - { limits: { producer_byte_rate: 1 } }", "f.yaml:2", "needs either")]
+    public async Task An_invalid_file_is_rejected_with_its_line_before_connecting(
+        string text,
+        string place,
+        string problem
+    )
+    {
+        var shell = shared.WithoutBroker();
+        shell.Write("f.yaml", text);
+
+        var outcome = (await shell.RunAsync("cluster apply f.yaml --prune --yes")).Fails(
+            ExitCode.UsageError,
+            place,
+            problem
+        );
+
+        Assert.DoesNotContain("hunter2", outcome.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("orders: { partitions: 2 }", "cannot shrink")]
+    [InlineData("orders: { replicationFactor: 1 }", "replication factor of 3")]
+    [InlineData("orders: { configs: { retention.mss: 1 } }", "retention.mss")]
+    [InlineData("mailers: { replicationFactor: 9 }", "9")]
+    public async Task A_difference_that_cannot_be_applied_prevents_all_changes(string topic, string problem)
+    {
+        var scene = await CliScenario.SetAsync(shared, hasGroup: false);
+        scene.Shell.Write("f.yaml", scene.Own($"topics:\n  payments: {{}}\n  {topic}\n"));
+
+        (await scene.RunAsync("cluster apply f.yaml --yes")).Fails(ExitCode.Conflict, problem);
+
+        (await scene.RunAsync("topic describe payments")).Fails(ExitCode.NotFound);
+    }
+
+    [Theory]
+    [InlineData("utf-8", "\r\n")]
+    [InlineData("utf-16", "\r\n")]
+    [InlineData("utf-16BE", "\n")]
+    public async Task A_file_from_another_product_and_editor_is_applied_without_its_foreign_configs(
+        string encoding,
+        string newline
+    )
+    {
+        var scene = new CliScenario(shared);
+        var text = scene.Own(
+            "topics:\n  orders:\n    configs:\n      confluent.tier.enable: true\n      retention.ms: 1000\n"
+        );
+        scene.Shell.Write("f.yaml", text.ReplaceLineEndings(newline), Encoding.GetEncoding(encoding));
+
+        var outcome = await scene.DoAsync("cluster apply f.yaml --yes");
+
+        Assert.Contains("skipping confluent.tier.enable=true", outcome.Error, StringComparison.Ordinal);
+        Assert.Equal(
+            "1000",
+            (await shared.Client.Admin.DescribeTopicConfigAsync(scene.Orders, TestContext.Current.CancellationToken))[
+                "retention.ms"
+            ].Value
+        );
+    }
+
+    [Fact]
+    public async Task A_failed_override_keeps_the_default_retention_and_prunes_nothing()
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = await ApplyEverythingAsync(live);
+        var before = (await shell.DoAsync("cluster export")).Out;
+        shell.Write(
+            "f.yaml",
+            "brokerDefaults: { log.retention.ms: 1 }\ntopics:\n  orders: { partitions: 4, configs: { retention.ms: -1 } }\n"
+        );
+        Assert.Contains(
+            "of all brokers, which may delete records",
+            (await shell.DoAsync("cluster apply f.yaml --dry-run")).Out,
+            StringComparison.Ordinal
+        );
+        live.Cluster[1].Faults.FailNext("CreatePartitions", "POLICY_VIOLATION");
+
+        (await shell.RunAsync("cluster apply f.yaml --prune --yes")).Fails(ExitCode.Failed);
+
+        Assert.Equal(before, (await shell.DoAsync("cluster export")).Out);
+    }
+
+    [Fact]
+    public async Task A_topic_gets_its_new_configs_and_loses_its_old_ones_in_one_request()
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = live.Administrator();
+        await shell.DoAsync("topic create orders -c cleanup.policy=compact -c retention.ms=1");
+        shell.Write("f.yaml", "topics:\n  orders: { configs: { cleanup.policy: delete } }\n");
+
+        var change = Assert.Single((await shell.DoAsync("cluster apply f.yaml --prune --yes -o json")).Items);
+
+        Assert.Equal(2, change.GetProperty("details").GetArrayLength());
+    }
+
+    [Theory]
+    [InlineData("PLAIN")]
+    [InlineData("SCRAM-SHA-512")]
+    public async Task The_own_credential_is_not_pruned(string mechanism)
+    {
+        var scene = new CliScenario(shared);
+        var alice = await OperatorScenario.AliceAsync(scene);
+        await scene.DoAsync("acl add --user alice --operation describe --cluster");
+        alice.Write("f.yaml", "users: {}");
+
+        (
+            await alice.RunAsync(
+                $"cluster apply f.yaml --prune --dry-run --sasl-mechanism {mechanism} --allow-unencrypted-secrets"
+            )
+        ).Fails(ExitCode.Conflict, "this command uses");
+    }
+
+    private static async Task<Shell> ApplyEverythingAsync(LiveCluster live)
+    {
+        var shell = live.Administrator();
+        shell.Write("cluster.yaml", Everything);
+        shell.Write("secrets/bob", "open sesame\n");
+        shell.Variables["ALICE"] = "open sesame";
+        await shell.DoAsync("cluster apply cluster.yaml --yes");
+        return shell;
+    }
+}
