@@ -46,15 +46,15 @@ until_expect() { # PATTERN COMMAND... : like expect, but retries for up to two m
   return 1
 }
 
-start_kafka() { # [CONFIG=VALUE]... : starts an Apache Kafka broker; sets $kafka_address and $kafka_pid
-  local data=$work/kafka n ports
+start_kafka() { # [CONFIG=VALUE]... : starts an Apache Kafka broker; sets $kafka_address, unless it is set, and $kafka_pid
+  local data=$work/kafka ports
   mkdir -p "$data"
   read -r -a ports < <(/usr/bin/python3 -c '
 import socket
 taken = [socket.socket() for _ in range(2)]
 for s in taken: s.bind(("127.0.0.1", 0))
 print(*[s.getsockname()[1] for s in taken])')
-  kafka_address=127.0.0.1:${ports[0]}
+  kafka_address=${kafka_address:-127.0.0.1:${ports[0]}}
   cat >"$data/properties" <<X
 process.roles=broker,controller
 node.id=1
@@ -68,10 +68,15 @@ offsets.topic.replication.factor=1
 X
   printf '%s\n' "$@" >>"$data/properties"
   tool kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c "$data/properties" >"$data/out" || { cat "$data/out"; return 1; }
+  launch_kafka
+}
+
+launch_kafka() { # starts the broker of start_kafka again
+  local data=$work/kafka n
   java -Xmx512m -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" kafka.Kafka "$data/properties" >"$data/out" 2>&1 &
   kafka_pid=$!
   for n in $(seq 1 600); do
-    (exec 3<>"/dev/tcp/127.0.0.1/${ports[0]}") 2>/dev/null && return 0
+    (exec 3<>"/dev/tcp/${kafka_address/://}") 2>/dev/null && return 0
     kill -0 "$kafka_pid" 2>/dev/null || break
     sleep 0.1
   done
