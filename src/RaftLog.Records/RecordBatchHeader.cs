@@ -125,6 +125,9 @@ public readonly ref struct RecordBatchHeader
     /// <summary>Bit 6 of the attributes.</summary>
     public bool HasDeleteHorizon => (Attributes & BatchAttributes.DeleteHorizon) != 0;
 
+    /// <summary>True if RaftLog's or Kafka's compaction has rewritten the batch, which changes its CRC.</summary>
+    public bool IsRewritten => HasDeleteHorizon || RecordsCount != LastOffsetDelta + 1L;
+
     /// <summary>
     /// The last record's offset minus the base offset. Compaction preserves it even if that record is removed.
     /// </summary>

@@ -11,7 +11,5 @@ public readonly record struct BatchFingerprint(Offset LastOffset, int Length, ui
 {
     /// <summary>Returns null for a batch that RaftLog's or Kafka's compaction has rewritten.</summary>
     public static BatchFingerprint? Of(RecordBatchHeader header) =>
-        header.RecordsCount == header.LastOffsetDelta + 1L && !header.HasDeleteHorizon
-            ? new(header.LastOffset, (int)header.TotalBytes, header.Crc)
-            : null;
+        header.IsRewritten ? null : new(header.LastOffset, (int)header.TotalBytes, header.Crc);
 }

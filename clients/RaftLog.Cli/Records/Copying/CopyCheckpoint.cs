@@ -29,10 +29,7 @@ internal sealed record SourceBatch(long LastOffset, uint Crc)
 {
     /// <returns>Null if compaction has changed the batch.</returns>
     internal static SourceBatch? Of(ReadOnlySpan<byte> batch) =>
-        new RecordBatchHeader(batch) is { HasDeleteHorizon: false } header
-        && header.RecordsCount > header.LastOffsetDelta
-            ? new(header.LastOffset.Value, header.Crc)
-            : null;
+        new RecordBatchHeader(batch) is { IsRewritten: false } header ? new(header.LastOffset.Value, header.Crc) : null;
 }
 
 /// <summary>
