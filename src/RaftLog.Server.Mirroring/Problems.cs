@@ -106,7 +106,7 @@ internal static class Problems
     internal static MirrorProblem Users { get; } =
         Warning(
             "users",
-            "No API gives out SCRAM credentials, so these users must be created again.",
+            "No API returns SCRAM credentials, so these users must be created again.",
             "Export them with 'raftlog cluster export', and supply their passwords to 'raftlog cluster apply'."
         );
 

@@ -34,7 +34,7 @@ internal sealed class MirrorPromote : Verb
     );
     private readonly Option<TimeSpan?> _wait = Values.Duration(
         "--wait",
-        "The time to wait for the source to stand still and be copied. Default: 2m."
+        "The time to wait until the source's clients have stopped and the lag is 0. Default: 2m."
     );
     private readonly Option<bool> _force = new("--force")
     {

@@ -12,7 +12,7 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
     /// <summary>The reason for each requested section that the cluster does not support.</summary>
     internal Dictionary<ResourceKind, string> Unsupported { get; } = [];
 
-    /// <summary>The configs whose values the cluster does not give out.</summary>
+    /// <summary>The configs whose values the cluster does not return.</summary>
     internal List<string> Secrets { get; } = [];
 
     internal async Task<ClusterResources> ReadAsync(IReadOnlySet<ResourceKind> kinds) =>

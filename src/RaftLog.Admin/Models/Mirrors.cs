@@ -184,7 +184,7 @@ internal sealed record MirrorStart(MirrorSettings? Settings = null, bool Force =
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record MirrorStop(bool DryRun = false);
 
-/// <summary>A request to make mirrored topics writable, if nothing stands in the way.</summary>
+/// <summary>A request to make mirrored topics writable, unless a check fails.</summary>
 /// <param name="Topics">The patterns of the topics; null for all, which also ends the mirror.</param>
 /// <param name="Force">True to promote despite all obstacles.</param>
 /// <param name="DryRun">True to only list the obstacles.</param>

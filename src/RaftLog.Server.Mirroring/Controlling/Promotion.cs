@@ -6,7 +6,7 @@ namespace RaftLog.Server.Mirroring.Controlling;
 
 /// <summary>
 /// Checks that the source's clients have stopped and that everything is copied, and copies the groups' offsets a last
-/// time. The mirror never writes to the source, so two equal samples are the only evidence that it stands still.
+/// time. The mirror never writes to the source, so two equal samples are the only evidence that it is idle.
 /// </summary>
 /// <param name="mirror">The mirror.</param>
 /// <param name="patterns">The topics to promote; empty for all.</param>

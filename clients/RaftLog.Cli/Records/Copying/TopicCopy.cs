@@ -52,7 +52,7 @@ internal sealed class TopicCopy : Verb
     public TopicCopy()
         : base(
             "copy",
-            "Copy committed records to another topic, with their keys, headers and timestamps.\nRecords keep their partition if both topics have the same partition count. Otherwise they are partitioned by key.\nRepeating the command continues the copy without duplicates.",
+            "Copy committed records to another topic, with their keys, headers and timestamps.\nRecords keep their partition if both topics have the same partition count. Otherwise they are partitioned by key.\nRepeating the command continues the copy without duplicates. A completed copy starts anew if --from is start, @0, a time or relative.",
             "raftlog topic copy orders payments",
             "raftlog topic copy orders payments --from -100 --compression zstd"
         )
