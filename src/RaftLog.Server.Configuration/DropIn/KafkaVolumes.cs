@@ -78,7 +78,7 @@ internal sealed class KafkaVolumes(string root = "")
 
     private static string KafkaDataError(string folder) =>
         $"{folder} contains Apache Kafka data, which this broker cannot read and does not modify; mount a new volume at {ImageVolume} in its place, "
-        + "without KAFKA_LOG_DIRS, and copy the records from a running Kafka with 'raftlog topic copy'";
+        + "without KAFKA_LOG_DIRS, and copy the topics from a running Kafka with 'raftlog mirror start'";
 
     /// <summary>
     /// Detects Kafka data in the folder, or in its <c>data</c> subfolder, which Bitnami uses. RaftLog also writes
