@@ -20,6 +20,12 @@ public static class RecordBatch
     public const int DefaultBytesMax = (1 << 20) + RecordBatchHeader.LengthPrefixBytes;
 
     /// <summary>
+    /// The most that a stored batch holds after decompression. Compaction, timestamp searches and share groups cannot
+    /// read a larger batch, so every append path must reject it.
+    /// </summary>
+    public const int DecompressedBytesMax = 128 << 20;
+
+    /// <summary>
     /// Finds the end of the first batch in <paramref name="source"/>. Checks only the frame: the magic and the length.
     /// </summary>
     /// <param name="source">Consecutive batches. The last may be truncated, as in a fetch response.</param>

@@ -27,9 +27,6 @@ internal sealed class InternalProducer(
     PayloadPool payloads
 )
 {
-    /// <summary>The most that a batch may hold after decompression.</summary>
-    internal const int DecompressedBytesMax = 128 << 20;
-
     /// <summary>The largest batch that can be sent to another broker.</summary>
     internal const int BatchBytesMax = IPeerCalls.BytesMax - PartitionBytes;
 
@@ -82,7 +79,7 @@ internal sealed class InternalProducer(
         {
             TimestampAfterMaxMs = long.MaxValue,
             BatchBytesMax = request.Length,
-            DecompressedBytesMax = DecompressedBytesMax,
+            DecompressedBytesMax = RecordBatch.DecompressedBytesMax,
         };
         if (
             request.Length < PartitionBytes

@@ -12,16 +12,10 @@ namespace RaftLog.Replication.Compaction;
 /// </summary>
 internal sealed class CompactionFilter : IRecordSelector
 {
-    /// <summary>
-    /// The decompression limit for compaction. It is higher than the limit that the batches had to meet when they were
-    /// produced.
-    /// </summary>
-    private const int DecompressedBytesMax = 128 << 20;
-
     private readonly CompactionOrder _order;
     private readonly AbortedTransactions _aborted;
     private readonly KeyMap _keys;
-    private readonly BatchFilter _filter = new(DecompressedBytesMax);
+    private readonly BatchFilter _filter = new(RecordBatch.DecompressedBytesMax);
 
     // The producers for which compaction has kept a record since their last transaction marker.
     private readonly HashSet<long> _awaitingMarker = [];
@@ -156,7 +150,7 @@ internal sealed class CompactionFilter : IRecordSelector
         var header = new RecordBatchHeader(batch);
         if (header.IsControl || IsAborted(header) || IsUndecided(header))
             return true;
-        using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
+        using var reader = new RecordBatchReader(batch, RecordBatch.DecompressedBytesMax);
         var baseOffset = header.BaseOffset;
         var records = reader.Records;
         while (records.MoveNext())

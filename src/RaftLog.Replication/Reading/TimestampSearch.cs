@@ -10,11 +10,6 @@ namespace RaftLog.Replication.Reading;
 /// <param name="end">The exclusive end of the offsets to search.</param>
 internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset end)
 {
-    /// <summary>
-    /// The decompression limit for a search. Higher than the limit that batches were validated against when produced.
-    /// </summary>
-    private const int DecompressedBytesMax = 128 << 20;
-
     /// <summary>The smallest possible timestamp, which means that the producer set none.</summary>
     private const long NoTimestampMs = -1;
 
@@ -95,7 +90,13 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
             if (batches.Batches.Count == 0)
                 return null;
             var batch = batches.Batches[0].Span;
-            var fault = RecordSearch.FindFirstAtOrAfter(batch, timestampMs, from, DecompressedBytesMax, out var found);
+            var fault = RecordSearch.FindFirstAtOrAfter(
+                batch,
+                timestampMs,
+                from,
+                RecordBatch.DecompressedBytesMax,
+                out var found
+            );
             if (fault == RecordFault.None && found is { } record)
                 return Describe(batch, record);
             from = batches.EndOffset;
@@ -134,7 +135,8 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
                 best is not { } known || max > known.TimestampMs || (max == known.TimestampMs && from < known.Offset);
             if (
                 isBetter
-                && RecordSearch.FindMaxTimestamp(batch, from, DecompressedBytesMax, out var found) == RecordFault.None
+                && RecordSearch.FindMaxTimestamp(batch, from, RecordBatch.DecompressedBytesMax, out var found)
+                    == RecordFault.None
                 && found is { } record
                 && (
                     best is not { } old

@@ -45,7 +45,8 @@ internal sealed class BatchCutter(long cacheBytesMax = 64 << 20)
         ];
         if (ranges.Sum(static range => range.Count) >= header.RecordsCount)
             return batch;
-        var decoded = Find(partition, batch.Span) ?? DecodedBatch.TryDecode(batch.Span, LogRun.DecompressedBytesMax);
+        var decoded = Find(partition, batch.Span)
+            ?? DecodedBatch.TryDecode(batch.Span, RecordBatch.DecompressedBytesMax);
         if (decoded is null)
             return batch;
 

@@ -12,9 +12,6 @@ namespace RaftLog.Replication.Shares;
 /// <param name="DueMs">The scheduled delivery time in Unix ms, or 0.</param>
 internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = default, long DueMs = 0)
 {
-    /// <summary>Higher than the limit that batches had to meet when they were produced.</summary>
-    internal const int DecompressedBytesMax = 128 << 20;
-
     /// <summary>The batch's largest timestamp, or -1.</summary>
     internal long TimestampMs =>
         Batch.Length < RecordBatchHeader.Bytes ? -1 : new RecordBatchHeader(Batch.Span).MaxTimestamp;
@@ -81,7 +78,7 @@ internal readonly record struct LogRun(Offset End, ReadOnlyMemory<byte> Batch = 
     {
         using var reader = new RecordBatchReader(
             decoded is null ? batch.Span : decoded.Uncompressed,
-            DecompressedBytesMax
+            RecordBatch.DecompressedBytesMax
         );
         var records = reader.Records;
         while (records.MoveNext())

@@ -11,7 +11,6 @@ namespace RaftLog.Replication.Tiering;
 internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, RemoteCatalog catalog)
 {
     private const int ReadAheadBlocks = 12;
-    private const int DecompressedBytesMax = 128 << 20;
 
     private readonly RemoteObjects _objects = new(storage, group, usesCache: true);
 
@@ -135,8 +134,14 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
             )
                 continue;
             var fault = timestampMs is { } wantedMs
-                ? RecordSearch.FindFirstAtOrAfter(batch.Span, wantedMs, start, DecompressedBytesMax, out var found)
-                : RecordSearch.FindMaxTimestamp(batch.Span, start, DecompressedBytesMax, out found);
+                ? RecordSearch.FindFirstAtOrAfter(
+                    batch.Span,
+                    wantedMs,
+                    start,
+                    RecordBatch.DecompressedBytesMax,
+                    out var found
+                )
+                : RecordSearch.FindMaxTimestamp(batch.Span, start, RecordBatch.DecompressedBytesMax, out found);
             if (fault != RecordFault.None || found is null || found.Value.TimestampMs <= best?.TimestampMs)
                 continue;
             best = found;

@@ -113,7 +113,7 @@ internal sealed class DeadLetterBatch(string groupId, TopicPartition source, Gui
     private bool Copies(ShareRange range) => CopiesRecords || range.Status == DeliveryStatus.Expired;
 
     private bool IsTooLarge() =>
-        _builder.UncompressedBytes > InternalProducer.DecompressedBytesMax
+        _builder.UncompressedBytes > RecordBatch.DecompressedBytesMax
         || (_builder.UncompressedBytes > BytesMax / 2 && _builder.ToArray().Length > BytesMax);
 
     private void Append(Letter letter) =>
@@ -145,7 +145,7 @@ internal sealed class DeadLetterBatch(string groupId, TopicPartition source, Gui
         var header = new RecordBatchHeader(batch);
         if (header.IsControl || header.LastOffset < from)
             return found;
-        using var reader = new RecordBatchReader(batch, InternalProducer.DecompressedBytesMax);
+        using var reader = new RecordBatchReader(batch, RecordBatch.DecompressedBytesMax);
         var records = reader.Records;
         for (var range = 0; found.Count < LettersMax && records.MoveNext(); )
         {

@@ -22,7 +22,6 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
     private const int ReadBytes = 1 << 20;
     private const int ReadsMax = 1024;
     private const int KeysMax = 100_000;
-    private const int DecompressedBytesMax = 128 << 20;
 
     /// <summary>Hashes of the keys before the offset for which no later record has been found yet.</summary>
     private readonly HashSet<UInt128> _liveKeys = [];
@@ -140,7 +139,7 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
     /// </returns>
     private bool TryTrackKeys(ReadOnlySpan<byte> batch, Offset end)
     {
-        using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
+        using var reader = new RecordBatchReader(batch, RecordBatch.DecompressedBytesMax);
         var (baseOffset, unread) = (reader.Header.BaseOffset, reader.Header.RecordsCount);
         var records = reader.Records;
         for (; records.MoveNext(); unread--)
