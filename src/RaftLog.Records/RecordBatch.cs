@@ -154,6 +154,26 @@ public static class RecordBatch
         return fault;
     }
 
+    /// <summary>
+    /// Returns the size of a batch's records after decompression, or null if it exceeds
+    /// <see cref="DecompressedBytesMax"/>. Does not keep the records in memory, and stops at a malformed record.
+    /// </summary>
+    public static int? MeasureRecords(ReadOnlySpan<byte> batch)
+    {
+        if (new RecordBatchHeader(batch).Codec == CompressionCodec.None)
+            return batch.Length - RecordBatchHeader.Bytes;
+        var scanner = new RecordScanner(batch, DecompressedBytesMax);
+        try
+        {
+            while (scanner.MoveNext()) { }
+            return scanner.Fault == RecordFault.DecompressedTooLarge ? null : scanner.DecompressedBytes;
+        }
+        finally
+        {
+            scanner.Dispose();
+        }
+    }
+
     /// <summary>Sets length and CRC of a batch whose other bytes are final.</summary>
     internal static void Seal(Span<byte> batch)
     {

@@ -1,3 +1,4 @@
+using RaftLog.Records;
 using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Mirroring;
@@ -12,6 +13,9 @@ internal static class Problems
 
     private const string CopyAgain =
         "The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. To copy the topic again, delete it in this cluster.";
+
+    private const string RemoveAtSource =
+        "Copying resumes when retention, compaction or DeleteRecords has removed those records at the source.";
 
     private const string Wait = "Wait, or see 'raftlog mirror status'.";
 
@@ -38,7 +42,7 @@ internal static class Problems
         Error(
             "oldFormat",
             "The next records are in a message format before v2, which RaftLog does not store.",
-            "Copying resumes when retention or DeleteRecords has removed them at the source."
+            RemoveAtSource
         );
 
     internal static MirrorProblem NoSpace { get; } =
@@ -185,6 +189,13 @@ internal static class Problems
             "tooLarge",
             $"The source's batch at offset {offset} has {bytes} bytes, and this broker accepts {bytesMax}.",
             "Raise network.requestBytesMax or the memory budget on every broker."
+        );
+
+    internal static MirrorProblem DecompressedTooLarge(Offset offset) =>
+        Error(
+            "decompressedTooLarge",
+            $"The source's batch at offset {offset} has more than {DisplayFormat.Bytes(RecordBatch.DecompressedBytesMax)} after decompression, which RaftLog does not store.",
+            RemoveAtSource
         );
 
     internal static MirrorProblem NotCreated(string reason) =>

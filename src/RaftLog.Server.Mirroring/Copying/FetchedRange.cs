@@ -6,7 +6,7 @@ namespace RaftLog.Server.Mirroring.Copying;
 /// <summary>The whole, intact batches of one partition in a fetch response. Valid while the response is.</summary>
 /// <remarks>
 /// The source has validated the records, and its compaction leaves batches that no producer may send. So only the
-/// framing, the CRC and the offsets are checked.
+/// framing, the CRC, the offsets and the size are checked.
 /// </remarks>
 internal sealed class FetchedRange
 {
@@ -72,6 +72,8 @@ internal sealed class FetchedRange
             Problem = Problems.TooLarge(header.BaseOffset, batch.Length, batchBytesMax);
         else if (header.LastOffset < expected)
             return true;
+        else if (RecordBatch.MeasureRecords(batch.Span) is null)
+            Problem = Problems.DecompressedTooLarge(header.BaseOffset);
         Overlaps = Problem is null && header.RecordsCount > 0 && header.BaseOffset < End;
         if (Problem is not null || Overlaps)
             return false;
