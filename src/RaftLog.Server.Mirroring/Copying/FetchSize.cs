@@ -1,21 +1,35 @@
 namespace RaftLog.Server.Mirroring.Copying;
 
-/// <summary>Sizes the fetches of one connection so that a response arrives well within the request timeout.</summary>
+/// <summary>
+/// Sizes the fetches of one connection so that a response arrives well within the request timeout. A response is too
+/// large for the buffer pool only if a long round trip calls for that.
+/// </summary>
 internal sealed class FetchSize
 {
+    /// <summary>Leaves room for the partitions' headers.</summary>
+    private const int PooledBytesMax = PayloadPool.PooledBytesMax / 8 * 7;
+
     private static readonly TimeSpan WantedDuration = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ShortRoundTrip = TimeSpan.FromMilliseconds(5);
+
+    private bool _isNearby;
 
     internal int Bytes { get; private set; } = CopyMemory.ResponseBytesMin;
 
     /// <summary>Grows at most fourfold, because a link's buffers make a small response look fast.</summary>
     internal void Fetched(long bytes, TimeSpan duration)
     {
+        _isNearby |= duration < ShortRoundTrip;
         var affordable = bytes * Math.Min(4, WantedDuration / TimeSpan.FromTicks(Math.Max(1, duration.Ticks)));
 
         // A small, fast response only shows that the source had no more.
-        if (affordable > Bytes || duration > WantedDuration)
-            Bytes = (int)Math.Clamp(affordable, CopyMemory.ResponseBytesMin, CopyMemory.ResponseBytesMax);
+        Bytes = (int)
+            Math.Clamp(
+                affordable > Bytes || duration > WantedDuration ? affordable : Bytes,
+                CopyMemory.ResponseBytesMin,
+                _isNearby ? PooledBytesMax : CopyMemory.ResponseBytesMax
+            );
     }
 
-    internal void Reset() => Bytes = CopyMemory.ResponseBytesMin;
+    internal void Reset() => (Bytes, _isNearby) = (CopyMemory.ResponseBytesMin, false);
 }

@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Server.Mirroring.Copying;
 
 namespace RaftLog.Server.Tests.Mirroring;
@@ -7,7 +8,7 @@ public sealed class FetchSizeTests
     [Theory]
     [InlineData(10_000, 64 << 10)]
     [InlineData(200_000, 400_000)]
-    [InlineData(100_000_000, 8 << 20)]
+    [InlineData(10_000_000, 8 << 20)]
     public void A_fetch_takes_two_seconds_on_a_slow_link(int bytesPerSecond, int settledBytes)
     {
         var size = new FetchSize();
@@ -17,5 +18,18 @@ public sealed class FetchSizeTests
         size.Fetched(bytes: 0, TimeSpan.FromMilliseconds(250));
 
         Assert.InRange(size.Bytes, settledBytes * 0.99, settledBytes * 1.01);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(50, false)]
+    public void Only_a_distant_source_gets_fetches_beyond_the_pooled_size(int roundTripMs, bool isPooled)
+    {
+        var size = new FetchSize();
+
+        for (var i = 0; i < 10; i++)
+            size.Fetched(size.Bytes, TimeSpan.FromMilliseconds(roundTripMs + (size.Bytes / 100_000.0)));
+
+        Assert.InRange(size.Bytes, isPooled ? 1 << 20 : 8 << 20, isPooled ? PayloadPool.PooledBytesMax : 8 << 20);
     }
 }
