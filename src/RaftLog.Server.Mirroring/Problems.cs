@@ -20,7 +20,11 @@ internal static class Problems
     private const string Wait = "Wait, or see 'raftlog mirror status'.";
 
     internal static MirrorProblem NotCopying { get; } =
-        Error("notCopying", "The partition has no leader here, or has not been compared with the source yet.", Wait);
+        Transient(
+            "notCopying",
+            "The partition has no leader here, or has not been compared with the source yet.",
+            Wait
+        );
 
     internal static MirrorProblem Stopped { get; } =
         Error("stopped", "The mirror is stopped.", "Resume it with 'raftlog mirror start'.");
@@ -32,7 +36,7 @@ internal static class Problems
         Error("deleted", "The source does not have the topic or partition.", $"If it was deleted there: {CopyAgain}");
 
     internal static MirrorProblem NoSourceLeader { get; } =
-        Error(
+        Transient(
             "noSourceLeader",
             "The partition has no leader at the source.",
             "Check the source's brokers. Copying resumes automatically."
@@ -60,20 +64,20 @@ internal static class Problems
         );
 
     internal static MirrorProblem Lagging { get; } =
-        Error("lagging", "The source has records that are not copied yet.", Wait);
+        Transient("lagging", "The source has records that are not copied yet.", Wait);
 
     internal static MirrorProblem StillWritten { get; } =
-        Error("stillWritten", "The source is still receiving records.", "Stop the producers at the source.");
+        Transient("stillWritten", "The source is still receiving records.", "Stop the producers at the source.");
 
     internal static MirrorProblem OpenTransaction { get; } =
-        Error(
+        Transient(
             "openTransaction",
             "A transaction is open at the source.",
             "Let its producer end the transaction, or wait for its timeout."
         );
 
     internal static MirrorProblem GroupActive { get; } =
-        Error(
+        Transient(
             "groupActive",
             "The group has members at the source, or is still committing offsets there.",
             "Stop its consumers, or leave the group out with 'raftlog mirror start --groups'."
@@ -156,7 +160,11 @@ internal static class Problems
         Error("unauthorized", $"The mirror's user lacks {acl} at the source.", "Add that ACL at the source.");
 
     internal static MirrorProblem SourceError(string detail) =>
-        Error("sourceError", detail, "Check the log of the source's broker. The request is repeated automatically.");
+        Transient(
+            "sourceError",
+            detail,
+            "Check the log of the source's broker. The request is repeated automatically."
+        );
 
     internal static MirrorProblem Unavailable(string detail) =>
         Error("unavailable", detail, "See 'raftlog cluster health'.");
@@ -171,7 +179,7 @@ internal static class Problems
     internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);
 
     internal static MirrorProblem SourceBehind(string detail) =>
-        Error(
+        Transient(
             "sourceBehind",
             detail,
             $"This is brief after a failover at the source. If it lasts, the source has lost data. {CopyAgain}"
@@ -218,7 +226,7 @@ internal static class Problems
         );
 
     internal static MirrorProblem OffsetsNotCopied(string reason) =>
-        Error(
+        Transient(
             "offsetsNotCopied",
             $"The group's offsets are not copied: {Phrases.WithPeriod(reason)}",
             "The copy is repeated every few seconds."
@@ -226,6 +234,9 @@ internal static class Problems
 
     private static MirrorProblem Error(string code, string message, string advice) =>
         new(Severity.Error, code, message, advice, []);
+
+    private static MirrorProblem Transient(string code, string message, string advice) =>
+        new(Severity.Error, code, message, advice, [], IsTransient: true);
 
     private static MirrorProblem Warning(string code, string message, string advice) =>
         new(Severity.Warning, code, message, advice, []);

@@ -13,20 +13,6 @@ internal sealed class MirrorPromote : Verb
     private static readonly TimeSpan PartitionPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PartitionWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>The obstacles that end by themselves, or when the operator stops the source's clients.</summary>
-    private static readonly string[] PassingObstacles =
-    [
-        "lagging",
-        "stillWritten",
-        "openTransaction",
-        "groupActive",
-        "notCopying",
-        "offsetsNotCopied",
-        "noSourceLeader",
-        "sourceBehind",
-        "sourceError",
-    ];
-
     private readonly Argument<string> _source = MirrorApi.SourceArgument();
     private readonly Option<string[]> _topics = MirrorApi.PatternsOption(
         "--topics",
@@ -117,7 +103,7 @@ internal sealed class MirrorPromote : Verb
                 receipt.IsApplied
                 || errors.Count == 0
                 || Stopwatch.GetElapsedTime(started) >= wait
-                || !errors.TrueForAll(static each => PassingObstacles.Contains(each.Code))
+                || !errors.TrueForAll(static each => each.IsTransient)
             )
                 return receipt;
             if (errors[0].Code != reported)

@@ -130,12 +130,16 @@ internal sealed record MirrorPartition(
 /// <param name="Message">The problem, as sentences.</param>
 /// <param name="Advice">The next step.</param>
 /// <param name="Resources">The affected topics, partitions, groups or users; empty for the whole mirror.</param>
+/// <param name="IsTransient">
+/// True if the problem ends by itself or when the source's clients stop, so that a promotion can wait for that.
+/// </param>
 internal sealed record MirrorProblem(
     Severity Severity,
     string Code,
     string Message,
     string Advice,
-    IReadOnlyList<string> Resources
+    IReadOnlyList<string> Resources,
+    bool IsTransient = false
 )
 {
     /// <summary>Merges problems that differ only in their resources, and puts errors first.</summary>

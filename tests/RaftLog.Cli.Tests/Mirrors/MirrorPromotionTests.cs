@@ -195,4 +195,25 @@ public class MirrorPromotionTests
         (await pair.AtTarget.RunAsync("mirror start kafka")).Fails(ExitCode.Conflict, "another topic of the same name");
         await pair.AtTarget.DoAsync("produce orders", "new\n");
     }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_promotion_waits_for_a_transaction_to_end()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await using var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "checkout" }
+        );
+        var transaction = await producer.BeginTransactionAsync(Ct);
+        await transaction.SendAsync("orders", "k", "late", ct: Ct);
+        await pair.MirrorAsync();
+
+        var promotion = pair.AtTarget.Start("mirror promote kafka --yes");
+        await promotion.WaitForTextAsync("Waiting.");
+        await transaction.CommitAsync(Ct);
+
+        (await promotion.Ended).Expect(ExitCode.Success);
+        Assert.Equal("0\nlate\n", (await pair.AtTarget.DoAsync("consume orders --until end")).Out);
+    }
 }
