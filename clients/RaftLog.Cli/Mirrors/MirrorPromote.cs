@@ -54,7 +54,7 @@ internal sealed class MirrorPromote : Verb
             var plan = request.Force
                 ? $"promote {subject} by force, although records may be missing"
                 : $"promote {subject}";
-            var preview = request.Force ? new Row { { "partitions", Cell.Table(before.Select(LossOf)) } } : [];
+            var preview = request.Force ? new Row { { "partitions", Cell.Table(LossesOf(before, before)) } } : [];
             await Changes.ConfirmAsync(
                 run,
                 [new Change(plan, "", preview, static () => Task.CompletedTask)],
@@ -76,7 +76,11 @@ internal sealed class MirrorPromote : Verb
             api,
             request,
             receipt,
-            partitions,
+            new Report(
+                LossesOf(partitions, before),
+                IsRepeated: before is [_, ..]
+                    && before.TrueForAll(static each => each.State == MirrorCondition.Promoted)
+            ),
             status: obstacle is not null || pending.Count > 0 ? "failed"
                 : receipt.IsApplied ? "done"
                 : "planned"
@@ -138,10 +142,21 @@ internal sealed class MirrorPromote : Verb
             select partition,
         ];
 
+    /// <summary>A promoted partition no longer reports that it had failed.</summary>
+    private static List<Row> LossesOf(List<MirrorPartition> partitions, List<MirrorPartition> before)
+    {
+        var failed = before
+            .Where(static each => each.State == MirrorCondition.Failed)
+            .Select(static each => (each.Topic, each.Partition))
+            .ToHashSet();
+        return partitions.ConvertAll(each => LossOf(each, failed.Contains((each.Topic, each.Partition))));
+    }
+
     /// <summary>
-    /// Describes what a partition may lack. The source may have accepted more since it was last seen.
+    /// Describes what a partition may lack. The source may have accepted more since it was last seen. If the source
+    /// has other records than the copy, their offsets cannot be compared.
     /// </summary>
-    private static Row LossOf(MirrorPartition partition) =>
+    private static Row LossOf(MirrorPartition partition, bool hasFailed) =>
         new()
         {
             { "topic", partition.Topic },
@@ -150,8 +165,8 @@ internal sealed class MirrorPromote : Verb
             { "sourceEnd", partition.SourceEndOffset?.Value },
             {
                 "knownMissing",
-                partition.SourceEndOffset?.Value - partition.EndOffset?.Value is { } missing
-                    ? Math.Max(0, missing)
+                partition.SourceEndOffset?.Value - partition.EndOffset?.Value is >= 0 and var missing && !hasFailed
+                    ? missing
                     : null as long?
             },
             { "completeAt", TimeOf(partition.CompleteAt) },
@@ -167,11 +182,11 @@ internal sealed class MirrorPromote : Verb
         MirrorApi api,
         MirrorPromotion request,
         MirrorReceipt receipt,
-        List<MirrorPartition> partitions,
+        Report report,
         string status
     )
     {
-        var (run, rows) = (api.Run, partitions.ConvertAll(LossOf));
+        var (run, rows) = (api.Run, report.Losses);
         var row = new Row
         {
             { "source", api.Source },
@@ -186,7 +201,11 @@ internal sealed class MirrorPromote : Verb
         var isDoubtful = FirstError(receipt.Problems) is not null;
         List<string> lines =
         [
-            receipt.IsApplied && !isDoubtful
+            report.IsRepeated && !isDoubtful
+                ? run.WithConnectionFlags(
+                    $"Nothing to promote: {subject} had been promoted earlier. See whether records are missing: raftlog mirror status --partitions"
+                )
+            : receipt.IsApplied && !isDoubtful
                 ? $"Promoted {subject}, with the offsets of {DisplayFormat.Count(receipt.Groups.Count, "group")}."
             : receipt.IsApplied ? $"Promoted {subject} by force."
             : isDoubtful && !request.Force ? $"Cannot promote {subject}."
@@ -201,4 +220,6 @@ internal sealed class MirrorPromote : Verb
             ]);
         run.Output.ItemWithMessage("MirrorPromotion", row, [.. lines, .. LinesOf(run, receipt.Problems)]);
     }
+
+    private sealed record Report(List<Row> Losses, bool IsRepeated);
 }

@@ -198,7 +198,9 @@ internal sealed record MirrorPromotion(IReadOnlyList<string>? Topics = null, boo
 /// <summary>The outcome of starting, stopping or promoting a mirror.</summary>
 /// <param name="IsApplied">False after a dry run, and if errors prevented the change.</param>
 /// <param name="Topics">The topics that the change covers.</param>
-/// <param name="Groups">The groups that have offsets in those topics at the source.</param>
+/// <param name="Groups">
+/// The groups that have offsets in those topics at the source. A promotion omits those that keep their offsets here.
+/// </param>
 /// <param name="Problems">The problems that were found.</param>
 internal sealed record MirrorReceipt(
     bool IsApplied,

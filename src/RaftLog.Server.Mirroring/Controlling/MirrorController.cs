@@ -97,7 +97,7 @@ internal sealed class MirrorController(IReadOnlyDictionary<string, SourceControl
         return new(
             isApplied,
             TopicsOf(name, patterns),
-            sample.Groups.ConvertAll(static group => group.Id),
+            [.. sample.Groups.Select(static group => group.Id).Except(sample.LocalGroups)],
             MirrorProblem.Merge(sample.Problems)
         );
     }

@@ -103,5 +103,14 @@ internal sealed class Promotion(
         Dictionary<TopicPartition, long> Ends,
         List<SourceGroup> Groups,
         List<MirrorProblem> Problems
-    );
+    )
+    {
+        /// <summary>The groups that keep the offsets that they have in this cluster.</summary>
+        internal IEnumerable<string> LocalGroups =>
+            Problems
+                .Where(static each =>
+                    each.Code == Mirroring.Problems.GroupMoved.Code || each.Code == Mirroring.Problems.GroupDiffers.Code
+                )
+                .SelectMany(static each => each.Resources);
+    }
 }

@@ -153,7 +153,8 @@ public class MirrorProblemTests
             ExitCode.Conflict,
             "truncated, restored or recreated"
         );
-        await pair.AtTarget.DoAsync("mirror promote kafka --topics orders --force --yes");
+        var forced = (await pair.AtTarget.DoAsync("mirror promote kafka --topics orders --force --yes -o json")).Item;
+        Assert.Equal("", forced.GetProperty("partitions")[0].GetProperty("knownMissing").ToString());
         Assert.Equal(copied, await MirrorPair.ReadAsync(pair.Target, "orders"));
     }
 

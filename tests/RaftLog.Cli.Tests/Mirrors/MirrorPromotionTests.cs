@@ -26,7 +26,11 @@ public class MirrorPromotionTests
         );
         Assert.Equal(ids[0], ids[1]);
         Assert.Equal("3\n4\na\nb\nc\nd\ne\n", (await pair.AtTarget.DoAsync("consume orders -g billing -n 7")).Out);
-        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+        Assert.Contains(
+            "promoted earlier",
+            (await pair.AtTarget.DoAsync("mirror promote kafka --yes")).Out,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -131,6 +135,9 @@ public class MirrorPromotionTests
         Assert.Equal(["billing"], await pair.AwaitProblemAsync("groupDiffers"));
         await pair.AwaitGroupOffsetAsync("billing", "orders", 3);
         (await pair.AtTarget.RunAsync("mirror promote kafka --yes")).Fails(ExitCode.Conflict, "skip or repeat records");
+        await pair.CommitAtSourceAsync("billing", "orders", 3);
+        var promotion = (await pair.AtTarget.DoAsync("mirror promote kafka --yes -o json")).Item;
+        Assert.Equal("ahead", Assert.Single(promotion.GetProperty("groups").EnumerateArray()).GetString());
     }
 
     [Fact]
