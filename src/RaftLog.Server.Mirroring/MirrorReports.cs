@@ -36,7 +36,9 @@ internal sealed class MirrorReports(IReadOnlyList<BrokerMirrors> reports, IReadO
         _partitions.GetValueOrDefault(name) ?? new(name.Topic, name.Partition, MirrorCondition.Unknown);
 
     internal static IEnumerable<MirrorProblem> ProblemsOf(MirrorPartition partition) =>
-        partition.Problem is { } problem ? [problem.For($"{partition.Topic}-{partition.Partition}")] : [];
+        (partition.State == MirrorCondition.Unknown ? Problems.NoLeader : partition.Problem) is { } problem
+            ? [problem.For($"{partition.Topic}-{partition.Partition}")]
+            : [];
 
     internal MirrorDetail Describe(MetadataImage image, MirrorImage mirror, bool withPartitions)
     {

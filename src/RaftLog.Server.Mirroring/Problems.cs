@@ -26,6 +26,13 @@ internal static class Problems
             Wait
         );
 
+    internal static MirrorProblem NoLeader { get; } =
+        Warning(
+            "noLeader",
+            "No leader in this cluster has reported the partition, so its state is unknown.",
+            "This is brief after an election. If it lasts, see 'raftlog cluster health'."
+        );
+
     internal static MirrorProblem Stopped { get; } =
         Error("stopped", "The mirror is stopped.", "Resume it with 'raftlog mirror start'.");
 
@@ -221,7 +228,9 @@ internal static class Problems
             severity,
             "noMatch",
             $"The pattern '{pattern}' matches no {noun} of the source.",
-            $"Check its spelling, and that the mirror's user has Describe on the {noun}s.",
+            noun == "topic" && MirrorImage.IsReserved(pattern)
+                ? "Topics whose names begin with __ belong to the brokers, and are never mirrored. Remove the pattern."
+                : $"Check its spelling, and that the mirror's user has Describe on the {noun}s.",
             []
         );
 

@@ -25,11 +25,12 @@ public sealed record MirrorImage(string Source, string ClusterId)
     /// <summary>True while nothing is copied or created.</summary>
     public bool IsStopped { get; init; }
 
-    /// <summary>True if a topic of the source is to be mirrored. The brokers' own topics never are.</summary>
+    /// <summary>True for the brokers' own topics, which are never mirrored.</summary>
+    public static bool IsReserved(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
+
+    /// <summary>True if a topic of the source is to be mirrored.</summary>
     public bool Selects(string topic) =>
-        !topic.StartsWith("__", StringComparison.Ordinal)
-        && NamePatterns.AnyMatches(Topics, topic)
-        && !NamePatterns.AnyMatches(ExcludedTopics, topic);
+        !IsReserved(topic) && NamePatterns.AnyMatches(Topics, topic) && !NamePatterns.AnyMatches(ExcludedTopics, topic);
 }
 
 /// <summary>The origin of a topic that is mirrored, or was promoted recently.</summary>

@@ -31,7 +31,11 @@ internal sealed class Preflight(
                 Severity.Error,
                 "topic",
                 mirror.Topics,
-                [.. survey.Metadata.Topics.Select(static each => each.Name)]
+                [
+                    .. survey
+                        .Metadata.Topics.Select(static each => each.Name)
+                        .Where(static name => !MirrorImage.IsReserved(name)),
+                ]
             ),
             .. topics.Preview(mirror, survey),
             .. from each in survey.Metadata.Topics

@@ -28,6 +28,10 @@ public class MirrorProblemTests
             ExitCode.Conflict,
             "'ordres' matches no topic"
         );
+        (await pair.AtTarget.RunAsync("mirror start kafka --topics __consumer_offsets")).Fails(
+            ExitCode.Conflict,
+            "never mirrored"
+        );
         (await pair.AtTarget.RunAsync("mirror start kafak")).Fails(ExitCode.NotFound, "kafka");
         (await pair.AtTarget.RunAsync("topic describe orders")).Fails(ExitCode.NotFound);
         await pair.AtTarget.DoAsync("mirror check kafka --exclude secret,taken");
@@ -210,6 +214,21 @@ public class MirrorProblemTests
         await pair.AtTarget.DoAsync("mirror start kafka");
 
         Assert.Equal(["prices-0"], await pair.AwaitProblemAsync("diverged"));
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_partition_without_a_leader_here_is_named()
+    {
+        await using var pair = await MirrorPair.StartAsync(targetBrokers: 3);
+        await pair.CreateAsync("orders", records: 3, partitions: 3);
+        await pair.MirrorAsync("--replication-factor 1");
+        var partitions = (await pair.Target.Client.Admin.DescribeTopicAsync("orders", Ct)).Partitions;
+
+        await pair.Target.Cluster[3].StopAsync();
+
+        var offline = partitions.Index().Single(static each => each.Item.Leader == 3).Index;
+        Assert.Equal([$"orders-{offline}"], await pair.AwaitProblemAsync("noLeader"));
     }
 
     private static AclRule DenyRead(string topic) =>
