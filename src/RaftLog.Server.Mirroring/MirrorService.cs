@@ -123,6 +123,18 @@ internal sealed class MirrorService : IAsyncDisposable
             ]
         );
 
+    /// <summary>
+    /// Names only the codes of errors, because users without Alter on the cluster can read the check. Null if the
+    /// cluster has no mirror.
+    /// </summary>
+    internal BrokerCheck? CheckHealth()
+    {
+        if (_services.Cluster.Image.Mirrors.IsEmpty)
+            return null;
+        var codes = Sample().Errors.Select(static each => each.Problem.Code).Distinct().ToList();
+        return new("mirrors", codes.Count == 0, codes.Count == 0 ? "no errors" : Phrases.List(codes), IsAdvisory: true);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();

@@ -10,7 +10,19 @@ namespace RaftLog.Server.Observability;
 internal sealed record MirrorSample(
     List<(string Source, MirrorPartition Partition)> Partitions,
     List<(string Source, MirrorProblem Problem)> Problems
-);
+)
+{
+    /// <summary>The errors of the partitions, and those that the controller has found.</summary>
+    internal IEnumerable<(string Source, MirrorProblem Problem)> Errors =>
+        (
+            from each in Partitions
+            let problem = each.Partition.Problem
+            where problem is not null
+            select (each.Source, Problem: problem)
+        )
+            .Concat(Problems)
+            .Where(static each => each.Problem.Severity == Severity.Error);
+}
 
 /// <summary>The metrics of mirrors, sampled at scrape time.</summary>
 internal sealed class MirrorMetrics
@@ -76,13 +88,10 @@ internal sealed class MirrorMetrics
                 )
             )
                 Set(topic.Key.Source, topic.Key.Topic, [.. topic]);
-            var errors =
-                from each in sample
-                    .Partitions.Select(static each => (each.Source, each.Partition.Problem))
-                    .Concat(sample.Problems.Select(static each => (each.Source, (MirrorProblem?)each.Problem)))
-                let problem = each.Item2
-                where problem is { Severity: Severity.Error }
-                group problem by (each.Source, problem.Code);
+            var errors = sample.Errors.GroupBy(
+                static each => (each.Source, each.Problem.Code),
+                static each => each.Problem
+            );
             foreach (var same in errors)
                 _problems.Set(
                     same.Sum(static each => Math.Max(1, each.Resources.Count)),

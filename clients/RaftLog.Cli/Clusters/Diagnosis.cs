@@ -18,13 +18,19 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
     internal string Health => NameOf(HealthRules.HealthOf(Findings));
 
     /// <summary>
-    /// The first problem that fails <c>cluster health</c>. The warnings about low disk space, clocks and racks are
-    /// excluded, because they must not block a rolling restart.
+    /// The first problem that fails <c>cluster health</c>. The warnings about low disk space, clocks, racks and
+    /// mirrors are excluded, because they must not block a rolling restart.
     /// </summary>
     internal Finding? Failure =>
         Findings.FirstOrDefault(static finding =>
             finding.Severity > Severity.Info
-            && finding.Code is not (ProblemCodes.DiskLow or ProblemCodes.Clock or ProblemCodes.RackMajority)
+            && finding.Code
+                is not (
+                    ProblemCodes.DiskLow
+                    or ProblemCodes.Clock
+                    or ProblemCodes.RackMajority
+                    or ProblemCodes.MirrorFails
+                )
         );
 
     internal IEnumerable<string> Lines =>

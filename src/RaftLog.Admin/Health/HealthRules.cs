@@ -180,44 +180,8 @@ internal static class HealthRules
 
         foreach (var finding in broker.Disks.Select(disk => OfDisk(id, disk)).OfType<Finding>())
             yield return finding;
-        foreach (var (name, _, detail, _) in broker.Checks.Where(static check => !check.IsPassed))
-        {
-            if (name == "storage")
-                yield return new(
-                    Severity.Warning,
-                    ProblemCodes.ReplicasUnsound,
-                    $"Broker {id} has unhealthy replicas; {detail}.",
-                    "Check the broker's disk. Its log gives the next step for each replica.",
-                    id
-                );
-            if (name == "diskLatency")
-                yield return new(
-                    Severity.Warning,
-                    ProblemCodes.SlowDisk,
-                    $"The disk of broker {id} is slow or hung: {detail}.",
-                    "Check the volume for faults, and for limits on its throughput or IOPS. The broker recovers without a restart.",
-                    id
-                );
-            if (name == "metadata")
-                yield return new(
-                    Severity.Warning,
-                    ProblemCodes.MetadataUnsound,
-                    $"Broker {id} cannot use its metadata replica: {detail}.",
-                    "Check the broker's disk and log.",
-                    id
-                );
-            if (name == "tiering")
-                yield return new(
-                    Severity.Warning,
-                    ProblemCodes.TieringFails,
-                    $"Tiered storage fails on broker {id}: {detail}",
-                    "Records stay on disk until they are uploaded, so watch the free disk space.",
-                    id
-                );
-            if (name == "clock")
-                yield return UnreliableClock(id, $"Broker {id} reports an unreliable clock: {detail}.");
-        }
-
+        foreach (var finding in broker.Checks.Select(check => OfCheck(id, check)).OfType<Finding>())
+            yield return finding;
         if (broker.UnderMinInSync is not { } names)
             yield break;
         yield return new(
@@ -228,6 +192,49 @@ internal static class HealthRules
             id
         );
     }
+
+    private static Finding? OfCheck(int id, BrokerCheck check) =>
+        check switch
+        {
+            { IsPassed: true } => null,
+            { Name: "storage" } => new(
+                Severity.Warning,
+                ProblemCodes.ReplicasUnsound,
+                $"Broker {id} has unhealthy replicas; {check.Detail}.",
+                "Check the broker's disk. Its log gives the next step for each replica.",
+                id
+            ),
+            { Name: "diskLatency" } => new(
+                Severity.Warning,
+                ProblemCodes.SlowDisk,
+                $"The disk of broker {id} is slow or hung: {check.Detail}.",
+                "Check the volume for faults, and for limits on its throughput or IOPS. The broker recovers without a restart.",
+                id
+            ),
+            { Name: "metadata" } => new(
+                Severity.Warning,
+                ProblemCodes.MetadataUnsound,
+                $"Broker {id} cannot use its metadata replica: {check.Detail}.",
+                "Check the broker's disk and log.",
+                id
+            ),
+            { Name: "tiering" } => new(
+                Severity.Warning,
+                ProblemCodes.TieringFails,
+                $"Tiered storage fails on broker {id}: {check.Detail}",
+                "Records stay on disk until they are uploaded, so watch the free disk space.",
+                id
+            ),
+            { Name: "mirrors" } => new(
+                Severity.Warning,
+                ProblemCodes.MirrorFails,
+                $"Broker {id} reports errors of a mirror: {check.Detail}.",
+                "raftlog mirror status",
+                id
+            ),
+            { Name: "clock" } => UnreliableClock(id, $"Broker {id} reports an unreliable clock: {check.Detail}."),
+            _ => null,
+        };
 
     private static Finding? OfDisk(int broker, DiskEvidence disk) =>
         disk switch

@@ -18,6 +18,7 @@ internal static class ProblemCodes
     internal const string Leaderless = "leaderless";
     internal const string Maintenance = "maintenance";
     internal const string MetadataUnsound = "metadataUnsound";
+    internal const string MirrorFails = "mirrorFails";
     internal const string NoController = "noController";
     internal const string NoElection = "noElection";
     internal const string NoMajority = "noMajority";

@@ -21,6 +21,7 @@ internal static class ProblemKinds
         (ProblemCodes.UnderReplicated, null),
         (ProblemCodes.VoterBehind, "Lagging behind the metadata log"),
         (ProblemCodes.TieringFails, "Tiered storage fails"),
+        (ProblemCodes.MirrorFails, "A mirror has errors"),
         (ProblemCodes.DiskNearlyFull, "Disk nearly full"),
         (ProblemCodes.DiskLow, "Low on disk space"),
         (ProblemCodes.Clock, "Unreliable clock"),

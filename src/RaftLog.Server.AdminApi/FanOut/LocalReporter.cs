@@ -5,6 +5,7 @@ using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Health;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.Mirroring;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
 using RaftLog.Storage.Node;
@@ -21,6 +22,7 @@ internal sealed class LocalReporter(
     LocalBrokerSampler sampler,
     GroupCoordinator coordinator,
     HighWatermarkFetcher highWatermarks,
+    MirrorService mirrors,
     BrokerMetrics metrics
 )
 {
@@ -94,6 +96,7 @@ internal sealed class LocalReporter(
                         check.Detail,
                         !check.IsRequired
                     )),
+                .. mirrors.CheckHealth() is { } mirrorCheck ? (BrokerCheck[])[mirrorCheck] : [],
             ],
             [.. node.Host.FollowerLags.Select(static lag => new FollowerLag(lag.Follower.Value, lag.Entries))],
             replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.FormatNames(names) : null,

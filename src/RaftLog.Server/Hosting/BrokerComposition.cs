@@ -388,7 +388,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
             Reports = new BrokerReports(
                 selfId,
-                new LocalReporter(node, member, callers, sampler, handlers.Groups, highWatermarks, metrics),
+                new LocalReporter(node, member, callers, sampler, handlers.Groups, highWatermarks, mirrors, metrics),
                 node.PeerCalls,
                 node.Calls,
                 node.Time

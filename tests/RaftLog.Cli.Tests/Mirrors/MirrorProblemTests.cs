@@ -49,6 +49,11 @@ public class MirrorProblemTests
 
         Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("unauthorized"));
         await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorBlocked");
+        Assert.Contains(
+            "errors of a mirror: unauthorized",
+            (await pair.AtTarget.DoAsync("cluster health")).Out,
+            StringComparison.Ordinal
+        );
         using var http = pair.Target.CreateAdminApiClient();
         var metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative), Ct);
         Assert.Contains(
