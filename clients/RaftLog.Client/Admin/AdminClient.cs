@@ -136,14 +136,14 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <inheritdoc/>
     public Task<GroupDescription> DescribeGroupAsync(string groupId, CancellationToken ct = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentNullException.ThrowIfNull(groupId);
         return _groups.DescribeAsync(groupId, ct);
     }
 
     /// <inheritdoc/>
     public Task DeleteGroupAsync(string groupId, CancellationToken ct = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentNullException.ThrowIfNull(groupId);
         return _groups.DeleteAsync(groupId, ct);
     }
 
@@ -218,7 +218,7 @@ public sealed class AdminClient : IRaftLogAdminClient
         CancellationToken ct = default
     )
     {
-        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentNullException.ThrowIfNull(groupId);
         return await _groups.ListOffsetsAsync(groupId, ct).ConfigureAwait(false);
     }
 
@@ -229,7 +229,7 @@ public sealed class AdminClient : IRaftLogAdminClient
         CancellationToken ct = default
     )
     {
-        ArgumentException.ThrowIfNullOrEmpty(groupId);
+        ArgumentNullException.ThrowIfNull(groupId);
         ArgumentNullException.ThrowIfNull(offsets);
         foreach (var offset in offsets.Values)
             ArgumentOutOfRangeException.ThrowIfNegative(offset, nameof(offsets));

@@ -32,10 +32,15 @@ internal sealed class GroupAdmin(ClientCore client, AdminCalls calls)
     internal async Task<GroupDescription> DescribeAsync(string groupId, CancellationToken ct)
     {
         var retryDeadline = calls.NewDeadline($"Describing group {groupId}");
-        var hasConsumers = true;
+
+        // Consumers that assign partitions can commit under the empty id, which only the classic protocol accepts.
+        var hasConsumers = groupId.Length > 0;
         try
         {
-            if (await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } found)
+            if (
+                hasConsumers
+                && await DescribeConsumersAsync(groupId, retryDeadline, ct).ConfigureAwait(false) is { } found
+            )
                 return found;
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnsupportedVersion)
