@@ -1,3 +1,4 @@
+using RaftLog.Cli.Records.Copying;
 using RaftLog.Cli.Tests.Mirrors;
 using RaftLog.Records;
 
@@ -270,6 +271,23 @@ public class TopicCopyTests(LiveCluster live)
         );
 
         Assert.Equal("my notes", await File.ReadAllTextAsync(path, Ct));
+    }
+
+    [Fact]
+    public async Task A_round_is_bounded_by_its_size_after_decompression()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders -p 1");
+        await using var producer = live.Client.CreateProducer<string, string>(
+            new() { Compression = CompressionCodec.Zstd }
+        );
+        for (var i = 0; i < 4; i++)
+            await producer.SendAsync(scene.Orders, "k", new string('x', 100_000), ct: Ct);
+        using var source = new CopySource(live.Client, scene.Orders, new());
+
+        var rounds = source.ReadAsync(new() { [0] = 0 }, new() { [0] = 4 }, roundBytes: 150_000, Ct);
+
+        Assert.Equal(2, (await rounds.FirstAsync(Ct)).Ends[0]);
     }
 
     private async Task<CliScenario> StartAsync(string targetConfigs = "")

@@ -20,7 +20,7 @@ internal sealed class CopyRun(
     CopyCheckpoint progress
 )
 {
-    private const int RoundBytes = 8 << 20;
+    private const int RoundBytes = 16 << 20;
 
     /// <summary>The codec to write; null to keep each batch's.</summary>
     internal required CompressionCodec? Codec { get; init; }

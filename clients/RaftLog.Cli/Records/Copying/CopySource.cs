@@ -21,7 +21,8 @@ internal sealed class CopySource(RaftLogClient client, string topic, ReaderOptio
     internal string Topic => topic;
 
     /// <summary>
-    /// Reads from the starts to the ends. A failure is thrown after the round of the batches before it.
+    /// Reads from the starts to the ends, in rounds of about that many bytes after decompression. A failure is thrown
+    /// after the round of the batches before it.
     /// </summary>
     /// <exception cref="RaftLogException">The source cannot be read, or lacks an offset.</exception>
     internal async IAsyncEnumerable<SourceRound> ReadAsync(
@@ -62,7 +63,9 @@ internal sealed class CopySource(RaftLogClient client, string topic, ReaderOptio
                 batch.End,
                 new RecordBatchHeader(batch.Bytes.Span).LastOffset.Value + 1
             );
-            if ((bytes += batch.Bytes.Length) < roundBytes)
+            if (
+                (bytes += RecordBatch.MeasureRecords(batch.Bytes.Span) ?? RecordBatch.DecompressedBytesMax) < roundBytes
+            )
                 continue;
             yield return round;
             (round, bytes) = (new SourceRound([], []), 0);
