@@ -260,7 +260,7 @@ public class TopicCopyTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_file_that_is_no_checkpoint_is_left_alone()
+    public async Task A_file_that_is_no_checkpoint_is_left_alone_unless_it_is_empty()
     {
         var scene = await StartAsync();
         var path = scene.Shell.Write("notes.txt", "my notes");
@@ -271,6 +271,8 @@ public class TopicCopyTests(LiveCluster live)
         );
 
         Assert.Equal("my notes", await File.ReadAllTextAsync(path, Ct));
+        scene.Shell.Write("notes.txt", "");
+        await scene.DoAsync("topic copy orders payments --checkpoint notes.txt");
     }
 
     [Fact]

@@ -127,7 +127,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <exception cref="CliException">The file is no checkpoint of this copy.</exception>
     internal static CopyCheckpoint? Read(string path, string identity)
     {
-        if (!File.Exists(path))
+        if (new FileInfo(path) is not { Exists: true, Length: > 0 })
             return null;
         try
         {
