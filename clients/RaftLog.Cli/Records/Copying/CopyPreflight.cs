@@ -1,0 +1,93 @@
+using RaftLog.Cli.Topics;
+using RaftLog.Cli.Transactions;
+
+namespace RaftLog.Cli.Records.Copying;
+
+/// <summary>Finds the offsets to copy, and checks that the target would keep their records unchanged.</summary>
+internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide target)
+{
+    /// <summary>Returns each source partition's next offset and end offset.</summary>
+    /// <exception cref="CliException">An open transaction hides a part of the range.</exception>
+    internal async Task<(Dictionary<int, long> Next, Dictionary<int, long> Ends)> FindRangesAsync(
+        PositionSpec? from,
+        PositionSpec? until,
+        CopyCheckpoint? checkpoint
+    )
+    {
+        var admin = source.Client.Admin;
+        var starts = await (from ?? PositionSpec.Start).ResolveOffsetsAsync(admin, source.Name, run.Token);
+        var ends = await (until ?? PositionSpec.End).ResolveOffsetsAsync(admin, source.Name, run.Token);
+        var next = ends.Keys.ToDictionary(
+            static partition => partition,
+            partition =>
+                checkpoint?.Next.TryGetValue(partition, out var offset) == true
+                    ? offset
+                    // An offset that was deleted is a gap.
+                    : Math.Min(starts.GetValueOrDefault(partition), from?.NamedOffsetIn(partition) ?? long.MaxValue)
+        );
+        if (
+            until is null
+            && ends.Where(end => end.Value < next[end.Key]).Select(static end => (int?)end.Key).FirstOrDefault()
+                is { } shorter
+        )
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was copied.",
+                $"{source.Name}-{shorter} ends at offset {ends[shorter]}, but an earlier copy reached offset {next[shorter]}.",
+                "Check the source for data loss. To copy everything again, add --from start."
+            );
+        var wanted = ends.Where(end => end.Value > next[end.Key]).ToDictionary();
+        return
+            await TransactionBlockedPartitions.FindAfterWaitingAsync(source.Client, source.Name, wanted, run.Token)
+                is { } blocked
+            ? throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was copied.",
+                blocked.Message,
+                $"Wait for the transaction to complete, or use --until to stop before it. List the open transactions: {blocked.Command}"
+            )
+            : (next, ends.ToDictionary());
+    }
+
+    /// <returns>Null if the user may not describe the configs.</returns>
+    /// <exception cref="CliException">The target would lose or change records.</exception>
+    internal async Task<ConfigComparison?> CompareConfigsAsync(
+        Dictionary<int, long> next,
+        Dictionary<int, long> ends,
+        bool ignoresLosses
+    )
+    {
+        if (await target.DescribeConfigsAsync(run.Token) is not { } targetConfigs)
+        {
+            run.Terminal.WriteLines(
+                "Warning: the target's retention and other configs are not checked, because that needs DescribeConfigs."
+            );
+            return null;
+        }
+
+        var configs = new ConfigComparison(
+            await source.DescribeConfigsAsync(run.Token) ?? new Dictionary<string, ConfigValue>(),
+            targetConfigs,
+            (double)target.Topic.Partitions.Count / source.Topic.Partitions.Count
+        );
+        var now = DateTimeOffset.UtcNow;
+        var hasExpiredRecords =
+            configs.ShorterRetention is { } retention
+            && retention < now - DateTimeOffset.UnixEpoch
+            && (
+                await source.Client.Admin.ListOffsetsAsync(source.Name, Position.AtTime(now - retention), run.Token)
+            ).Any(kept => next.TryGetValue(kept.Key, out var start) && start < Math.Min(kept.Value, ends[kept.Key]));
+        var losses = configs.Losses(hasExpiredRecords).ToList();
+        if (losses.Count > 0 && !ignoresLosses)
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was copied.",
+                string.Join(' ', losses),
+                "Change the target's configs with 'raftlog topic config set', or add --ignore-configs."
+            );
+        run.Terminal.WriteLines(
+            losses.Concat(configs.Warnings(hasExpiredRecords)).Select(static each => $"Warning: {each}")
+        );
+        return configs;
+    }
+}
