@@ -80,6 +80,15 @@ internal sealed class ClusterApply : Verb
             );
     }
 
+    private static Dictionary<string, TopicResource> WithReplicationFactor(
+        Dictionary<string, TopicResource> topics,
+        short? factor
+    ) =>
+        topics.ToDictionary(
+            static each => each.Key,
+            each => each.Value with { ReplicationFactor = factor ?? each.Value.ReplicationFactor }
+        );
+
     private async Task<ResourcePlan> PlanAsync(Invocation run, ClusterResources wanted, string folder)
     {
         var client = await run.ConnectAsync();
@@ -99,15 +108,9 @@ internal sealed class ClusterApply : Verb
         var access = new AccessPlanner(plan, run, client, folder);
         if ((wanted.Topics, current.Topics) is ({ } topics, { } currentTopics))
             await configs.PlanTopicsAsync(
-                topics.ToDictionary(
-                    static each => each.Key,
-                    each =>
-                        each.Value with
-                        {
-                            ReplicationFactor = (short?)run.Get(_replicationFactor) ?? each.Value.ReplicationFactor,
-                        }
-                ),
-                currentTopics
+                WithReplicationFactor(topics, (short?)run.Get(_replicationFactor)),
+                currentTopics,
+                wanted.AreTopicsIncomplete
             );
         if ((wanted.Groups, current.Groups) is ({ } groups, { } currentGroups))
             await configs.PlanGroupsAsync(groups, currentGroups);

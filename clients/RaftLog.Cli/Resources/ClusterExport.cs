@@ -15,8 +15,17 @@ internal sealed class ClusterExport : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var live = new LiveResources(run, await run.ConnectAdminAsync());
+        var admin = await run.ConnectAdminAsync();
+        var live = new LiveResources(run, admin);
         var resources = await live.ReadAsync(ClusterResources.KindsOf(run, _only));
+        if (resources.Topics is not null && await HiddenTopics.ArePossibleAsync(run, admin))
+        {
+            resources = resources with { AreTopicsIncomplete = true };
+            run.Terminal.WriteLines(
+                "Warning: topics may be missing, because this user lacks Describe on some topic names. 'cluster apply --prune' deletes no topic with this file."
+            );
+        }
+
         run.Terminal.WriteInfo(
             live.Unsupported.Select(static each =>
                 $"The section {ResourceFile.KeyOf(each.Key)} is left out: {each.Value}"

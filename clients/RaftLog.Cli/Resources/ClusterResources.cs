@@ -30,11 +30,15 @@ internal sealed record UserResource(
 internal sealed record ClusterResources
 {
     internal const string Kind = "ClusterResources";
+    internal const string IncompleteKey = "topicsIncomplete";
 
     /// <summary>The dynamic configs of all brokers.</summary>
     internal Dictionary<string, string>? BrokerDefaults { get; init; }
 
     internal Dictionary<string, TopicResource>? Topics { get; init; }
+
+    /// <summary>True if the exporting user could not describe every topic, so that none may be pruned.</summary>
+    internal bool AreTopicsIncomplete { get; init; }
 
     /// <summary>The configs of groups, by group id.</summary>
     internal Dictionary<string, Dictionary<string, string>>? Groups { get; init; }
@@ -100,6 +104,8 @@ internal sealed record ClusterResources
         var row = new Row();
         if (BrokerDefaults is not null)
             row.Add("brokerDefaults", MappingOf(BrokerDefaults));
+        if (AreTopicsIncomplete)
+            row.Add(IncompleteKey, true);
         if (Topics is not null)
             row.Add("topics", MappingOf(Topics, static topic => RowOf(topic)));
         if (Groups is not null)

@@ -58,7 +58,8 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
 
     internal async Task PlanTopicsAsync(
         Dictionary<string, TopicResource> wanted,
-        Dictionary<string, TopicResource> current
+        Dictionary<string, TopicResource> current,
+        bool isIncomplete
     )
     {
         foreach (var (name, topic) in wanted)
@@ -67,7 +68,12 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
                     ? PlanChangeAsync(name, topic, existing)
                     : PlanCreationAsync(name, topic)
             );
-        foreach (var name in current.Keys.Except(wanted.Keys))
+        var unlisted = current.Keys.Except(wanted.Keys).ToList();
+        if (plan.Prunes && isIncomplete && unlisted.Count > 0)
+            plan.Errors.Add(
+                $"topics: --prune would delete {Phrases.List(unlisted)}, but the user who exported the file could not see every topic. Export it as a user with Describe on all topics, or remove {ClusterResources.IncompleteKey} from it."
+            );
+        foreach (var name in unlisted)
             plan.Add(ResourceKind.Topics, name, ResourceAction.Delete, $"topic {name} with all its records", [], () =>
                 admin.DeleteTopicAsync(name, ct)
             );

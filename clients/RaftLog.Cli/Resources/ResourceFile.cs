@@ -74,11 +74,20 @@ internal sealed class ResourceFile
 
     private ClusterResources Read(RawNode root)
     {
-        var sections = _errors.Fields(root, "", [.. Enum.GetValues<ResourceKind>().Select(KeyOf)]);
+        var sections = _errors.Fields(
+            root,
+            "",
+            [.. Enum.GetValues<ResourceKind>().Select(KeyOf), ClusterResources.IncompleteKey]
+        );
         return new()
         {
             BrokerDefaults = Section(ResourceKind.BrokerDefaults, ReadConfigs),
             Topics = Section(ResourceKind.Topics, (node, path) => ReadNamed(node, path, ReadTopic)),
+            AreTopicsIncomplete = _errors.Value(
+                sections.GetValueOrDefault(ClusterResources.IncompleteKey),
+                ClusterResources.IncompleteKey,
+                static text => bool.TryParse(text, out var flag) ? flag : throw new FormatException("true or false")
+            ),
             Groups = Section(ResourceKind.Groups, (node, path) => ReadNamed(node, path, ReadGroup)),
             Users = Section(ResourceKind.Users, (node, path) => ReadNamed(node, path, ReadUser)),
             Acls = Section(ResourceKind.Acls, (node, path) =>

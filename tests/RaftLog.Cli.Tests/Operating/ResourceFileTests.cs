@@ -213,6 +213,35 @@ public class ResourceFileTests(LiveCluster shared)
         ).Fails(ExitCode.Conflict, "this command uses");
     }
 
+    [Theory]
+    [InlineData("--topic orders", null)]
+    [InlineData("--topic *", "--topic payments --prefixed")]
+    public async Task An_export_that_may_lack_hidden_topics_prunes_none(string allowed, string? denied)
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = live.Administrator();
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders payments");
+        var alice = await OperatorScenario.AliceAsync(scene);
+        await scene.DoAsync(
+            $"acl add --user alice --operation describe --operation describe-configs {allowed} --cluster"
+        );
+        if (denied is not null)
+            await scene.DoAsync($"acl add --user alice --deny --operation describe {denied} --yes");
+
+        var export = await alice.DoAsync("cluster export --only topics");
+
+        Assert.Contains("topics may be missing", export.Error, StringComparison.Ordinal);
+        shell.Write("f.yaml", export.Out);
+        (await shell.RunAsync("cluster apply f.yaml --prune --yes")).Fails(
+            ExitCode.Conflict,
+            "payments",
+            "topicsIncomplete"
+        );
+        await shell.DoAsync("cluster apply f.yaml --yes");
+        await scene.DoAsync("topic describe payments");
+    }
+
     private static async Task<Shell> ApplyEverythingAsync(LiveCluster live)
     {
         var shell = live.Administrator();
