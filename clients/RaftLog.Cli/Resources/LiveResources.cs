@@ -72,17 +72,35 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
             .ToList();
         var configs = await ReadEachAsync(topics, topic => admin.Configs.DescribeTopicAsync(topic.Name, run.Token));
 
-        // A partition that is being reassigned lists its old and its new replicas.
+        // A partition that is being reassigned also lists its new replicas, which are not in sync yet.
+        var reassignments = topics.Exists(static topic =>
+            topic.Partitions.Any(static each => each.InSyncReplicas.Count < each.Replicas.Count)
+        )
+            ? await BestEffortQuery.RunAsync(run, "the reassignments", admin.ListReassignmentsAsync)
+            : null;
         return topics
             .Zip(configs)
             .ToDictionary(
                 static each => each.First.Name,
                 each => new TopicResource(
                     each.First.Partitions.Count,
-                    each.First.Partitions.Min(static partition => (short?)partition.Replicas.Count),
+                    ReplicationFactorOf(each.First),
                     OverridesOf(each.Second)
                 )
             );
+
+        short? ReplicationFactorOf(TopicDescription topic) =>
+            topic
+                .Partitions.Index()
+                .Min(each =>
+                    (short?)
+                        each
+                            .Item.Replicas.Except(
+                                reassignments?.GetValueOrDefault(new TopicPartition(topic.Name, each.Index))?.Adding
+                                    ?? []
+                            )
+                            .Count()
+                );
     }
 
     private async Task<Dictionary<string, Dictionary<string, string>>> ReadGroupsAsync()

@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests.Operating;
 
@@ -240,6 +241,34 @@ public class ResourceFileTests(LiveCluster shared)
         );
         await shell.DoAsync("cluster apply f.yaml --yes");
         await scene.DoAsync("topic describe payments");
+    }
+
+    [Fact]
+    public async Task The_replication_factor_excludes_replicas_that_are_being_added()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var shell = live.Administrator();
+        await shell.DoAsync("topic create orders -p 1 --replication-factor 1");
+        var ct = TestContext.Current.CancellationToken;
+        await live.Client.Admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [new("orders", 0)] = [1] },
+            ct
+        );
+        await Waiting.UntilAsync(async () => (await live.Client.Admin.ListReassignmentsAsync(ct)).Count == 0);
+        await live.Cluster[3].StopAsync();
+        await live.Client.Admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [new("orders", 0)] = [3] },
+            ct
+        );
+        await Waiting.UntilAsync(async () =>
+            (await live.Client.Admin.DescribeTopicAsync("orders", ct)).Partitions[0].Replicas.Count == 2
+        );
+
+        Assert.Contains(
+            "replicationFactor: 1",
+            (await shell.DoAsync("cluster export --only topics")).Out,
+            StringComparison.Ordinal
+        );
     }
 
     private static async Task<Shell> ApplyEverythingAsync(LiveCluster live)
