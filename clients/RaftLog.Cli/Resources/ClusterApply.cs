@@ -101,9 +101,9 @@ internal sealed class ClusterApply : Verb
         );
         var configs = new ConfigPlanner(plan, client.Admin, run.Get(_skipRejected), run.Token)
         {
-            KeepsDefaults =
-                current.BrokerDefaults is null
-                || ConfigPlanner.AreEqual(wanted.BrokerDefaults ?? [], current.BrokerDefaults),
+            ChangesRetentionDefaults =
+                current.BrokerDefaults is not null
+                && ConfigPlanner.DifferInRetention(wanted.BrokerDefaults ?? [], current.BrokerDefaults),
         };
         var access = new AccessPlanner(plan, run, client, folder);
         if ((wanted.Topics, current.Topics) is ({ } topics, { } currentTopics))

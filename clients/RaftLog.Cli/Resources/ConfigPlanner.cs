@@ -24,13 +24,26 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         "remote.storage.enable",
     ];
 
+    private static readonly string[] RetentionConfigs =
+    [
+        .. TopicConfigChange.DestructiveConfigs,
+        "remote.storage.enable",
+        "remote.log.delete.on.disable",
+    ];
+
     private delegate Task ConfigCall(IReadOnlyDictionary<string, string?> changes);
 
-    /// <summary>True if the file changes no broker default.</summary>
-    internal required bool KeepsDefaults { get; init; }
+    /// <summary>True if the plan changes a broker default that decides which records are kept.</summary>
+    internal required bool ChangesRetentionDefaults { get; init; }
 
-    internal static bool AreEqual(Dictionary<string, string> wanted, Dictionary<string, string> current) =>
-        wanted.Count == current.Count && wanted.All(each => AreEqual(each.Value, current.GetValueOrDefault(each.Key)));
+    /// <summary>True if a config that decides which records are kept differs.</summary>
+    internal static bool DifferInRetention(Dictionary<string, string> wanted, Dictionary<string, string> current) =>
+        wanted
+            .Keys.Union(current.Keys)
+            .Any(name =>
+                DecidesRetention(name)
+                && !(wanted.TryGetValue(name, out var value) && AreEqual(value, current.GetValueOrDefault(name)))
+            );
 
     internal Task PlanDefaultsAsync(Dictionary<string, string> wanted, Dictionary<string, string> current) =>
         PlanConfigsAsync(
@@ -94,13 +107,11 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
 
     /// <summary>A broker default has the name of its topic config after a prefix.</summary>
-    private static string SubjectOf(Dictionary<string, string?> changes, string owner)
-    {
-        var mayDelete = changes.Keys.Any(static name =>
-            TopicConfigChange.DestructiveConfigs.Any(each => name == each || name == $"log.{each}")
-        );
-        return $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(mayDelete ? ", which may delete records permanently" : "")}";
-    }
+    private static bool DecidesRetention(string name) =>
+        Array.Exists(RetentionConfigs, each => name == each || name == $"log.{each}");
+
+    private static string SubjectOf(Dictionary<string, string?> changes, string owner) =>
+        $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(changes.Keys.Any(DecidesRetention) ? ", which may delete records permanently" : "")}";
 
     private static IEnumerable<Row> RowsOf(Dictionary<string, string?> changes, Dictionary<string, string> current) =>
         changes.Select(each => new Row
@@ -205,8 +216,14 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             plan.Errors.Add($"{owner.Subject}: Cannot delete {Phrases.List(removed.Keys)}. {rejection}");
 
         // The state between two requests could delete records. So could a fallback to a default that is yet to change.
-        if (plan.Prunes && changes.Count > 0 && KeepsDefaults)
+        var awaitsDefaults =
+            owner.Kind == ResourceKind.Topics && ChangesRetentionDefaults && removed.Keys.Any(DecidesRetention);
+        if (plan.Prunes && changes.Count > 0 && !awaitsDefaults)
             (changes, removed) = (all, []);
+        else if (plan.Prunes && changes.Keys.Any(DecidesRetention))
+            plan.Errors.Add(
+                $"{owner.Subject}: Its retention configs and their broker defaults both change, and a state in between could delete records. Change the topic and the defaults in separate runs."
+            );
         Add(ResourceAction.Change, changes);
         Add(ResourceAction.Delete, removed);
 

@@ -45,7 +45,11 @@ internal sealed class ResourcePlan(bool prunes)
             { "action", verb },
             { "details", Cell.Table(details) },
         };
-        (action == ResourceAction.Delete ? _deletions : _additions).Add(
+        var changes = action == ResourceAction.Delete ? _deletions : _additions;
+
+        // A topic that loses an override must not fall back to a default that is about to be deleted.
+        changes.Insert(
+            (kind, action) is (ResourceKind.BrokerDefaults, ResourceAction.Delete) ? 0 : changes.Count,
             new Change($"{verb} {subject}", $"{action}d {subject}.", row, apply) { NeedsEarlier = true }
         );
     }

@@ -271,6 +271,26 @@ public class ResourceFileTests(LiveCluster shared)
         );
     }
 
+    [Fact]
+    public async Task No_state_between_topic_configs_and_broker_defaults_deletes_records()
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = live.Administrator();
+        await shell.DoAsync("topic create orders -c cleanup.policy=compact -c retention.ms=1h");
+        await shell.DoAsync("cluster config set log.retention.ms=1m --yes");
+        shell.Write("both.yaml", "brokerDefaults: {}\ntopics:\n  orders: { configs: { cleanup.policy: delete } }\n");
+        shell.Write("none.yaml", "brokerDefaults: {}\ntopics:\n  orders: {}\n");
+
+        (await shell.RunAsync("cluster apply both.yaml --prune --yes")).Fails(ExitCode.Conflict, "separate runs");
+
+        Assert.Equal(
+            ["brokerDefaults", "topics"],
+            (await shell.DoAsync("cluster apply none.yaml --prune --yes -o json")).Items.Select(static each =>
+                each.GetProperty("section").GetString()
+            )
+        );
+    }
+
     private static async Task<Shell> ApplyEverythingAsync(LiveCluster live)
     {
         var shell = live.Administrator();
