@@ -84,7 +84,7 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
             );
     }
 
-    internal void PlanQuotas(
+    internal async Task PlanQuotasAsync(
         Dictionary<QuotaEntity, Dictionary<string, double>> wanted,
         Dictionary<QuotaEntity, Dictionary<string, double>> current
     )
@@ -92,21 +92,30 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
         foreach (var entity in wanted.Keys.Union(current.Keys))
         {
             var (limits, existing) = (wanted.GetValueOrDefault(entity) ?? [], current.GetValueOrDefault(entity) ?? []);
-            Add(
+            await AddAsync(
                 existing.Count == 0 ? ResourceAction.Create : ResourceAction.Change,
                 entity,
                 [.. limits.Except(existing)]
             );
-            Add(ResourceAction.Delete, entity, [.. existing.Where(each => !limits.ContainsKey(each.Key))]);
+            await AddAsync(ResourceAction.Delete, entity, [.. existing.Where(each => !limits.ContainsKey(each.Key))]);
         }
 
-        void Add(ResourceAction action, QuotaEntity entity, List<KeyValuePair<string, double>> limits)
+        async Task AddAsync(ResourceAction action, QuotaEntity entity, List<KeyValuePair<string, double>> limits)
         {
             var changes = limits.ToDictionary(
                 static each => each.Key,
                 each => action == ResourceAction.Delete ? null : (double?)each.Value
             );
-            if (limits.Count > 0)
+            if (
+                limits.Count > 0
+                && (
+                    action == ResourceAction.Delete
+                    || await plan.ValidateAsync(
+                        $"quotas of {NameOf(entity)}",
+                        client.Admin.Quotas.AlterAsync(entity, changes, run.Token, validateOnly: true)
+                    )
+                )
+            )
                 plan.Add(
                     ResourceKind.Quotas,
                     null,
@@ -117,6 +126,14 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
                 );
         }
     }
+
+    private static string NameOf(QuotaEntity entity) =>
+        string.Join(
+            " and ",
+            ClusterResources
+                .RowOf(entity)
+                .Select(static each => $"{each.Name} {each.Value.Value as string ?? "(default)"}")
+        );
 
     private string? ReadPassword(string name, UserResource user)
     {

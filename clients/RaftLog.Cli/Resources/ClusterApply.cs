@@ -119,7 +119,7 @@ internal sealed class ClusterApply : Verb
         if ((wanted.BrokerDefaults, current.BrokerDefaults) is ({ } defaults, { } currentDefaults))
             await configs.PlanDefaultsAsync(defaults, currentDefaults);
         if ((wanted.Quotas, current.Quotas) is ({ } quotas, { } currentQuotas))
-            access.PlanQuotas(quotas, currentQuotas);
+            await access.PlanQuotasAsync(quotas, currentQuotas);
         if ((wanted.Users, current.Users) is ({ } users, { } currentUsers))
             access.PlanUsers(users, currentUsers);
 

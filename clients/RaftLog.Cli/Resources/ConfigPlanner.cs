@@ -31,7 +31,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         "remote.log.delete.on.disable",
     ];
 
-    private delegate Task ConfigCall(IReadOnlyDictionary<string, string?> changes);
+    private delegate Task ConfigCall(Dictionary<string, string?> changes);
 
     /// <summary>True if the plan changes a broker default that decides which records are kept.</summary>
     internal required bool ChangesRetentionDefaults { get; init; }
@@ -121,28 +121,6 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             { "after", each.Value },
         });
 
-    /// <summary>Returns the reason that the cluster rejects a request's content, or null.</summary>
-    private static async Task<string?> FindRejectionAsync(ConfigCall validate, Dictionary<string, string?> changes)
-    {
-        try
-        {
-            await validate(changes);
-            return null;
-        }
-        catch (RaftLogException e)
-            when (e.ErrorCode
-                    is ErrorCode.InvalidConfig
-                        or ErrorCode.InvalidRequest
-                        or ErrorCode.PolicyViolation
-                        or ErrorCode.InvalidReplicationFactor
-                        or ErrorCode.InvalidPartitions
-                        or ErrorCode.InvalidTopicException
-            )
-        {
-            return Phrases.WithPeriod(e.Problem.Description);
-        }
-    }
-
     private async Task PlanCreationAsync(string name, TopicResource topic)
     {
         if (
@@ -162,7 +140,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             () => admin.CreateTopicAsync(TopicWith(configs), ct: ct)
         );
 
-        NewTopic TopicWith(IReadOnlyDictionary<string, string?> changes) =>
+        NewTopic TopicWith(Dictionary<string, string?> changes) =>
             new(name)
             {
                 Partitions = topic.Partitions,
@@ -171,7 +149,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             };
     }
 
-    private Task PlanChangeAsync(string name, TopicResource wanted, TopicResource current)
+    private async Task PlanChangeAsync(string name, TopicResource wanted, TopicResource current)
     {
         if (wanted.ReplicationFactor is { } factor && factor != current.ReplicationFactor)
             plan.Errors.Add(
@@ -181,7 +159,11 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             plan.Errors.Add(
                 $"topic {name}: It has {current.Partitions} partitions, and cannot shrink to {wanted.Partitions}."
             );
-        else if (wanted.Partitions is { } total && total > current.Partitions)
+        else if (
+            wanted.Partitions is { } total
+            && total > current.Partitions
+            && await plan.ValidateAsync($"topic {name}", admin.Topics.ValidatePartitionsAsync(name, total, ct))
+        )
             plan.Add(
                 ResourceKind.Topics,
                 name,
@@ -190,7 +172,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
                 [],
                 () => admin.CreatePartitionsAsync(name, total, ct)
             );
-        return PlanConfigsAsync(
+        await PlanConfigsAsync(
             (ResourceKind.Topics, name, $"topic {name}"),
             wanted.Configs,
             current.Configs,
@@ -212,7 +194,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         var changes = (differing.Count > 0 ? await FindAcceptedAsync(owner.Subject, differing, validate) : null) ?? [];
         var removed = current.Keys.Except(wanted.Keys).ToDictionary(static name => name, static string? (_) => null);
         var all = changes.Concat(removed).ToDictionary();
-        if (plan.Prunes && removed.Count > 0 && await FindRejectionAsync(validate, all) is { } rejection)
+        if (plan.Prunes && removed.Count > 0 && await ResourcePlan.FindRejectionAsync(validate(all)) is { } rejection)
             plan.Errors.Add($"{owner.Subject}: Cannot delete {Phrases.List(removed.Keys)}. {rejection}");
 
         // The state between two requests could delete records. So could a fallback to a default that is yet to change.
@@ -249,8 +231,8 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
     )
     {
         var accepted = configs.ToDictionary(static each => each.Key, static string? (each) => each.Value);
-        var rejection = await FindRejectionAsync(validate, accepted);
-        if (rejection is not null && await FindRejectionAsync(validate, []) is null)
+        var rejection = await ResourcePlan.FindRejectionAsync(validate(accepted));
+        if (rejection is not null && await ResourcePlan.FindRejectionAsync(validate([])) is null)
         {
             foreach (
                 var (name, value) in configs.Where(each =>
@@ -259,13 +241,13 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
                 )
             )
             {
-                if (await FindRejectionAsync(validate, new() { [name] = value }) is not { } reason)
+                if (await ResourcePlan.FindRejectionAsync(validate(new() { [name] = value })) is not { } reason)
                     continue;
                 accepted.Remove(name);
                 plan.Skipped.Add($"{name}={value} of {subject}: {reason}");
             }
 
-            rejection = await FindRejectionAsync(validate, accepted);
+            rejection = await ResourcePlan.FindRejectionAsync(validate(accepted));
         }
 
         if (rejection is not null)

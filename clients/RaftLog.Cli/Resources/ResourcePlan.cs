@@ -21,6 +21,37 @@ internal sealed class ResourcePlan(bool prunes)
     /// <summary>The configs that the cluster rejects, and that are left out.</summary>
     internal List<string> Skipped { get; } = [];
 
+    /// <summary>Returns the reason that the cluster rejects a request's content, or null.</summary>
+    internal static async Task<string?> FindRejectionAsync(Task validation)
+    {
+        try
+        {
+            await validation;
+            return null;
+        }
+        catch (RaftLogException e)
+            when (e.ErrorCode
+                    is ErrorCode.InvalidConfig
+                        or ErrorCode.InvalidRequest
+                        or ErrorCode.PolicyViolation
+                        or ErrorCode.InvalidReplicationFactor
+                        or ErrorCode.InvalidPartitions
+                        or ErrorCode.InvalidTopicException
+            )
+        {
+            return Phrases.WithPeriod(e.Problem.Description);
+        }
+    }
+
+    /// <summary>Returns false, and records the error, if the cluster rejects a request's content.</summary>
+    internal async Task<bool> ValidateAsync(string subject, Task validation)
+    {
+        if (await FindRejectionAsync(validation) is not { } rejection)
+            return true;
+        Errors.Add($"{subject}: {rejection}");
+        return false;
+    }
+
     /// <summary>Adds a change.</summary>
     /// <param name="kind">The section.</param>
     /// <param name="name">The resource.</param>

@@ -13,7 +13,6 @@ public sealed class AdminClient : IRaftLogAdminClient
     private readonly PlacementAdmin _placement;
     private readonly AclAdmin _acls;
     private readonly UserAdmin _users;
-    private readonly QuotaAdmin _quotas;
 
     internal AdminClient(ClientCore client)
     {
@@ -22,7 +21,7 @@ public sealed class AdminClient : IRaftLogAdminClient
         _transactions = new TransactionAdmin(client, calls);
         Shares = new ShareAdmin(client, calls);
         (Configs, _cluster, _placement) = (new ConfigAdmin(calls), new ClusterAdmin(calls), new PlacementAdmin(calls));
-        (_acls, _users, _quotas) = (new AclAdmin(calls), new UserAdmin(calls), new QuotaAdmin(calls));
+        (_acls, _users, Quotas) = (new AclAdmin(calls), new UserAdmin(calls), new QuotaAdmin(calls));
     }
 
     /// <summary>For the CLI's RaftLog-specific requests.</summary>
@@ -34,6 +33,8 @@ public sealed class AdminClient : IRaftLogAdminClient
     internal ConfigAdmin Configs { get; }
 
     internal TopicAdmin Topics { get; }
+
+    internal QuotaAdmin Quotas { get; }
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<TopicListing> ListTopicsAsync([EnumeratorCancellation] CancellationToken ct = default)
@@ -460,7 +461,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <inheritdoc/>
     public async IAsyncEnumerable<QuotaListing> ListQuotasAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        foreach (var quotas in await _quotas.ListAsync(ct).ConfigureAwait(false))
+        foreach (var quotas in await Quotas.ListAsync(ct).ConfigureAwait(false))
             yield return quotas;
     }
 
@@ -473,6 +474,6 @@ public sealed class AdminClient : IRaftLogAdminClient
     {
         ArgumentNullException.ThrowIfNull(entity);
         ArgumentNullException.ThrowIfNull(changes);
-        return _quotas.AlterAsync(entity, changes, ct);
+        return Quotas.AlterAsync(entity, changes, ct);
     }
 }

@@ -24,7 +24,12 @@ internal sealed class QuotaAdmin(AdminCalls calls)
             .ThenBy(static q => q.Entity.ClientId?.ToString(), StringComparer.Ordinal);
     }
 
-    internal Task AlterAsync(QuotaEntity entity, IReadOnlyDictionary<string, double?> changes, CancellationToken ct)
+    internal Task AlterAsync(
+        QuotaEntity entity,
+        IReadOnlyDictionary<string, double?> changes,
+        CancellationToken ct,
+        bool validateOnly = false
+    )
     {
         var row = new AlterClientQuotasRequest.EntryData
         {
@@ -48,7 +53,7 @@ internal sealed class QuotaAdmin(AdminCalls calls)
 
         return calls.RequestAnyAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(
             calls.NewDeadline("Changing quotas"),
-            new AlterClientQuotasRequest { Entries = [row] },
+            new AlterClientQuotasRequest { Entries = [row], ValidateOnly = validateOnly },
             static (response, _) =>
                 AdminCalls.FirstProblem(response.Entries.Select(static e => (e.ErrorCode, e.ErrorMessage))),
             ct

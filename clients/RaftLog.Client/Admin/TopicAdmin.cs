@@ -135,6 +135,15 @@ internal sealed class TopicAdmin(ClientCore client, AdminCalls calls)
         };
     }
 
+    /// <summary>Fails as <see cref="AddPartitionsAsync"/> would, but adds nothing.</summary>
+    internal Task ValidatePartitionsAsync(string topic, int total, CancellationToken ct) =>
+        calls.ReadAnyAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
+            calls.NewDeadline($"Adding partitions to topic {topic}"),
+            RequestFor(topic, total, validateOnly: true),
+            static r => AdminCalls.ProblemOf(r.Results[0].ErrorCode, r.Results[0].ErrorMessage),
+            ct
+        );
+
     internal async Task AddPartitionsAsync(string topic, int total, CancellationToken ct)
     {
         var retryDeadline = calls.NewDeadline($"Adding partitions to topic {topic}");
@@ -142,19 +151,7 @@ internal sealed class TopicAdmin(ClientCore client, AdminCalls calls)
         await calls
             .RequestAnyAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
                 retryDeadline,
-                new CreatePartitionsRequest
-                {
-                    TimeoutMs = calls.TimeoutMs,
-                    Topics =
-                    [
-                        new CreatePartitionsRequest.CreatePartitionsTopic
-                        {
-                            Name = topic,
-                            Count = total,
-                            Assignments = null,
-                        },
-                    ],
-                },
+                RequestFor(topic, total, validateOnly: false),
                 (response, mayHaveSucceeded) =>
                 {
                     var result = response.Results[0];
@@ -260,6 +257,22 @@ internal sealed class TopicAdmin(ClientCore client, AdminCalls calls)
             }
         );
     }
+
+    private CreatePartitionsRequest RequestFor(string topic, int total, bool validateOnly) =>
+        new()
+        {
+            TimeoutMs = calls.TimeoutMs,
+            ValidateOnly = validateOnly,
+            Topics =
+            [
+                new()
+                {
+                    Name = topic,
+                    Count = total,
+                    Assignments = null,
+                },
+            ],
+        };
 
     private CreateTopicsRequest RequestFor(NewTopic topic, bool validateOnly)
     {
