@@ -25,10 +25,7 @@ internal sealed class AclAdd : Verb
             throw run.UsageError(
                 "With --prefixed, * matches only names that start with an asterisk. Add the ACLs for * in a separate command."
             );
-        if (
-            acls.Find(static acl => acl.Name is [_, _, ..] && acl.Name.Contains('*', StringComparison.Ordinal)) is
-            { } withAsterisk
-        )
+        if (acls.Find(AclMatching.HasLiteralAsterisk) is { } withAsterisk)
         {
             var hint =
                 $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed.";

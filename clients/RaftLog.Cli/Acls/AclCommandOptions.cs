@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 
 namespace RaftLog.Cli.Acls;
@@ -6,49 +5,6 @@ namespace RaftLog.Cli.Acls;
 internal sealed class AclCommandOptions
 {
     private const string UserPrefix = "User:";
-
-    private static readonly Dictionary<AclResource, AclOperation[]> OperationsByResource = new()
-    {
-        [AclResource.Topic] =
-        [
-            AclOperation.All,
-            AclOperation.Read,
-            AclOperation.Write,
-            AclOperation.Create,
-            AclOperation.Delete,
-            AclOperation.Alter,
-            AclOperation.Describe,
-            AclOperation.DescribeConfigs,
-            AclOperation.AlterConfigs,
-        ],
-        [AclResource.Group] =
-        [
-            AclOperation.All,
-            AclOperation.Read,
-            AclOperation.Delete,
-            AclOperation.Describe,
-            AclOperation.DescribeConfigs,
-            AclOperation.AlterConfigs,
-        ],
-        [AclResource.TransactionalId] =
-        [
-            AclOperation.All,
-            AclOperation.Write,
-            AclOperation.Describe,
-            AclOperation.TwoPhaseCommit,
-        ],
-        [AclResource.Cluster] =
-        [
-            AclOperation.All,
-            AclOperation.Create,
-            AclOperation.Alter,
-            AclOperation.Describe,
-            AclOperation.ClusterAction,
-            AclOperation.DescribeConfigs,
-            AclOperation.AlterConfigs,
-            AclOperation.IdempotentWrite,
-        ],
-    };
 
     private readonly Option<string[]> _users = Values.Repeatable(
         "--user",
@@ -198,7 +154,10 @@ internal sealed class AclCommandOptions
     /// <summary>Also accepts the spellings of Kafka's tools: <c>DescribeConfigs</c>, <c>DESCRIBE_CONFIGS</c>.</summary>
     private static AclOperation ParseOperation(string text)
     {
-        var known = OperationsByResource.Values.SelectMany(static operations => operations).Distinct().ToList();
+        var known = AclMatching
+            .OperationsByResource.Values.SelectMany(static operations => operations)
+            .Distinct()
+            .ToList();
         var letters = string.Concat(text.Where(static c => c is not ('-' or '_')));
         return
             known.Find(operation => letters.Equals(operation.ToString(), StringComparison.OrdinalIgnoreCase))
@@ -210,9 +169,7 @@ internal sealed class AclCommandOptions
 
     /// <summary>Rejects host names and subnets, because such an ACL would silently never match.</summary>
     private static string ParseHost(string text) =>
-        text == "*" || (IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text))
-            ? text
-            : throw new FormatException("an IP address, not a host name or subnet");
+        AclMatching.IsHost(text) ? text : throw new FormatException("an IP address, not a host name or subnet");
 
     private bool HasOperations(Invocation run) =>
         run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);
@@ -239,9 +196,9 @@ internal sealed class AclCommandOptions
     private List<AclOperation> ExpandOperations(Invocation run, AclResource kind)
     {
         List<AclOperation> operations = [.. run.Get(_operations)];
-        if (operations.Except(OperationsByResource[kind]).ToList() is [var unsupported, ..])
+        if (operations.Except(AclMatching.OperationsByResource[kind]).ToList() is [var unsupported, ..])
             throw run.UsageError(
-                $"Operation {ToKebabCase(unsupported)} does not apply to a {ToKebabCase(kind)}. Valid operations: {string.Join(", ", OperationsByResource[kind].Select(ToKebabCase))}."
+                $"Operation {ToKebabCase(unsupported)} does not apply to a {ToKebabCase(kind)}. Valid operations: {string.Join(", ", AclMatching.OperationsByResource[kind].Select(ToKebabCase))}."
             );
         if (run.Get(_producer) && kind is AclResource.Topic or AclResource.TransactionalId)
             operations.AddRange(AclOperation.Write, AclOperation.Describe);

@@ -66,6 +66,13 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
     /// </summary>
     internal void PlanAcls(List<AclRule> wanted, List<AclRule> current)
     {
+        // These are not errors, because an export of another cluster may have them.
+        run.Terminal.WriteLines(
+            from acl in wanted.Except(current)
+            let reason = AclMatching.FindMismatch(acl)
+            where reason is not null
+            select $"Warning: an ACL of {acl.Principal} for {acl.Name} never matches: {reason}."
+        );
         foreach (var added in wanted.Except(current).Chunk(AclsPerRequest))
             Add(ResourceAction.Create, added, () => client.Admin.CreateAclsAsync(added, run.Token));
         foreach (var removed in current.Except(wanted).Chunk(AclsPerRequest))

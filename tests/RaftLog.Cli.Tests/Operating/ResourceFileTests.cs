@@ -293,6 +293,22 @@ public class ResourceFileTests(LiveCluster shared)
         );
     }
 
+    [Theory]
+    [InlineData("operation: read, resource: topic, name: 'orders*'", "prefixed")]
+    [InlineData("operation: read, resource: topic, name: orders, host: 10.0.0.0/8", "not an IP address")]
+    [InlineData("operation: write, resource: group, name: billing", "does not apply")]
+    public async Task An_acl_that_never_matches_gets_a_warning(string acl, string reason)
+    {
+        var shell = shared.Administrator();
+        shell.Write("f.yaml", $"acls:\n  - {{ principal: 'User:nobody', permission: deny, {acl} }}\n");
+
+        Assert.Contains(
+            reason,
+            (await shell.DoAsync("cluster apply f.yaml --dry-run")).Error,
+            StringComparison.Ordinal
+        );
+    }
+
     private static async Task<Shell> ApplyEverythingAsync(LiveCluster live)
     {
         var shell = live.Administrator();
