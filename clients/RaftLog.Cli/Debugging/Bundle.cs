@@ -64,7 +64,7 @@ internal sealed class Bundle(CancellationToken ct)
         json.Begin(kind, isList: true);
         foreach (var row in rows)
             json.Add(row);
-        json.End(error: null);
+        json.End(summary: [], error: null);
         return bytes.ToArray();
     }
 

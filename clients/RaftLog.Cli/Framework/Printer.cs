@@ -43,6 +43,9 @@ internal sealed class Printer : IDisposable
 
     internal bool IsWide => _isWide;
 
+    /// <summary>The fields that follow the items in JSON and YAML.</summary>
+    internal Row Summary { get; } = [];
+
     /// <summary>
     /// The output stream, for commands with a custom text format. The caller must escape control characters.
     /// </summary>
@@ -132,7 +135,7 @@ internal sealed class Printer : IDisposable
             if (!_hasBegun && failure is not null)
                 Begin("Error", isList: false);
             if (_hasBegun)
-                _document?.End(failure?.ToRow());
+                _document?.End(Summary, failure?.ToRow());
             Flush();
         });
 

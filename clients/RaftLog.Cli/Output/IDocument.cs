@@ -15,6 +15,7 @@ internal interface IDocument
 
     void Add(Row item);
 
+    /// <param name="summary">The fields that follow the items. JSON Lines has no place for them.</param>
     /// <param name="error">The error that ended the command, or null on success.</param>
-    void End(Row? error);
+    void End(Row summary, Row? error);
 }

@@ -53,7 +53,7 @@ internal sealed class JsonResult : IDocument, IDisposable
         FlushBuffer(endsLine: _isLines);
     }
 
-    public void End(Row? error)
+    public void End(Row summary, Row? error)
     {
         if (_isLines)
         {
@@ -71,6 +71,7 @@ internal sealed class JsonResult : IDocument, IDisposable
 
         if (_isList)
             _json.WriteEndArray();
+        WriteFields(summary);
         if (error is not null)
         {
             _json.WritePropertyName("error");
@@ -97,6 +98,15 @@ internal sealed class JsonResult : IDocument, IDisposable
         _json.Reset();
     }
 
+    private void WriteFields(Row row)
+    {
+        foreach (var field in row)
+        {
+            _json.WritePropertyName(field.Name);
+            Write(field.Value);
+        }
+    }
+
     private void Write(Cell cell)
     {
         switch (cell.Value)
@@ -118,12 +128,7 @@ internal sealed class JsonResult : IDocument, IDisposable
                 break;
             case Row row:
                 _json.WriteStartObject();
-                foreach (var field in row)
-                {
-                    _json.WritePropertyName(field.Name);
-                    Write(field.Value);
-                }
-
+                WriteFields(row);
                 _json.WriteEndObject();
                 break;
             case Cell[] or Row[]:

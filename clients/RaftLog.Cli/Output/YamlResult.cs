@@ -28,10 +28,12 @@ internal sealed partial class YamlResult(Stream output) : IDocument
         Write(_isList ? Cell.Table([item]) : new Row { { "item", item } });
     }
 
-    public void End(Row? error)
+    public void End(Row summary, Row? error)
     {
         if (_isList && !_hasItems)
             output.Write("items: []\n"u8);
+        if (summary.Any())
+            Write(summary);
         if (error is not null)
             Write(new Row { { "error", error } });
     }

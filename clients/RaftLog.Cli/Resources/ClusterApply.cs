@@ -54,6 +54,8 @@ internal sealed class ClusterApply : Verb
             plan.Errors,
             $"Correct the file, or see {_only.Name}, {_skipRejected.Name} and {_replicationFactor.Name}."
         );
+        run.Output.Summary.Add("withheld", Cell.Table(plan.Withheld.Select(static each => each.Row)));
+        run.Output.Summary.Add("skippedConfigs", Cell.List(plan.Skipped));
         await run.ConfirmAndApplyAsync("ClusterApply", plan.Changes);
         if (plan.Withheld.Count > 0)
             run.Terminal.WriteInfo(

@@ -74,6 +74,10 @@ public class ResourceFileTests(LiveCluster shared)
             (await shell.DoAsync("cluster apply less.yaml --prune --dry-run")).Out,
             StringComparison.Ordinal
         );
+        Assert.Contains(
+            (await shell.DoAsync("cluster apply less.yaml -o json")).Json.GetProperty("withheld").EnumerateArray(),
+            static each => each.GetProperty("name").GetString() == "007"
+        );
         Assert.NotEqual(ExitCode.Success, (await shell.RunAsync("cluster apply less.yaml --prune")).ExitCode);
         Assert.Equal(before, (await shell.DoAsync("cluster export")).Out);
 
@@ -153,8 +157,9 @@ public class ResourceFileTests(LiveCluster shared)
         );
         scene.Shell.Write("f.yaml", text.ReplaceLineEndings(newline), Encoding.GetEncoding(encoding));
 
-        var outcome = await scene.DoAsync("cluster apply f.yaml --yes");
+        var outcome = await scene.DoAsync("cluster apply f.yaml --yes -o json");
 
+        Assert.Single(outcome.Json.GetProperty("skippedConfigs").EnumerateArray());
         Assert.Contains("skipping confluent.tier.enable=true", outcome.Error, StringComparison.Ordinal);
         Assert.Equal(
             "1000",
