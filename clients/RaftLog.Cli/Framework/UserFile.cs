@@ -5,18 +5,19 @@ namespace RaftLog.Cli;
 /// </summary>
 internal static class UserFile
 {
-    private const int BytesMax = 4 << 20;
+    private const int DefaultBytesMax = 4 << 20;
 
     /// <param name="description">The file's description or option name, for error messages.</param>
     /// <param name="path">The absolute path. It may refer to a pipe.</param>
+    /// <param name="bytesMax">The limit on the file's size.</param>
     /// <exception cref="CliException">The file cannot be read, or is not valid text.</exception>
-    internal static string ReadText(string description, string path)
+    internal static string ReadText(string description, string path, int bytesMax = DefaultBytesMax)
     {
         using var file = Open(description, path);
-        var bytes = GC.AllocateUninitializedArray<byte>(BytesMax + 1);
+        var bytes = GC.AllocateUninitializedArray<byte>(bytesMax + 1);
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        if (length > BytesMax)
-            throw FileError(description, $"{path} is larger than {DisplayFormat.Bytes(BytesMax)}.");
+        if (length > bytesMax)
+            throw FileError(description, $"{path} is larger than {DisplayFormat.Bytes(bytesMax)}.");
         try
         {
             return TextDecoder.Decode(bytes.AsSpan(0, length));

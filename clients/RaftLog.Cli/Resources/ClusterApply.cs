@@ -3,6 +3,8 @@ namespace RaftLog.Cli.Resources;
 /// <summary><c>raftlog cluster apply</c></summary>
 internal sealed class ClusterApply : Verb
 {
+    private const int FileBytesMax = 64 << 20;
+
     private readonly Argument<string> _file = Values.NameArgument(
         "file",
         "The resource file, as 'cluster export' prints it."
@@ -44,7 +46,7 @@ internal sealed class ClusterApply : Verb
     {
         var name = run.Get(_file);
         var path = run.CliEnvironment.FullPath(name);
-        var (wanted, errors) = ResourceFile.Parse(name, UserFile.ReadText("cluster apply", path));
+        var (wanted, errors) = ResourceFile.Parse(name, UserFile.ReadText("cluster apply", path, FileBytesMax));
         Reject(run, ExitCode.UsageError, errors, "Correct the file.");
         var plan = await PlanAsync(run, wanted, Path.GetDirectoryName(path) ?? path);
         run.Terminal.WriteLines(plan.Skipped.Select(static each => $"Warning: skipping {each}"));

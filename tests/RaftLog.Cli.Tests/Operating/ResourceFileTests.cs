@@ -314,6 +314,15 @@ public class ResourceFileTests(LiveCluster shared)
         );
     }
 
+    [Fact]
+    public async Task A_file_may_be_as_large_as_the_export_of_a_large_cluster()
+    {
+        var shell = shared.WithoutBroker();
+        shell.Write("f.yaml", $"# {new string('x', 5 << 20)}\ntopcis: {{}}\n");
+
+        (await shell.RunAsync("cluster apply f.yaml")).Fails(ExitCode.UsageError, "f.yaml:2");
+    }
+
     private static async Task<Shell> ApplyEverythingAsync(LiveCluster live)
     {
         var shell = live.Administrator();
