@@ -30,9 +30,9 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
                 0,
                 "logging.level=warn"
             );
-            var idle = PeakResident(process.Id);
+            var idle = ProcessUsage.PeakResidentBytes(process.Id);
             var elapsed = await LoadAsync(process.Bootstrap);
-            var peak = PeakResident(process.Id);
+            var peak = ProcessUsage.PeakResidentBytes(process.Id);
             Judge(idle, peak, elapsed);
         }
         finally
@@ -172,14 +172,5 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
             if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is not null)
                 Interlocked.Increment(ref _read);
         }
-    }
-
-    /// <summary>Returns the peak RSS in bytes, as tracked by the kernel.</summary>
-    internal static long PeakResident(int process)
-    {
-        var line = File.ReadLines($"/proc/{process}/status")
-            .First(l => l.StartsWith("VmHWM:", StringComparison.Ordinal));
-        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture)
-            << 10;
     }
 }

@@ -10,11 +10,12 @@ using RaftLog.Chaos.Queues;
 using RaftLog.Chaos.Racks;
 using RaftLog.Chaos.Releases;
 using RaftLog.Chaos.Replicas;
+using RaftLog.Chaos.Soak;
 using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
 
 const string Suites =
-    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|thin-link|growth|balancer|compaction|tiering|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|upgrade|downgrade|record-fixtures";
+    "kill|fsync-order|startup|disk-full|bad-start|memory|memory-budget|open-files|cluster|failover|many-partitions|one-lost|wiped-seeds|rolled-back|lost-majority|power-cuts|power-control|disk-faults|slow-disk|thin-link|growth|balancer|compaction|tiering|tiering-chaos|clients|follower-fetch|groups|group-failover|transactions|queues|delays|elections|leader-kills|disposals|operations|securing|racks|rotation|soak|upgrade|downgrade|record-fixtures";
 
 // Real processes under real faults; docs/internals/testing/chaos.md lists the suites and their arguments. Usage:
 //   dotnet run -c Release --project tests/RaftLog.Chaos -- SUITE BROKER [ARGUMENTS]
@@ -271,7 +272,16 @@ try
         case "rotation" when Programs.Find("weed") is { } weed:
             await new RotationSuite(broker, args[2], weed, verdict).RunAsync();
             break;
-        case "rotation":
+        case "soak" when Programs.Find("weed") is { } weed:
+            await new SoakSuite(
+                broker,
+                weed,
+                TimeSpan.FromMinutes(Number(2, 120)),
+                Number(3, Environment.TickCount),
+                verdict
+            ).RunAsync();
+            break;
+        case "rotation" or "soak":
             verdict.Skip(args[0], "the store is not installed; conda-forge has seaweedfs");
             break;
         case "upgrade":

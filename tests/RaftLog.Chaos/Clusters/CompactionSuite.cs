@@ -214,7 +214,7 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
     {
         foreach (var i in cluster.Running)
         {
-            _peakBytes = Math.Max(_peakBytes, MemorySuite.PeakResident(cluster.ProcessOf(i).Id));
+            _peakBytes = Math.Max(_peakBytes, ProcessUsage.PeakResidentBytes(cluster.ProcessOf(i).Id));
             _peakKeyMapBytes = Math.Max(
                 _peakKeyMapBytes,
                 await MetricAsync(cluster, i, "raftlog_compaction_key_map_bytes")

@@ -63,7 +63,7 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         var clock = Stopwatch.StartNew();
         Polling.Rest(IdleFor);
         var cores = (processes.Sum(CpuSeconds) - before) / clock.Elapsed.TotalSeconds;
-        var resident = processes.Max(Resident);
+        var resident = processes.Max(ProcessUsage.ResidentBytes);
         verdict.Check(
             Text($"idle, all brokers together use at most {0.05 * slack:F2} cores"),
             cores <= 0.05 * slack,
@@ -72,7 +72,12 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
         verdict.Check(
             Text($"each broker holds at most {250 * slack:F0} MB"),
             resident <= 250e6 * slack,
-            string.Join(", ", processes.Select(p => Text($"{Resident(p) / 1e6:F0} MB, {Descriptors(p)} descriptors")))
+            string.Join(
+                ", ",
+                processes.Select(p =>
+                    Text($"{ProcessUsage.ResidentBytes(p) / 1e6:F0} MB, {ProcessUsage.Descriptors(p)} descriptors")
+                )
+            )
         );
     }
 
@@ -127,16 +132,6 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
                 + long.Parse(fields[12], CultureInfo.InvariantCulture)
             ) / TicksPerSecond;
     }
-
-    private static long Resident(int process)
-    {
-        var line = File.ReadLines(Text($"/proc/{process}/status"))
-            .First(l => l.StartsWith("VmRSS:", StringComparison.Ordinal));
-        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture)
-            << 10;
-    }
-
-    private static int Descriptors(int process) => Directory.GetFileSystemEntries(Text($"/proc/{process}/fd")).Length;
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -55,7 +55,9 @@ internal sealed partial class MemoryBudgetSuite(
             lost == 0 && _acknowledged.Count >= Producers * BatchesInFlight,
             $"{lost} of {_acknowledged.Count}"
         );
-        var peaks = _cluster.Running.Select(i => MemorySuite.PeakResident(_cluster.ProcessOf(i).Id) >> 20).ToList();
+        var peaks = _cluster
+            .Running.Select(i => ProcessUsage.PeakResidentBytes(_cluster.ProcessOf(i).Id) >> 20)
+            .ToList();
         verdict.Check(
             $"resident memory stays below {budgetMiB} MiB",
             peaks.Max() < budgetMiB,
