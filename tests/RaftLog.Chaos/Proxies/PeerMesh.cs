@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
@@ -16,7 +17,7 @@ internal sealed class PeerMesh : IDisposable
     private const int BufferBytes = 64 << 10;
 
     private readonly int[] _targets;
-    private readonly Func<int, int?>? _processOf;
+    private readonly SocketOwners? _owners;
     private readonly Link[,] _links;
     private readonly List<TcpListener> _listeners = [];
     private readonly CancellationTokenSource _stop = new();
@@ -32,7 +33,7 @@ internal sealed class PeerMesh : IDisposable
     /// </param>
     internal PeerMesh(IReadOnlyList<int> fronts, IReadOnlyList<int> targets, Func<int, int?>? processOf)
     {
-        (_targets, _processOf) = ([.. targets], processOf);
+        (_targets, _owners) = ([.. targets], processOf is null ? null : new(targets.Count, processOf));
         var places = fronts.Count + 1;
         _links = new Link[places, places];
         for (var i = 0; i < _links.Length; i++)
@@ -92,7 +93,8 @@ internal sealed class PeerMesh : IDisposable
             {
                 // Identifying the peer is slow on a busy machine, and must not delay the next accept.
                 var near = await listener.AcceptSocketAsync(_stop.Token);
-                _ = Task.Run(() => CarryAsync(near, to));
+                var acceptedAt = Stopwatch.GetTimestamp();
+                _ = Task.Run(() => CarryAsync(near, to, acceptedAt));
             }
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
@@ -101,11 +103,11 @@ internal sealed class PeerMesh : IDisposable
         }
     }
 
-    private async Task CarryAsync(Socket near, int to)
+    private async Task CarryAsync(Socket near, int to, long acceptedAt)
     {
         var far = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         near.NoDelay = true;
-        var from = CallerOf(near, to);
+        var from = CallerOf(near, to, acceptedAt);
         if (from < 0)
         {
             Interlocked.Increment(ref _rejectedConnections);
@@ -161,15 +163,14 @@ internal sealed class PeerMesh : IDisposable
         }
     }
 
-    private int CallerOf(Socket near, int called)
+    private int CallerOf(Socket near, int called, long acceptedAt)
     {
-        if (_processOf is null)
+        if (_owners is null)
             return Client;
         var port = ((IPEndPoint)near.RemoteEndPoint!).Port; // never null for an accepted socket
-        var inodes = SocketOwners.SocketsAt(port);
         for (var i = 0; i < _targets.Length; i++)
         {
-            if (i != called && _processOf(i) is { } process && SocketOwners.Holds(process, inodes))
+            if (i != called && _owners.Holds(i, port, acceptedAt))
                 return i;
         }
 

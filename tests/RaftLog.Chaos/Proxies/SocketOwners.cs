@@ -1,42 +1,74 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace RaftLog.Chaos.Proxies;
 
-/// <summary>Finds the process that owns a loopback connection, using /proc.</summary>
-internal static class SocketOwners
+/// <summary>
+/// Finds the broker that owns a loopback connection, using /proc. One scan serves all connections that were accepted
+/// before it. With a scan for each, a backlog on a busy machine would grow faster than it is served. Thread-safe.
+/// </summary>
+/// <param name="brokers">The number of brokers.</param>
+/// <param name="processOf">Maps a broker index to its process id, or to null if the broker is down.</param>
+internal sealed class SocketOwners(int brokers, Func<int, int?> processOf)
 {
-    /// <summary>Returns the sockets with local port <paramref name="port"/>, named as in /proc/PID/fd.</summary>
-    internal static HashSet<string> SocketsAt(int port)
-    {
-        var local = string.Create(CultureInfo.InvariantCulture, $":{port:X4}");
-        var sockets = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var table in (string[])["/proc/net/tcp", "/proc/net/tcp6"])
-        {
-            if (!File.Exists(table))
-                continue;
-            foreach (var line in File.ReadLines(table).Skip(1))
-            {
-                var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-                if (fields.Length > 9 && fields[1].EndsWith(local, StringComparison.Ordinal))
-                    sockets.Add($"socket:[{fields[9]}]");
-            }
-        }
+    private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-        return sockets;
+    private readonly Lock _gate = new();
+    private (long BeganAt, HashSet<(int Port, int Broker)> Sockets) _scan = (0, []);
+
+    /// <summary>True if the broker has a socket with that local port.</summary>
+    /// <param name="broker">The broker index.</param>
+    /// <param name="port">The port.</param>
+    /// <param name="acceptedAt">A <see cref="Stopwatch"/> timestamp at which the connection existed.</param>
+    internal bool Holds(int broker, int port, long acceptedAt)
+    {
+        lock (_gate)
+        {
+            if (_scan.BeganAt <= acceptedAt)
+                _scan = (Stopwatch.GetTimestamp(), Scan());
+            return _scan.Sockets.Contains((port, broker));
+        }
     }
 
-    /// <summary>True when <paramref name="process"/> holds one of the sockets.</summary>
-    internal static bool Holds(int process, HashSet<string> sockets)
+    /// <summary>Returns the targets of a process's descriptors, such as <c>socket:[123]</c>.</summary>
+    private static List<string?> DescriptorsOf(int? process)
     {
         try
         {
-            return Directory
-                .EnumerateFileSystemEntries(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/fd"))
-                .Any(f => new FileInfo(f).LinkTarget is { } target && sockets.Contains(target));
+            return process is null
+                ? []
+                :
+                [
+                    .. Directory
+                        .EnumerateFileSystemEntries($"/proc/{process}/fd")
+                        .Select(static each => new FileInfo(each).LinkTarget),
+                ];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return false; // the process exited, or closed a file during the scan
+            return []; // the process has exited
         }
+    }
+
+    private HashSet<(int Port, int Broker)> Scan()
+    {
+        var ports =
+            from line in Tables.Where(File.Exists).SelectMany(static table => File.ReadLines(table).Skip(1))
+            let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            where fields.Length > 9
+            select (
+                Socket: $"socket:[{fields[9]}]",
+                Port: int.Parse(fields[1].Split(':')[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture)
+            );
+        var owners =
+            from broker in Enumerable.Range(0, brokers)
+            from descriptor in DescriptorsOf(processOf(broker))
+            select (Socket: descriptor, Broker: broker);
+        return
+        [
+            .. from port in ports
+            join owner in owners on port.Socket equals owner.Socket
+            select (port.Port, owner.Broker),
+        ];
     }
 }
