@@ -105,9 +105,13 @@ internal sealed class ClusterApply : Verb
         );
         var configs = new ConfigPlanner(plan, client.Admin, run.Get(_skipRejected), run.Token)
         {
-            ChangesRetentionDefaults =
-                current.BrokerDefaults is not null
-                && ConfigPlanner.DifferInRetention(wanted.BrokerDefaults ?? [], current.BrokerDefaults),
+            Order = new(
+                ConfigPlanner.NamesOfChanges(
+                    current.BrokerDefaults is null ? [] : wanted.BrokerDefaults ?? [],
+                    current.BrokerDefaults ?? [],
+                    plan.Prunes
+                )
+            ),
         };
         var access = new AccessPlanner(plan, run, client, folder);
         if ((wanted.Topics, current.Topics) is ({ } topics, { } currentTopics))

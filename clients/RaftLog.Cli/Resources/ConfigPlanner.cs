@@ -1,5 +1,4 @@
 using System.Globalization;
-using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Resources;
 
@@ -24,26 +23,19 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         "remote.storage.enable",
     ];
 
-    private static readonly string[] RetentionConfigs =
-    [
-        .. TopicConfigChange.DestructiveConfigs,
-        "remote.storage.enable",
-        "remote.log.delete.on.disable",
-    ];
-
     private delegate Task ConfigCall(Dictionary<string, string?> changes);
 
-    /// <summary>True if the plan changes a broker default that decides which records are kept.</summary>
-    internal required bool ChangesRetentionDefaults { get; init; }
+    internal required RetentionOrder Order { get; init; }
 
-    /// <summary>True if a config that decides which records are kept differs.</summary>
-    internal static bool DifferInRetention(Dictionary<string, string> wanted, Dictionary<string, string> current) =>
+    /// <summary>Lists the configs that a plan sets or deletes.</summary>
+    internal static IEnumerable<string> NamesOfChanges(
+        Dictionary<string, string> wanted,
+        Dictionary<string, string> current,
+        bool prunes
+    ) =>
         wanted
-            .Keys.Union(current.Keys)
-            .Any(name =>
-                DecidesRetention(name)
-                && !(wanted.TryGetValue(name, out var value) && AreEqual(value, current.GetValueOrDefault(name)))
-            );
+            .Keys.Where(name => !AreEqual(wanted[name], current.GetValueOrDefault(name)))
+            .Concat(prunes ? current.Keys.Except(wanted.Keys) : []);
 
     internal Task PlanDefaultsAsync(Dictionary<string, string> wanted, Dictionary<string, string> current) =>
         PlanConfigsAsync(
@@ -106,12 +98,8 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
     private static decimal? NumberOf(string text) =>
         decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    /// <summary>A broker default has the name of its topic config after a prefix.</summary>
-    private static bool DecidesRetention(string name) =>
-        Array.Exists(RetentionConfigs, each => name == each || name == $"log.{each}");
-
     private static string SubjectOf(Dictionary<string, string?> changes, string owner) =>
-        $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(changes.Keys.Any(DecidesRetention) ? ", which may delete records permanently" : "")}";
+        $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(changes.Keys.Any(RetentionOrder.MayDelete) ? ", which may delete records permanently" : "")}";
 
     private static IEnumerable<Row> RowsOf(Dictionary<string, string?> changes, Dictionary<string, string> current) =>
         changes.Select(each => new Row
@@ -197,14 +185,19 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         if (plan.Prunes && removed.Count > 0 && await ResourcePlan.FindRejectionAsync(validate(all)) is { } rejection)
             plan.Errors.Add($"{owner.Subject}: Cannot delete {Phrases.List(removed.Keys)}. {rejection}");
 
-        // The state between two requests could delete records. So could a fallback to a default that is yet to change.
-        var awaitsDefaults =
-            owner.Kind == ResourceKind.Topics && ChangesRetentionDefaults && removed.Keys.Any(DecidesRetention);
-        if (plan.Prunes && changes.Count > 0 && !awaitsDefaults)
-            (changes, removed) = (all, []);
-        else if (plan.Prunes && changes.Keys.Any(DecidesRetention))
+        // The state between two requests could delete records, so there is one request wherever possible.
+        if (plan.Prunes && changes.Count > 0)
+        {
+            removed = removed.Where(each => Order.AwaitsDefault(each.Key)).ToDictionary();
+            changes = all.Except(removed).ToDictionary();
+        }
+
+        if (
+            owner.Kind == ResourceKind.Topics
+            && !Order.IsSafe(changes.Keys, plan.Prunes ? removed.Keys : [], current.Keys)
+        )
             plan.Errors.Add(
-                $"{owner.Subject}: Its retention configs and their broker defaults both change, and a state in between could delete records. Change the topic and the defaults in separate runs."
+                $"{owner.Subject}: Its cleanup.policy and its retention would change in different requests, and could delete records in between. Change the topic and the broker defaults in separate runs."
             );
         Add(ResourceAction.Change, changes);
         Add(ResourceAction.Delete, removed);

@@ -184,6 +184,7 @@ public class ResourceFileTests(LiveCluster shared)
             (await shell.DoAsync("cluster apply f.yaml --dry-run")).Out,
             StringComparison.Ordinal
         );
+        live.Cluster[1].Faults.DelayNext("CreatePartitions", TimeSpan.FromMilliseconds(1)); // the validation
         live.Cluster[1].Faults.FailNext("CreatePartitions", "POLICY_VIOLATION");
 
         (await shell.RunAsync("cluster apply f.yaml --prune --yes")).Fails(ExitCode.Failed);
