@@ -25,22 +25,15 @@ internal sealed class AdmissionQueues(ClientCore client, ProducerSettings settin
     }
 
     /// <summary>
-    /// Waits for the currently queued records that use async serializers. Completes when each of them has been appended
-    /// to a batch or has failed. The task never faults.
+    /// Completes when each currently queued record has been appended to a batch or has failed. The task never faults.
     /// </summary>
-    internal async Task WaitForAsyncRecordsAsync()
+    internal async Task WaitForQueuedAsync()
     {
         if (!_hasAny)
             return;
         Task[] admissions;
         lock (_gate)
-            admissions =
-            [
-                .. _queues
-                    .Values.SelectMany(static queue => queue)
-                    .Where(static a => a.IsAsync)
-                    .Select(static a => a.Task),
-            ];
+            admissions = [.. _queues.Values.SelectMany(static queue => queue).Select(static a => a.Task)];
         await Task.WhenAll(admissions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -165,11 +158,6 @@ internal sealed class AdmissionQueues(ClientCore client, ProducerSettings settin
         private int _isClaimed;
 
         internal SerializedRecord Record => record;
-
-        /// <summary>
-        /// A copy of the record's flag, because the record object is reused after it is appended to a batch.
-        /// </summary>
-        internal bool IsAsync { get; } = record.IsAsync;
 
         internal RecordOptions Options => options;
 

@@ -149,7 +149,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// </summary>
     internal async Task WaitForResultsAsync(CancellationToken ct)
     {
-        if (_waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
+        if (_waiting.WaitForQueuedAsync() is { IsCompleted: false } admitted)
         {
             _ = FlushBatchesAsync(); // frees memory that those records may wait for
             await admitted.WaitAsync(ct).ConfigureAwait(false);
@@ -281,7 +281,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         var timeout = _disposeTimeout;
 
         // The records of an aborted transaction are not worth waiting for.
-        if (_settings.Transactions is null && _waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
+        if (_settings.Transactions is null && _waiting.WaitForQueuedAsync() is { IsCompleted: false } admitted)
         {
             var start = Time.GetTimestamp();
             _ = FlushBatchesAsync();

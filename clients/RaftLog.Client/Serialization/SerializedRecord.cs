@@ -27,9 +27,6 @@ internal sealed class SerializedRecord
     /// </summary>
     internal FlushScope? Scope { get; set; }
 
-    /// <summary>True if the record was written by <see cref="WriteAsync"/>.</summary>
-    internal bool IsAsync { get; private set; }
-
     /// <summary>
     /// The serialization task, or null if serialization succeeded synchronously. This buffer is not reused until the
     /// task has succeeded.
@@ -69,7 +66,7 @@ internal sealed class SerializedRecord
         ISerializer<TValue> values
     )
     {
-        Reset(isAsync: false);
+        Reset();
         if (key is not null)
         {
             keys.Serialize(key, _bytes, new SerializationContext(topic, isKey: true, this));
@@ -93,7 +90,7 @@ internal sealed class SerializedRecord
         CancellationToken ct
     )
     {
-        Reset(isAsync: true);
+        Reset();
         if (key is not null)
         {
             await SerializeAsync(key, keys, new SerializationContext(topic, isKey: true, this), ct)
@@ -121,10 +118,10 @@ internal sealed class SerializedRecord
         return ValueTask.CompletedTask;
     }
 
-    private void Reset(bool isAsync)
+    private void Reset()
     {
         _bytes.ResetWrittenCount();
         _keyLength = _valueLength = -1;
-        (IsAsync, Serialization) = (isAsync, null);
+        Serialization = null;
     }
 }

@@ -260,6 +260,28 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         Assert.True(failure.ErrorCode is ErrorCode.NetworkException or ErrorCode.RequestTimedOut, failure.Message);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Flush_and_dispose_wait_for_records_that_wait_for_metadata_or_memory(bool disposes)
+    {
+        await using var other = broker.Connect();
+        var topic = await CreateTopicAsync(other);
+        await using var client = broker.Connect(static o => o.MemoryBytesMax = 3000);
+        await using var producer = client.CreateProducer<string, byte[]>();
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldResponse);
+        var calls = new List<Task<Delivery>>();
+        for (var i = 0; i < 10; i++)
+            calls.Add(producer.EnqueueAsync(topic, "k", new byte[1000], ct: Ct).AsTask());
+
+        var ending = disposes ? producer.DisposeAsync().AsTask() : producer.FlushAsync(Ct);
+        Assert.False(ending.IsCompleted);
+        broker.Proxy.ReleaseHeldResponses();
+        await ending;
+
+        Assert.Equal(calls.Count, (await ReadAllAsync(other, topic)).Count);
+    }
+
     [Fact]
     public async Task Dispose_flushes_enqueued_records_and_rejects_new_ones()
     {
