@@ -46,11 +46,14 @@ internal static class OffsetLookup
         var missing = found.Where(static f => f.Value < 0).Select(static f => f.Key).ToList();
         if (missing.Count == 0)
             return found;
-        foreach (
-            var (partition, end) in await RequestAsync(client, topic, missing, Position.End.Timestamp, isolation, ct)
-                .ConfigureAwait(false)
-        )
-            found[partition] = end;
+        var ends = await RequestAsync(client, topic, missing, Position.End.Timestamp, isolation, ct)
+            .ConfigureAwait(false);
+
+        // The end offset may lie after a matching record that has arrived since the first request.
+        var arrived = await RequestAsync(client, topic, missing, position.Timestamp, isolation, ct)
+            .ConfigureAwait(false);
+        foreach (var (partition, offset) in arrived)
+            found[partition] = offset < 0 ? ends[partition] : offset;
         return found;
     }
 

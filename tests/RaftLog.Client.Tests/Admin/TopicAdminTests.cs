@@ -202,6 +202,24 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
         Assert.Contains($"Partition {topic}-0: ", failure.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Deleting_records_before_a_time_keeps_a_record_that_arrives_during_the_lookup()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0]);
+        await using var producer = client.CreateProducer<string, int>();
+        var time = DateTimeOffset.UtcNow.AddMinutes(1);
+        var lookups = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets);
+        broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldResponse);
+
+        var deleting = client.Admin.DeleteRecordsAsync(topic, Position.AtTime(time), Ct);
+        await Waiting.UntilAsync(() => broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets) > lookups);
+        var newer = await producer.SendAsync(topic, "k", 1, new() { Timestamp = time }, Ct);
+        broker.Proxy.ReleaseHeldResponses();
+
+        Assert.Equal(newer.Offset, (await deleting)[0]);
+    }
 }
 
 public class TopicAdminTestsOnRaftLog(RaftLogBroker broker) : TopicAdminTests(broker), IClassFixture<RaftLogBroker>;
