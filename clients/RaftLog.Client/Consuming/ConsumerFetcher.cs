@@ -321,8 +321,13 @@ internal sealed class ConsumerFetcher(
         var start = await FindAsync(Position.Earliest).ConfigureAwait(false);
         if (at >= start)
         {
-            if (at <= await FindAsync(Position.End).ConfigureAwait(false))
+            var end = await FindAsync(Position.End).ConfigureAwait(false);
+            if (at <= end)
                 return false;
+
+            // Commits of given offsets never go below the committed offset, so they could not replace an invalid one.
+            if (partition.Committed > end)
+                partition.Committed = OwnedPartition.UnknownOffset;
             start = await FindAsync(settings.StartAt, settings.Limits.Isolation).ConfigureAwait(false);
         }
 

@@ -76,7 +76,7 @@ internal sealed class OwnedPartition
     /// <summary>True once <c>OnPartitionsAssigned</c> has completed successfully.</summary>
     internal bool IsAnnounced { get; set; }
 
-    /// <summary>The last committed offset, or -1 if there is none.</summary>
+    /// <summary>The last committed offset, or -1 if there is none or it lies beyond the log end.</summary>
     internal long Committed { get; set; }
 
     /// <summary>

@@ -241,6 +241,21 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(toEnd ? 2 : 3, await CommittedAsync(client, topic));
     }
 
+    [Fact]
+    public async Task Committing_records_replaces_a_committed_offset_beyond_the_log_end()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1]);
+        var beyond = new Dictionary<TopicPartition, long> { [new(topic, 0)] = 50 };
+        await client.Admin.AlterGroupOffsetsAsync(topic, beyond, Ct);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+
+        var skipped = await consumer.CommitRecordsAsync([await consumer.ReadAsync(Ct).FirstAsync(Ct)], Ct);
+
+        Assert.Empty(skipped);
+        Assert.Equal(1, await CommittedAsync(client, topic));
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
