@@ -185,6 +185,33 @@ public sealed class ExactlyOnceTests
         Assert.All(invoices.GroupBy(static r => r.Key, static r => r.Value!), values => Assert.Equal(sent, values));
     }
 
+    [Fact]
+    public async Task A_partition_callback_cannot_commit_a_record_without_its_output()
+    {
+        await using var broker = await StartBrokerAsync("one");
+        var (journal, commits) = (new Journal(), 0);
+        await using var application = await Application.StartExactlyOnceAsync(
+            broker.BootstrapServers,
+            (record, output, ct) =>
+            {
+                output.Add("attachments", record.Key, TooLarge);
+                return journal.Write(record, ct);
+            },
+            o =>
+                o.OnPartitionsRevoked = async (change, ct) =>
+                {
+                    await change.CommitAsync(ct);
+                    commits++;
+                }
+        );
+        await journal.HasAsync("one");
+
+        await application.StopAsync();
+
+        Assert.Equal(1, commits);
+        Assert.InRange(await broker.CommittedAsync(), -1, 0);
+    }
+
     private static ValueTask Copy(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
     {
         output.Add("invoices", record.Key, record.Value);

@@ -213,6 +213,35 @@ public sealed class HandlerKindTests
         await UntilAsync(application, HealthStatus.Healthy);
     }
 
+    [Fact]
+    public async Task The_shutdown_timeout_ends_the_wait_for_a_partition_callback()
+    {
+        await using var broker = await StartBrokerAsync("one");
+        var (journal, finish) = (new Journal(), new TaskCompletionSource());
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            journal.Write,
+            o => o.OnPartitionsRevoked = (_, _) => new ValueTask(finish.Task),
+            shutdownTime: TimeSpan.FromMilliseconds(1)
+        );
+        await journal.HasAsync("one");
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+
+        try
+        {
+            await application.StopAsync();
+            await Waiting.UntilAsync(async () =>
+                (await client.Admin.DescribeGroupAsync("billing", Ct)).Members.Count == 0
+            );
+        }
+        finally
+        {
+            finish.SetResult();
+        }
+
+        Assert.Equal(1, await broker.CommittedAsync());
+    }
+
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task A_disposed_application_can_be_stopped_again(HandlerKind kind)

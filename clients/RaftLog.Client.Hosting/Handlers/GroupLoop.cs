@@ -121,7 +121,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
                 _handler.Transactions is not null ? AckMode.Manual
                 : _handler.Batching is not null ? AckMode.Explicit
                 : AckMode.OnNext,
-            OnPartitionsAssigned = source.OnPartitionsAssigned,
+            OnPartitionsAssigned = (change, ct) => CallBackAsync(change, source.OnPartitionsAssigned, ct),
             OnPartitionsRevoked = async (change, ct) =>
             {
                 if (_committer is not null)
@@ -148,8 +148,32 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
     {
         if (_batchWorker is not null)
             await _batchWorker.WaitForRecoveriesAsync(change).ConfigureAwait(false);
-        if (callback is not null)
-            await callback(change, ct).ConfigureAwait(false);
+        await CallBackAsync(change, callback, ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Runs an application's partition callback, until the shutdown timeout at most.</summary>
+    private async ValueTask CallBackAsync(
+        PartitionsChange change,
+        Func<PartitionsChange, CancellationToken, ValueTask>? callback,
+        CancellationToken ct
+    )
+    {
+        if (callback is null)
+            return;
+
+        // A commit outside a transaction would cover records whose output is not committed.
+        if (_committer is not null)
+            change = new PartitionsChange(change.Partitions, commit: null, change.SeekAsync);
+        var shutdownTimeout = _worker.ShutdownTimeout;
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, shutdownTimeout);
+        try
+        {
+            await callback(change, linked.Token).AsTask().WaitAsync(shutdownTimeout).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (shutdownTimeout.IsCancellationRequested)
+        {
+            HandlerLog.CallbackTimedOut(_handler.Log, _handler.Status.Handler);
+        }
     }
 
     private OutputCommitter CreateCommitter(ExactlyOnceOptions transactions, FailedRecords failedRecords)

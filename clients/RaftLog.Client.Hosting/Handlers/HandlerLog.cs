@@ -142,4 +142,11 @@ internal static partial class HandlerLog
         int attempt,
         string retryTopic
     );
+
+    [LoggerMessage(
+        213,
+        LogLevel.Warning,
+        "{Handler}: shutdown timeout expired during a partition callback. The handler stops without waiting for it"
+    )]
+    internal static partial void CallbackTimedOut(ILogger logger, string handler);
 }
