@@ -360,12 +360,20 @@ public sealed class RaftLogBuilder
         {
             var status = provider.GetRequiredKeyedService<HandlerStatus>(id);
             var (pipeline, createSetup) = create(provider, status);
-            return new HandlerService(Get<RaftLogClient>(provider), status, LoggerOf(provider))
+            var service = new HandlerService(Get<RaftLogClient>(provider), status, LoggerOf(provider))
             {
                 Registration = $"{method}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>",
                 CreateSetup = createSetup,
                 CheckServices = pipeline.CheckAsync<THandler>,
             };
+
+            // The host cancels ApplicationStopping before it stops any service, and a handler may fail because of it.
+            var lifetime = provider.GetService<IHostApplicationLifetime>();
+            pipeline.OnFailure = () =>
+                lifetime is { ApplicationStopping.IsCancellationRequested: true }
+                    ? service.StoppingAsync(CancellationToken.None)
+                    : Task.CompletedTask;
+            return service;
         });
         return this;
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using static RaftLog.Client.Hosting.Tests.Records;
 
 namespace RaftLog.Client.Hosting.Tests;
@@ -136,6 +137,35 @@ public sealed class HandlerKindTests
             );
             await Waiting.UntilAsync(() => journal.Values.Length == life);
         }
+
+        Assert.Equal(0, await AnyHandler.FinishedAsync(broker, kind));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_failure_after_ApplicationStopping_costs_no_attempt(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("slow");
+        var journal = new Journal();
+        await using var application = await AnyHandler.StartAsync(
+            broker,
+            kind,
+            async (order, services, ct) =>
+            {
+                services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+                await journal.Write(order, ct);
+                throw new DriverException();
+            },
+            configure: static o => o.RetryRules = [RetryRule.Skip<DbException>()]
+        );
+        await journal.HasAsync("slow");
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+
+        // Nothing stops the host here, so the handler either leaves its group or gives the record up.
+        await Waiting.UntilAsync(async () =>
+            (await client.Admin.DescribeGroupAsync("billing", Ct)).Members.Count == 0
+            || await AnyHandler.FinishedAsync(broker, kind) > 0
+        );
 
         Assert.Equal(0, await AnyHandler.FinishedAsync(broker, kind));
     }

@@ -11,6 +11,9 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// <param name="middleware">Services that implement <see cref="IHandlerMiddleware"/>, the outermost first.</param>
 internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler, string group, Type[] middleware)
 {
+    /// <summary>Awaited after a failed attempt, before the failure is counted.</summary>
+    internal Func<Task> OnFailure { get; set; } = static () => Task.CompletedTask;
+
     /// <summary>Throws if the application was disposed without being stopped. Every attempt fails then.</summary>
     internal void ThrowIfDisposed() => scopes.CreateScope().Dispose();
 
@@ -51,14 +54,22 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         CancellationToken ct
     )
     {
-        var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
+        try
         {
-            var running =
-                middleware.Length == 0
-                    ? call(scope.ServiceProvider, input, ct)
-                    : RunMiddlewareAsync(scope.ServiceProvider, call, input, records, attempt, ct);
-            return await running.ConfigureAwait(false);
+            var scope = scopes.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+            {
+                var running =
+                    middleware.Length == 0
+                        ? call(scope.ServiceProvider, input, ct)
+                        : RunMiddlewareAsync(scope.ServiceProvider, call, input, records, attempt, ct);
+                return await running.ConfigureAwait(false);
+            }
+        }
+        catch
+        {
+            await OnFailure().ConfigureAwait(false);
+            throw;
         }
     }
 

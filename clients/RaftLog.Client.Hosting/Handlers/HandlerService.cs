@@ -19,10 +19,12 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
     /// </summary>
     internal static readonly TimeSpan FinalCleanupTimeout = TimeSpan.FromSeconds(2);
 
+    private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _shutdownTimeout = new();
     private HandlerSetup _setup = new([], [], DeadLetterTopic: null, StuckAfter: TimeSpan.MaxValue);
     private Task _running = Task.CompletedTask;
+    private Task? _cancelling;
 
     /// <summary>The call that registered the handler, for error messages.</summary>
     internal required string Registration { get; init; }
@@ -65,7 +67,12 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
     /// <summary>
     /// Stops consuming. All handlers stop together, so they drain in parallel within the shutdown timeout.
     /// </summary>
-    public Task StoppingAsync(CancellationToken cancellationToken) => _stopping.CancelAsync();
+    /// <returns>The same task for all callers. It completes when the linked tokens are cancelled too.</returns>
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+            return _cancelling ??= _stopping.CancelAsync();
+    }
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
