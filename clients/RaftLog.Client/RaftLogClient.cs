@@ -47,12 +47,12 @@ public sealed class RaftLogClient : IAsyncDisposable
         if (settings.Transactions is { } transactions)
         {
             var session = new TransactionSession(Core, settings, transactions);
-            Core.Register(session);
+            Core.Register(session, isProducer: true);
             return new Producer<TKey, TValue>(session, keys, values);
         }
 
         var records = new RecordAccumulator(Core, settings, Core.ProduceConnections);
-        Core.Register(records);
+        Core.Register(records, isProducer: true);
         return new Producer<TKey, TValue>(records, keys, values);
     }
 
@@ -113,8 +113,8 @@ public sealed class RaftLogClient : IAsyncDisposable
     public Task ConnectAsync(CancellationToken ct = default) => Core.ConnectAsync(ct);
 
     /// <summary>
-    /// Disposes the producers, which flush, and the consumers, which leave their groups. Then closes all connections.
-    /// Later calls do nothing.
+    /// Disposes the consumers, which leave their groups, and then the producers, which flush. Then closes all
+    /// connections. Later calls do nothing.
     /// </summary>
     public ValueTask DisposeAsync() => Core.DisposeAsync();
 }

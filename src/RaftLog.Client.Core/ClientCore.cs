@@ -12,7 +12,8 @@ internal sealed class ClientCore : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly ConnectionSet _connections;
     private readonly ConnectionSet _probeConnections;
-    private readonly HashSet<IAsyncDisposable> _children = [];
+    private readonly HashSet<IAsyncDisposable> _producers = [];
+    private readonly HashSet<IAsyncDisposable> _consumers = [];
     private bool _isDisposed;
 
     internal ClientCore(RaftLogClientOptions options)
@@ -80,22 +81,21 @@ internal sealed class ClientCore : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        IAsyncDisposable[] children;
         lock (_gate)
         {
             if (_isDisposed)
                 return;
             _isDisposed = true;
-            children = [.. _children];
         }
 
+        // A consumer's handlers and callbacks may still send records, and the callbacks may throw.
         try
         {
-            await Task.WhenAll(children.Select(static child => child.DisposeAsync().AsTask())).ConfigureAwait(false);
+            await DisposeAllAsync(_consumers).ConfigureAwait(false);
         }
         finally
         {
-            // The application's callbacks may throw.
+            await DisposeAllAsync(_producers).ConfigureAwait(false);
             CloseIfUnused();
         }
     }
@@ -103,8 +103,20 @@ internal sealed class ClientCore : IAsyncDisposable
     internal void Unregister(IAsyncDisposable child)
     {
         lock (_gate)
-            _children.Remove(child);
+        {
+            _producers.Remove(child);
+            _consumers.Remove(child);
+        }
+
         CloseIfUnused();
+    }
+
+    private Task DisposeAllAsync(HashSet<IAsyncDisposable> children)
+    {
+        IAsyncDisposable[] open;
+        lock (_gate)
+            open = [.. children];
+        return Task.WhenAll(open.Select(static child => child.DisposeAsync().AsTask()));
     }
 
     /// <summary>
@@ -115,7 +127,7 @@ internal sealed class ClientCore : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (!_isDisposed || _children.Count > 0)
+            if (!_isDisposed || _producers.Count + _consumers.Count > 0)
                 return;
         }
 
@@ -124,12 +136,12 @@ internal sealed class ClientCore : IAsyncDisposable
         _connections.Dispose();
     }
 
-    internal void Register(IAsyncDisposable child)
+    internal void Register(IAsyncDisposable child, bool isProducer = false)
     {
         lock (_gate)
         {
             Disposal.ThrowIfClient(_isDisposed);
-            _children.Add(child);
+            (isProducer ? _producers : _consumers).Add(child);
         }
     }
 }

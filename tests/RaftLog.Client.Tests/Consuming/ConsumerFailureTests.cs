@@ -284,6 +284,25 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_revocation_callback_can_send_while_its_client_is_disposed()
+    {
+        var client = broker.Connect();
+        var topic = await FillAsync(client, 1, "one");
+        var (producer, written) = (client.CreateProducer<string, string>(), default(RecordMetadata));
+        var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                OnPartitionsRevoked = async (_, ct) => written = await producer.SendAsync(topic, "k", "sum", ct: ct),
+            }
+        );
+        await consumer.ReadAsync(Ct).FirstAsync(Ct);
+
+        await client.DisposeAsync();
+
+        Assert.Equal(1, written.Offset);
+    }
+
+    [Fact]
     public async Task A_client_closes_its_connections_although_a_callback_throws()
     {
         var client = broker.Connect();
