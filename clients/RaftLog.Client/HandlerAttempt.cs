@@ -13,11 +13,12 @@ internal sealed class HandlerAttempt : IDisposable
     private readonly CancellationTokenSource _source;
 
     /// <param name="ct">Cancels <see cref="Token"/> until the attempt is disposed.</param>
-    internal HandlerAttempt(CancellationToken ct)
+    /// <param name="outer">A running attempt that the new token identifies too; null to begin a new attempt.</param>
+    internal HandlerAttempt(CancellationToken ct, HandlerAttempt? outer = null)
     {
         _source = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Token = _source.Token;
-        Running[Token] = this;
+        Running[Token] = outer ?? this;
     }
 
     internal CancellationToken Token { get; }

@@ -38,6 +38,36 @@ public sealed class MiddlewareTests
     }
 
     [Fact]
+    public async Task The_token_that_middleware_passes_on_identifies_the_attempt_to_a_shared_producer()
+    {
+        await using var broker = await Records.StartBrokerAsync("refused", "valid");
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        var (shared, journal) = (client.CreateProducer<string, string>(), new Journal());
+        Func<ConsumedRecord<string, string>, CancellationToken, ValueTask> work = async (order, ct) =>
+        {
+            var invoice = new string('x', order.Value == "refused" ? 2 << 20 : 1);
+            await shared.EnqueueAsync("invoices", "key", invoice, ct: ct);
+            await shared.FlushAsync(ct);
+            await journal.Write(order, ct);
+        };
+
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            shutdownTime: null,
+            raftLog =>
+                raftLog
+                    .AddMiddleware<LinksToken>()
+                    .AddHandler<Application.Work, string, string>(static o =>
+                        Application.Configure(o, static o => (o.AttemptsMax, o.DeadLetterTopic) = (1, "orders.dlq"))
+                    )
+                    .Services.AddSingleton(work)
+        );
+
+        await journal.HasAsync("valid");
+        Assert.Equal(["refused:1"], await broker.DeadLettersAsync());
+    }
+
+    [Fact]
     public async Task Middleware_decides_the_outcome_and_only_the_last_successful_call_has_output()
     {
         await using var broker = await Records.StartBrokerAsync(
@@ -185,6 +215,19 @@ public sealed class MiddlewareTests
             {
                 // The record counts as done.
             }
+        }
+    }
+
+    internal sealed class LinksToken : IHandlerMiddleware
+    {
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
+        {
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            await next(linked.Token);
         }
     }
 

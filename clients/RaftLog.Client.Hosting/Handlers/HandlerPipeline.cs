@@ -93,8 +93,11 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         await InvokeAsync(0, ct).ConfigureAwait(false);
         return output;
 
-        async ValueTask InvokeAsync(int index, CancellationToken token)
+        async ValueTask InvokeAsync(int index, CancellationToken given)
         {
+            // A token that middleware passes on may be shared with other attempts, so it cannot identify this attempt.
+            using var alias = given == ct ? null : new HandlerAttempt(given, HandlerAttempt.Of(ct));
+            var token = alias?.Token ?? ct;
             output = [];
             if (index == middleware.Length)
             {
