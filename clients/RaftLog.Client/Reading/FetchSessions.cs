@@ -16,7 +16,7 @@ internal sealed class FetchSessions(ClientCore client, ConnectionSet connections
 
     private readonly Lock _gate = new();
     private readonly ReadReplicas _readReplicas = new(client.Options);
-    private readonly Dictionary<BrokerAddress, (FetchSession Session, Task LastFetch)> _sessions = [];
+    private readonly Dictionary<BrokerAddress, Source> _sources = [];
     private Task? _closing;
 
     private LeaderCalls Calls => field ??= new(client.Options, client.Metadata, connections, _readReplicas);
@@ -41,25 +41,18 @@ internal sealed class FetchSessions(ClientCore client, ConnectionSet connections
         CancellationToken ct
     )
     {
-        (FetchSession Session, Task LastFetch) state;
+        var positions = Array.ConvertAll(cursors, positionOf);
+        Source? source;
         lock (_gate)
         {
-            if (!_sessions.TryGetValue(leader, out state))
-                state = (new FetchSession(), Task.CompletedTask);
+            if (!_sources.TryGetValue(leader, out source))
+                _sources[leader] = source = new Source();
+            source.Wanted = positions;
         }
 
         var rows = new List<FetchRow>(cursors.Length);
-        var response = FetchAsync(
-            leader,
-            state.Session,
-            state.LastFetch,
-            Array.ConvertAll(cursors, positionOf),
-            limits,
-            rows,
-            ct
-        );
-        lock (_gate)
-            _sessions[leader] = (state.Session, response);
+        var response = FetchAsync(leader, source, positions, limits, rows, ct);
+        source.LastFetch = response;
         return new Fetch<TCursor>(leader, cursors, response, rows);
     }
 
@@ -83,8 +76,7 @@ internal sealed class FetchSessions(ClientCore client, ConnectionSet connections
 
     private async Task<PooledResponse<FetchResponse>> FetchAsync(
         BrokerAddress leader,
-        FetchSession session,
-        Task lastFetch,
+        Source source,
         FetchPosition[] positions,
         FetchLimits limits,
         List<FetchRow> rows,
@@ -92,7 +84,15 @@ internal sealed class FetchSessions(ClientCore client, ConnectionSet connections
     )
     {
         // An abandoned fetch may still be in flight. Waiting for it costs no time, because a broker responds in order.
-        await lastFetch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await source.LastFetch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            // Otherwise each short read of an idle topic would add a long poll for the next read to wait for.
+            if (source.Wanted != positions)
+                throw new OperationCanceledException("A later fetch has replaced this fetch.");
+        }
+
+        var session = source.Session;
         while (true)
         {
             var request = session.NewRequest(positions, limits);
@@ -138,8 +138,10 @@ internal sealed class FetchSessions(ClientCore client, ConnectionSet connections
         // Use the system clock, so that disposal also completes under a frozen test clock.
         using var limit = new CancellationTokenSource(CloseWaitMax);
         var closes = new List<Task>();
-        foreach (var (leader, (session, _)) in _sessions)
+        foreach (var (leader, source) in _sources)
         {
+            var session = source.Session;
+
             // Use another connection. On the fetch connection, the close request would queue behind a fetch that is
             // waiting for records.
             if (session.Close() is { } request)
@@ -147,5 +149,16 @@ internal sealed class FetchSessions(ClientCore client, ConnectionSet connections
         }
 
         await Task.WhenAll(closes).WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>The fetches from one broker. All but the latest fetch are completed or abandoned.</summary>
+    private sealed class Source
+    {
+        internal FetchSession Session { get; } = new();
+
+        internal Task LastFetch { get; set; } = Task.CompletedTask;
+
+        /// <summary>The partitions of the latest fetch. Guarded by the lock.</summary>
+        internal FetchPosition[] Wanted { get; set; } = [];
     }
 }

@@ -200,6 +200,30 @@ public abstract class IncrementalFetchTests : IDisposable
         Assert.InRange(before, 0, 6);
     }
 
+    [Fact]
+    public async Task The_fetches_of_cancelled_reads_do_not_queue_up()
+    {
+        const int Reads = 20;
+        await using var client = _broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [7]);
+        await using var consumer = client.CreateConsumer(Options(topic));
+        _broker.Proxy.Plan(ApiKey.Fetch, Fault.HoldResponse);
+        for (var i = 0; i < Reads; i++)
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+            var reading = consumer.ReadAsync(timeout.Token).FirstAsync(timeout.Token).AsTask();
+            await FetchAsync(static _ => true);
+            await timeout.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+        }
+
+        var last = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
+        _broker.Proxy.ReleaseHeldResponses();
+
+        Assert.Equal(7, (await last).Value);
+        Assert.InRange(_fetches.Count, 2, Reads / 2);
+    }
+
     private static ConsumerOptions<string, int> Options(string topic) =>
         new()
         {
