@@ -56,7 +56,7 @@ internal sealed class TransactionAdmin(ClientCore client, AdminCalls calls)
         CancellationToken ct
     )
     {
-        var view = await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
+        var view = await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
         return await client
             .Leaders.RequestEachAsync<IReadOnlyList<ProducerDescription>>(
                 $"Describing the producers of topic {topic}",
@@ -132,7 +132,9 @@ internal sealed class TransactionAdmin(ClientCore client, AdminCalls calls)
     internal async Task AbortAsync(TopicPartition partition, ProducerDescription producer, CancellationToken ct)
     {
         var operation = $"Aborting the transaction of producer {producer.ProducerId}";
-        var view = await client.Metadata.GetTopicAsync(partition.Topic, mayCreate: false, ct).ConfigureAwait(false);
+        var view = await client
+            .Metadata.GetCurrentTopicAsync(partition.Topic, mayCreate: false, ct)
+            .ConfigureAwait(false);
         if (partition.Partition >= view.Partitions.Length)
             throw calls
                 .NewDeadline(operation)

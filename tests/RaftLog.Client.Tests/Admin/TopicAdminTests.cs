@@ -220,6 +220,18 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
 
         Assert.Equal(newer.Offset, (await deleting)[0]);
     }
+
+    [Fact]
+    public async Task Describing_producers_includes_the_partitions_that_another_client_has_added()
+    {
+        await using var client = broker.Connect();
+        await using var other = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, []);
+
+        await other.Admin.CreatePartitionsAsync(topic, 2, Ct);
+
+        Assert.Equal(2, (await client.Admin.DescribeProducersAsync(topic, Ct)).Count);
+    }
 }
 
 public class TopicAdminTestsOnRaftLog(RaftLogBroker broker) : TopicAdminTests(broker), IClassFixture<RaftLogBroker>;
