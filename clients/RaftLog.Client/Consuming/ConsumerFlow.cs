@@ -332,7 +332,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         await _pollLock.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (!_membership.Target.IsLost)
+            if (_membership.Target.IsLost)
+                await HandleLostAsync(CancellationToken.None).ConfigureAwait(false);
+            else
                 await RevokeAsync([.. _owned.Values], CancellationToken.None).ConfigureAwait(false);
         }
         finally

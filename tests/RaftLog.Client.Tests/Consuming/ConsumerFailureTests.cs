@@ -255,6 +255,31 @@ public abstract class ConsumerFailureTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task Disposing_a_consumer_reports_the_partitions_that_it_has_lost()
+    {
+        await using var client = broker.Connect();
+        var topic = await FillAsync(client, 1, "one");
+        var lost = new List<TopicPartition>();
+        var idle = client.CreateConsumer(
+            Options(topic) with
+            {
+                ProcessingTimeMax = TimeSpan.FromMilliseconds(500),
+                OnPartitionsLost = (change, _) =>
+                {
+                    lost.AddRange(change.Partitions);
+                    return default;
+                },
+            }
+        );
+        await idle.ReadAsync(Ct).FirstAsync(Ct);
+        await Waiting.UntilAsync(() => idle.GetPosition(new(topic, 0)) is null);
+
+        await idle.DisposeAsync();
+
+        Assert.Equal(new TopicPartition(topic, 0), Assert.Single(lost));
+    }
+
+    [Fact]
     public async Task A_partition_is_handed_over_even_if_the_revocation_callback_throws()
     {
         await using var client = broker.Connect();
