@@ -90,7 +90,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             {
                 _records.Add(Read(batch.Partition, offset, header, records.Current));
             }
-            catch (Exception e) when (e is not RaftLogException)
+            catch (Exception e)
             {
                 rejection = new RecordFormatException(new TopicPartition(topic, batch.Partition), offset, e);
                 return _records;
@@ -113,7 +113,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             {
                 _records.Add(await RawRecords.DeserializeAsync(record, keys, values, ct).ConfigureAwait(false));
             }
-            catch (Exception e) when (e is not RaftLogException)
+            catch (Exception e)
             {
                 // A cancelled deserializer does not mean that the record is invalid.
                 ct.ThrowIfCancellationRequested();

@@ -76,15 +76,20 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         Assert.Equal(1, (await client.Admin.ListGroupOffsetsAsync(topic, Ct))[new(topic, 0)]);
     }
 
-    [Fact]
-    public async Task A_consumer_waits_for_a_deserializer_that_fails_with_an_unknown_exception()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_consumer_waits_for_a_deserializer_that_fails_with_an_unknown_exception(bool isOfClient)
     {
+        Exception failure = isOfClient
+            ? new RaftLogException(ErrorCode.RequestTimedOut)
+            : new InvalidOperationException("The token issuer is down.");
         await using var client = broker.Connect();
         var topic = await FillAsync(client, "good");
         await using var consumer = client.CreateConsumer(
             Options(topic) with
             {
-                ValueDeserializer = new FailsTwice(),
+                ValueDeserializer = new FailsTwice(failure),
                 OnDeserializationError = static (_, _) => throw new NotSupportedException(),
             }
         );
@@ -283,12 +288,12 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         return topic;
     }
 
-    private sealed class FailsTwice : IDeserializer<int>
+    private sealed class FailsTwice(Exception failure) : IDeserializer<int>
     {
         private int _calls;
 
         public int Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
-            ++_calls <= 2 ? throw new InvalidOperationException("The token issuer is down.") : 0;
+            ++_calls <= 2 ? throw failure : 0;
     }
 
     private sealed class Unreachable : IDeserializer<int>
