@@ -260,7 +260,11 @@ internal sealed class GroupOffsets(
             var due = partitions
                 .Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0))
                 .Select(p => (Partition: p, Offset: offsetOf(p)))
-                .Where(p => isRenewal || p.Offset != p.Partition.Committed)
+                .Where(p =>
+                    isRenewal
+                    || p.Offset != p.Partition.Committed
+                    || p is { Partition.IsCommitInDoubt: true, Offset: >= 0 }
+                )
                 .ToList();
             if (due.Count == 0)
                 return false;
@@ -320,6 +324,7 @@ internal sealed class GroupOffsets(
                     }),
             ],
         };
+        due.ForEach(static p => p.Partition.IsCommitInDoubt = true);
         try
         {
             using var response = await coordinator
@@ -340,7 +345,7 @@ internal sealed class GroupOffsets(
                         p.Partition.Id.Partition == row.PartitionIndex && p.Partition.IsOf(topic.Name, topic.TopicId)
                     );
                     if (row.ErrorCode == ErrorCode.None && partition is not null)
-                        partition.Committed = offset;
+                        (partition.Committed, partition.IsCommitInDoubt) = (offset, false);
                     else
                         problem = new Problem(row.ErrorCode);
                 }

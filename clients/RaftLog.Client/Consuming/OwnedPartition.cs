@@ -79,6 +79,9 @@ internal sealed class OwnedPartition
     /// <summary>The last committed offset, or -1 if there is none or it lies beyond the log end.</summary>
     internal long Committed { get; set; }
 
+    /// <summary>True if a commit after <see cref="Committed"/> was sent, but not acknowledged.</summary>
+    internal bool IsCommitInDoubt { get; set; }
+
     /// <summary>
     /// The last known high watermark, or with read_committed the last stable offset; negative while unknown.
     /// </summary>

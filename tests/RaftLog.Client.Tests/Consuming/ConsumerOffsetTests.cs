@@ -256,6 +256,29 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(1, await CommittedAsync(client, topic));
     }
 
+    [Fact]
+    public async Task A_seek_to_the_last_commit_undoes_a_later_commit_whose_outcome_is_unknown()
+    {
+        await using var client = broker.Connect();
+        await using var observer = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1, 2]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+        var records = await consumer.ReadAsync(Ct).Take(3).ToListAsync(Ct);
+        await consumer.CommitRecordsAsync([records[0]], Ct);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        broker.Proxy.Plan(ApiKey.OffsetCommit, Fault.HoldResponse);
+        var unknown = consumer.CommitRecordsAsync([records[1]], cancellation.Token);
+        await Waiting.UntilAsync(async () => await CommittedAsync(observer, topic) == 2);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await unknown);
+        broker.Proxy.ReleaseHeldResponses();
+
+        await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 1 }), Ct);
+        await consumer.CommitAsync(Ct);
+
+        Assert.Equal(1, await CommittedAsync(observer, topic));
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
