@@ -377,7 +377,7 @@ public sealed class HandlerKindTests
             await EnqueueAsync(partition, "overdue", now - (2 * delay));
             await EnqueueAsync(partition, "soon", now - delay + TimeSpan.FromSeconds(4));
             for (var i = 0; i < 20; i++)
-                await EnqueueAsync(partition, "fresh", now);
+                await EnqueueAsync(partition, "from a fast clock", now + TimeSpan.FromMinutes(partition));
         }
 
         await producer.FlushAsync(Ct);

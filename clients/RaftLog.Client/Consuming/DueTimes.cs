@@ -16,8 +16,8 @@ internal sealed class DueTimes(ConsumerFlow flow, Func<DateTimeOffset, TimeSpan>
     {
         var (time, delay) = (flow.PollTimer.Time, delayOf(timestamp));
 
-        // A timestamp in the future could defer the record again and again.
-        if (delay <= DelayMin || timestamp > time.GetUtcNow())
+        // A timestamp far in the future would defer the record again and again.
+        if (delay <= DelayMin || timestamp - time.GetUtcNow() > delay)
             return false;
         _ = ResumeAsync(fetchState.Defer(offset));
         return true;
