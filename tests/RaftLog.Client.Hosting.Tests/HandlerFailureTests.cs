@@ -13,6 +13,20 @@ public sealed class HandlerFailureTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task Failing_offset_commits_degrade_the_health_check()
+    {
+        await using var broker = await Records.StartBrokerAsync("one");
+        broker.Faults.FailNext("OffsetCommit", "UNKNOWN_SERVER_ERROR", times: 1000);
+
+        await using var application = await Application.StartAsync(broker.BootstrapServers, new Journal().Write);
+
+        await Waiting.UntilAsync(async () =>
+            await application.CheckHealthAsync() is { Status: HealthStatus.Degraded, Description: { } text }
+            && text.Contains("Committing offsets", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task Every_record_is_handled_although_the_broker_crashes()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);

@@ -136,6 +136,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
                 {
                     IsHosted = true,
                     OnFailure = e => _handler.Status.SetConsumeFailure(e.Message),
+                    OnPartialFailure = e => _handler.Status.SetPartialFailure(e.Message),
                 },
         };
     }

@@ -22,12 +22,14 @@ internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<Handl
         string[] failures = [.. handlers.Select(static h => h.Describe()).OfType<string>()];
         string[] warnings =
         [
-            .. handlers.SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow() }).OfType<string>(),
+            .. handlers
+                .SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow(), h.DescribePartialFailure() })
+                .OfType<string>(),
         ];
         if (failures.Length + warnings.Length == 0)
             return HealthCheckResult.Healthy($"Cluster {client.ClusterId} is reachable.");
 
-        // A slow record or a missing topic may be harmless and does not stop other records, so report only Degraded.
+        // The warnings do not stop other records, so report only Degraded.
         var status = failures.Length > 0 ? context.Registration.FailureStatus : HealthStatus.Degraded;
         return new HealthCheckResult(status, string.Join('\n', [.. failures, .. warnings]));
     }

@@ -12,6 +12,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), long> _begun = new();
     private readonly ConcurrentDictionary<string, bool> _missing = new();
     private volatile ConsumeFailure? _consumeFailure;
+    private volatile ConsumeFailure? _partialFailure;
     private volatile string? _commitFailure;
 
     internal string Handler => handler;
@@ -31,6 +32,9 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
 
     public void SetConsumeFailure(string reason) =>
         _consumeFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
+
+    internal void SetPartialFailure(string reason) =>
+        _partialFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
 
     /// <summary>Records why transactions keep failing; null clears the failure.</summary>
     internal void SetCommitFailure(string? reason) => _commitFailure = reason;
@@ -57,15 +61,12 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         if (_commitFailure is { } failure)
             return $"{handler}: commits are failing. {failure}";
 
-        // Ignore an old failure: if it had persisted, the client would have reported it again by now.
-        var options = client.Options;
-        return
-            _consumeFailure is { } consumeFailure
-            && options.TimeProvider.GetElapsedTime(consumeFailure.Since)
-                < (options.CallTimeout + options.RetryBackoffMax) * 2
-            ? $"{handler}: consuming failed. {consumeFailure.Reason}"
-            : null;
+        return ReasonIfRecent(_consumeFailure) is { } cause ? $"{handler}: consuming failed. {cause}" : null;
     }
+
+    /// <summary>Describes a recent failure that did not stop the handler; null if there is none.</summary>
+    internal string? DescribePartialFailure() =>
+        ReasonIfRecent(_partialFailure) is { } reason ? $"{handler}: {reason}" : null;
 
     /// <summary>Names the topics that do not exist; null when there are none.</summary>
     internal string? DescribeMissing() =>
@@ -93,6 +94,14 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         var others = slow.Count > NamedMax ? $", and {slow.Count - NamedMax} others" : "";
         return $"{handler} may be stuck. It has been working on {string.Join(", ", names)}{others}";
     }
+
+    /// <summary>Ignores an old failure: if it had persisted, the client would have reported it again by now.</summary>
+    private string? ReasonIfRecent(ConsumeFailure? failure) =>
+        failure is not null
+        && client.Options.TimeProvider.GetElapsedTime(failure.Since)
+            < (client.Options.CallTimeout + client.Options.RetryBackoffMax) * 2
+            ? failure.Reason
+            : null;
 
     private sealed record ConsumeFailure(string Reason, long Since);
 }

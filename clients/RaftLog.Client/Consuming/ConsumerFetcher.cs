@@ -247,7 +247,7 @@ internal sealed class ConsumerFetcher(
             catch (RaftLogException e) when (partition.IsUnassigned || (e.IsRetriable && _hasFetched))
             {
                 if (!partition.IsUnassigned)
-                    ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
+                    ReportUnavailable(e);
             }
         }
     }
@@ -384,8 +384,14 @@ internal sealed class ConsumerFetcher(
             if (!_hasHealthyPartition)
                 throw new RaftLogException(e.Operation, e.Problem, elapsed);
             _hasHealthyPartition = false;
-            ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
+            ReportUnavailable(e);
         }
+    }
+
+    private void ReportUnavailable(RaftLogException failure)
+    {
+        ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, failure.Message);
+        settings.Group.OnPartialFailure?.Invoke(failure);
     }
 
     private readonly record struct PartitionTarget(PartitionFetchState FetchState, PartitionCursor Cursor);

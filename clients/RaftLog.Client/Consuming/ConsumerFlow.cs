@@ -672,6 +672,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         catch (RaftLogException e)
         {
             ConsumerLog.CommitFailed(_log, _settings.Group.GroupId, e.Message);
+            _settings.Group.OnPartialFailure?.Invoke(e);
         }
     }
 

@@ -35,4 +35,7 @@ internal sealed record GroupSettings(
     /// the running handlers have returned.
     /// </summary>
     internal Action<RaftLogException>? OnFailure { get; init; }
+
+    /// <summary>Notifies a host that a commit has failed, or that some partitions cannot be fetched.</summary>
+    internal Action<RaftLogException>? OnPartialFailure { get; init; }
 }
