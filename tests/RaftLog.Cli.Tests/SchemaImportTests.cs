@@ -101,7 +101,18 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl} --skip-subject a*");
 
         Assert.Equal(["z AVRO 2 2 BACKWARD"], (await OnAsync(_target, "list")).Rows[1..]);
-        Assert.Equal(5, await RegisterAsync("new.json"));
+        Assert.Equal(100_005, await RegisterAsync("new.json"));
+    }
+
+    [Fact]
+    public async Task A_new_schema_does_not_get_an_id_that_the_source_assigned_after_the_import()
+    {
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        var later = (await OnAsync(_source, "register later new.json -o json")).Item.GetProperty("id").GetInt32();
+        _shell.Write("text.avsc", "\"string\"");
+
+        Assert.NotEqual(later, await RegisterAsync("text.avsc"));
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
     }
 
     [Fact]
@@ -146,7 +157,7 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         );
 
         Assert.Equal(before, await StateOfAsync(_target));
-        Assert.Equal(4, await RegisterAsync("new.json"));
+        Assert.Equal(100_004, await RegisterAsync("new.json"));
     }
 
     /// <summary>

@@ -10,6 +10,12 @@ internal sealed class SchemaImport : Verb
 {
     private const int ProblemsShown = 50;
 
+    /// <summary>
+    /// The number of ids to reserve above the source's highest. The source can assign them after the last import, and
+    /// mirrored records and the caches of clients then have them.
+    /// </summary>
+    private const int IdGap = 100_000;
+
     private readonly Argument<string> _source = Values.NameArgument(
         "url",
         "The registry to copy from. It is only read."
@@ -130,14 +136,16 @@ internal sealed class SchemaImport : Verb
 
     private static async Task ReserveIdsAsync(Invocation run, Registry target, int highestId)
     {
+        // The gap must leave ids for new schemas.
+        var reserved = highestId < int.MaxValue - (2 * IdGap) ? highestId + IdGap : highestId;
         try
         {
-            await target.SendAsync(HttpMethod.Put, "schemas/max-id", new JsonObject { ["id"] = highestId });
+            await target.SendAsync(HttpMethod.Put, "schemas/max-id", new JsonObject { ["id"] = reserved });
         }
         catch (SchemaRegistryException e) when (e.Status is 404 or 405)
         {
             run.Terminal.WriteInfo(
-                "The target cannot reserve ids, so new schemas may get the ids of skipped or deleted schemas. Upgrade all brokers, and import again."
+                "The target cannot reserve ids, so new schemas may get the ids of skipped, deleted or later schemas. Upgrade all brokers, and import again."
             );
         }
     }
