@@ -10,23 +10,20 @@ namespace RaftLog.Cli.Resources;
 /// <param name="changedDefaults">The broker defaults that the plan sets or deletes.</param>
 internal sealed class RetentionOrder(IEnumerable<string> changedDefaults)
 {
-    private const string DefaultPrefix = "log.";
-
     private static readonly string[] Configs =
     [
         .. TopicConfigChange.DestructiveConfigs,
+        Kafka.MinCompactionLagMs,
+        Kafka.DeleteRetentionMs,
         "remote.storage.enable",
         "remote.log.delete.on.disable",
     ];
 
-    private readonly string[] _changedDefaults =
-    [
-        .. Configs.IntersectBy(changedDefaults, static name => DefaultPrefix + name),
-    ];
+    private readonly string[] _changedDefaults = [.. Configs.IntersectBy(changedDefaults, DefaultOf)];
 
     /// <summary>True for a topic config or broker default that decides which records are kept.</summary>
     internal static bool MayDelete(string name) =>
-        Array.Exists(Configs, each => name == each || name == DefaultPrefix + each);
+        Array.Exists(Configs, each => name == each || name == DefaultOf(each));
 
     /// <summary>True if an override must stay until its default has changed.</summary>
     internal bool AwaitsDefault(string name) => _changedDefaults.Contains(name);
@@ -45,4 +42,8 @@ internal sealed class RetentionOrder(IEnumerable<string> changedDefaults)
             .ToList();
         return requests.Count < 2 || !requests.Exists(static names => names.Contains(Kafka.CleanupPolicy));
     }
+
+    /// <summary>Returns the dynamic broker config that supplies a topic config's default, or null.</summary>
+    private static string? DefaultOf(string name) =>
+        Kafka.Registry.Find(name)?.Synonyms is [var first, ..] ? first.BrokerName : null;
 }

@@ -324,6 +324,31 @@ public class ResourceFileTests(LiveCluster shared)
         (await shell.RunAsync("cluster apply f.yaml")).Fails(ExitCode.UsageError, "f.yaml:2");
     }
 
+    [Theory]
+    [InlineData("min.compaction.lag.ms")]
+    [InlineData("delete.retention.ms")]
+    public async Task A_compaction_limit_stays_until_its_default_has_changed(string config)
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = live.Administrator();
+        await shell.DoAsync($"topic create orders -c cleanup.policy=compact -c {config}=30d");
+        shell.Write(
+            "f.yaml",
+            $$"""
+            brokerDefaults: { log.cleaner.{{config}}: 30d }
+            topics:
+              orders: { configs: { cleanup.policy: compact, segment.ms: 1d } }
+            """
+        );
+
+        Assert.Equal(
+            ["topics change", "brokerDefaults change", "topics delete"],
+            (await shell.DoAsync("cluster apply f.yaml --prune --yes -o json")).Items.Select(static each =>
+                $"{each.GetProperty("section")} {each.GetProperty("action")}"
+            )
+        );
+    }
+
     private static async Task<Shell> ApplyEverythingAsync(LiveCluster live)
     {
         var shell = live.Administrator();
