@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RaftLog.Cli.Records.Copying;
 using RaftLog.Cli.Tests.Mirrors;
 using RaftLog.Records;
@@ -273,6 +274,22 @@ public class TopicCopyTests(LiveCluster live)
         Assert.Equal("my notes", await File.ReadAllTextAsync(path, Ct));
         scene.Shell.Write("notes.txt", "");
         await scene.DoAsync("topic copy orders payments --checkpoint notes.txt");
+    }
+
+    [Fact]
+    public async Task A_special_file_is_not_replaced_by_a_checkpoint()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no FIFOs in its file systems.");
+        var scene = await StartAsync();
+        var path = scene.Shell.Write("pipe", "");
+        File.Delete(path);
+        using var mkfifo = Process.Start("mkfifo", [path]);
+        await mkfifo.WaitForExitAsync(Ct);
+
+        (await scene.RunAsync("topic copy orders payments --checkpoint pipe")).Fails(
+            ExitCode.Conflict,
+            "is not a regular file"
+        );
     }
 
     [Fact]

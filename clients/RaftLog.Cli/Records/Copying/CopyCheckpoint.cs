@@ -91,11 +91,12 @@ internal sealed class CheckpointFile : IDisposable
         return environment.FullPath(System.IO.Path.Combine(home, "raftlog", "copies", $"{name}.json"));
     }
 
-    /// <exception cref="CliException">Another command has the lock.</exception>
+    /// <exception cref="CliException">Another command has the lock, or the path is not a regular file.</exception>
     /// <exception cref="IOException">The folder is not writable.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
     internal static CheckpointFile Open(string path)
     {
+        RequireRegularFile(path);
         var lockPath = $"{path}.lock";
         Directory.CreateDirectory(System.IO.Path.GetDirectoryName(path) ?? path);
         try
@@ -168,4 +169,28 @@ internal sealed class CheckpointFile : IDisposable
     internal void Delete() => File.Delete(Path);
 
     public void Dispose() => _lock.Dispose();
+
+    /// <summary>
+    /// A device such as /dev/null looks like an empty file, and a write would replace it. Only a regular file can be
+    /// truncated.
+    /// </summary>
+    private static void RequireRegularFile(string path)
+    {
+        if (new FileInfo(path) is not { Exists: true, Length: 0 })
+            return;
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        try
+        {
+            RandomAccess.SetLength(file, RandomAccess.GetLength(file));
+        }
+        catch (Exception e) when (e is IOException or NotSupportedException or ArgumentException)
+        {
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was copied.",
+                $"{path} is not a regular file.",
+                "Choose another file with --checkpoint."
+            );
+        }
+    }
 }
