@@ -49,6 +49,12 @@ internal static class Problems
             "Check the source's brokers. Copying resumes automatically."
         );
 
+    internal static MirrorProblem NoSourceCoordinator { get; } =
+        NoSourceLeader with
+        {
+            Message = "The partition has no leader at the source, so its groups cannot be listed or copied.",
+        };
+
     internal static MirrorProblem OldFormat { get; } =
         Error(
             "oldFormat",

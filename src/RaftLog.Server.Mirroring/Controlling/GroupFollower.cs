@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Protocol.Messages;
 using RaftLog.Server.Mirroring.Calls;
 using RaftLog.Server.Mirroring.Sources;
 
@@ -39,12 +40,14 @@ internal sealed class GroupFollower(
     private const string ShareProtocol = "share";
 
     /// <param name="mirror">Selects the groups.</param>
+    /// <param name="metadata">The source's metadata of all topics.</param>
     /// <param name="topics">The topics whose offsets matter.</param>
     /// <param name="requireStable">See <see cref="SourceCluster.ReadOffsetsAsync"/>.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="SourceException">The groups cannot be listed.</exception>
     internal async Task<GroupSurvey> ReadAsync(
         MirrorImage mirror,
+        SourceMetadata metadata,
         IReadOnlySet<string> topics,
         bool requireStable,
         CancellationToken ct
@@ -60,10 +63,7 @@ internal sealed class GroupFollower(
             new ConcurrentDictionary<string, Dictionary<TopicPartition, (long, string)>>(),
             new ConcurrentBag<MirrorProblem>()
         );
-        var shares = listed
-            .Where(static group => group.ProtocolType == ShareProtocol)
-            .Select(static group => group.GroupId)
-            .ToList();
+        var shares = IdsOf(listed, static group => group.ProtocolType == ShareProtocol);
 
         // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone.
         await Parallel.ForEachAsync(
@@ -82,10 +82,7 @@ internal sealed class GroupFollower(
                 }
             }
         );
-        var active = listed
-            .Where(static group => group.GroupState is not ("Empty" or "Dead"))
-            .Select(static group => group.GroupId)
-            .ToHashSet();
+        var active = IdsOf(listed, static group => group.GroupState is not ("Empty" or "Dead")).ToHashSet();
         var groups = read.OrderBy(static each => each.Key, StringComparer.Ordinal).ToList();
         return new(
             listed.ConvertAll(static each => each.GroupId),
@@ -96,6 +93,7 @@ internal sealed class GroupFollower(
             ],
             [
                 .. unknown,
+                .. metadata.OfflineCoordinators.Select(static each => Problems.NoSourceCoordinator.For($"{each}")),
                 .. failures.OrderBy(static each => each.Resources[0], StringComparer.Ordinal),
                 .. shares.Select(static id => Problems.ShareGroups.For(id)),
             ],
@@ -151,6 +149,11 @@ internal sealed class GroupFollower(
                 ? [new(name.Topic, topic.Id, name.Partition, Math.Min(offset, end.Value), metadata)]
                 : [];
     }
+
+    private static List<string> IdsOf(
+        List<ListGroupsResponse.ListedGroup> groups,
+        Predicate<ListGroupsResponse.ListedGroup> selects
+    ) => groups.FindAll(selects).ConvertAll(static group => group.GroupId);
 
     /// <summary>Returns the partitions in which this cluster has copied offsets, by group.</summary>
     private async Task<(ILookup<string, TopicPartition> Copied, List<MirrorProblem> Problems)> ListCopiedAsync(

@@ -64,6 +64,7 @@ internal sealed class OffsetRounds(
         );
         var survey = await groups.ReadAsync(
             mirror,
+            metadata,
             mirrored.Select(static topic => topic.Name).ToHashSet(),
             requireStable: false,
             ct

@@ -23,7 +23,7 @@ internal sealed class Preflight(
     {
         var survey = await topics.ReadAsync(mirror, ct, withOperations: true);
         var followed = survey.Topics.Select(static each => each.Name).ToHashSet();
-        var found = await groups.ReadAsync(mirror, followed, requireStable: false, ct);
+        var found = await groups.ReadAsync(mirror, survey.Metadata, followed, requireStable: false, ct);
         List<MirrorProblem> problems =
         [
             .. await ProbeBrokersAsync(mirror, ct),

@@ -59,6 +59,7 @@ internal sealed class Promotion(
         var promoted = MirrorDecisions.TopicsToPromote(services.Cluster.Image, mirror.Source, patterns);
         var found = await groups.ReadAsync(
             mirror,
+            survey.Metadata,
             promoted.Select(static topic => topic.Name).ToHashSet(),
             requireStable: true,
             ct

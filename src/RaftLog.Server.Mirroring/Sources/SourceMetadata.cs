@@ -37,6 +37,13 @@ internal sealed class SourceMetadata(MetadataResponse response)
         orderby each.Key
         select (each.Key, each.Value);
 
+    /// <summary>The partitions of the offsets topic that have no leader. No broker lists their groups.</summary>
+    internal IEnumerable<TopicPartition> OfflineCoordinators =>
+        from each in _partitions
+        where each.Key.Topic == TopicNames.ConsumerOffsets && !_brokers.ContainsKey(each.Value.LeaderId)
+        orderby each.Key.Partition
+        select each.Key;
+
     /// <exception cref="SourceException">The response is from another cluster than the mirror's.</exception>
     internal SourceMetadata RequireClusterOf(MirrorImage mirror) =>
         ClusterId == mirror.ClusterId

@@ -236,6 +236,25 @@ public class MirrorProblemTests
         Assert.Equal([$"orders-{offline}"], await pair.AwaitProblemAsync("noLeader"));
     }
 
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task An_offline_partition_of_the_offsets_topic_at_the_source_prevents_the_promotion()
+    {
+        await using var pair = await MirrorPair.StartAsync(sourceBrokers: 3);
+        await pair.CreateAsync("orders", records: 3, configs: "-r 3");
+        await pair.CommitAtSourceAsync("billing", "orders", 2);
+        await pair.AtSource.DoAsync("partition reassign __consumer_offsets-0 --to 3 --yes");
+        await pair.AtSource.DoAsync("group delete billing --yes");
+        await pair.MirrorAsync();
+
+        await pair.Source.Cluster[3].StopAsync();
+
+        await pair.AtTarget.UntilAsync("mirror promote kafka --dry-run", static outcome =>
+            outcome.ExitCode == ExitCode.Conflict
+            && outcome.Out.Contains("__consumer_offsets-0", StringComparison.Ordinal)
+        );
+    }
+
     private static AclRule DenyRead(string topic) =>
         new(MirrorPair.Principal, AclOperation.Read, AclResource.Topic, topic) { Permission = AclPermission.Deny };
 }
