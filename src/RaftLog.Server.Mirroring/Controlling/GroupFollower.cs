@@ -9,7 +9,7 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// <summary>A group at the source.</summary>
 /// <param name="Id">The group id.</param>
 /// <param name="IsEmpty">True if the group has no members.</param>
-/// <param name="Offsets">Its committed offsets in the surveyed topics; at least one.</param>
+/// <param name="Offsets">Its committed offsets in the surveyed topics.</param>
 internal sealed record SourceGroup(
     string Id,
     bool IsEmpty,
@@ -26,7 +26,21 @@ internal sealed record GroupSurvey(
     List<SourceGroup> Groups,
     List<MirrorProblem> Problems,
     List<(string GroupId, TopicPartition Partition)> Removed
-);
+)
+{
+    /// <summary>Leaves out the offsets in these topics, and keeps all groups.</summary>
+    internal GroupSurvey Without(IReadOnlySet<string> topics) =>
+        this with
+        {
+            Groups = Groups.ConvertAll(group =>
+                group with
+                {
+                    Offsets = group.Offsets.Where(each => !topics.Contains(each.Key.Topic)).ToDictionary(),
+                }
+            ),
+            Removed = Removed.FindAll(each => !topics.Contains(each.Partition.Topic)),
+        };
+}
 
 /// <summary>Copies the committed offsets of the source's groups.</summary>
 internal sealed class GroupFollower(

@@ -39,8 +39,12 @@ internal sealed class OffsetRounds(
                 : Array.Empty<MirrorProblem>(),
         ];
 
-    /// <summary>Drops the offsets that are held back, because newer ones are about to be written.</summary>
-    internal void Discard() => _held = null;
+    /// <summary>Drops the held offsets in these topics, because newer ones are about to be written.</summary>
+    internal void Discard(IReadOnlySet<string> names)
+    {
+        if (_held is not null)
+            _held = _held with { Survey = _held.Survey.Without(names) };
+    }
 
     /// <exception cref="SourceException">The source cannot be read.</exception>
     internal async Task RunAsync(MirrorImage mirror, SourceMetadata metadata, CancellationToken ct)

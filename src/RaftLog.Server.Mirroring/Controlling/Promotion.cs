@@ -12,6 +12,7 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// <param name="patterns">The topics to promote; empty for all.</param>
 /// <param name="topics">Follows new topics and partitions.</param>
 /// <param name="groups">Copies the offsets.</param>
+/// <param name="rounds">Holds older offsets back; null before the controller's first round.</param>
 /// <param name="calls">Asks the leaders.</param>
 /// <param name="services">The broker.</param>
 internal sealed class Promotion(
@@ -19,6 +20,7 @@ internal sealed class Promotion(
     IReadOnlyList<string> patterns,
     TopicFollower topics,
     GroupFollower groups,
+    OffsetRounds? rounds,
     MirrorCalls calls,
     MirrorServices services
 )
@@ -57,13 +59,8 @@ internal sealed class Promotion(
             && (patterns.Count == 0 || NamePatterns.AnyMatches(patterns, each.Resources[0]))
         );
         var promoted = MirrorDecisions.TopicsToPromote(services.Cluster.Image, mirror.Source, patterns);
-        var found = await groups.ReadAsync(
-            mirror,
-            survey.Metadata,
-            promoted.Select(static topic => topic.Name).ToHashSet(),
-            requireStable: true,
-            ct
-        );
+        var names = promoted.Select(static topic => topic.Name).ToHashSet();
+        var found = await groups.ReadAsync(mirror, survey.Metadata, names, requireStable: true, ct);
         var ends = await topics.ReadEndsAsync(survey.Metadata, promoted, problems, ct);
         var reports = await calls.GatherAsync(ct);
         problems.AddRange(
@@ -72,7 +69,11 @@ internal sealed class Promotion(
 
         // The groups must not get ahead of their output, even if the promotion is then forced.
         if (problems.Count == 0)
+        {
+            rounds?.Discard(names);
             problems.AddRange(await groups.WriteAsync(found, reports, ct));
+        }
+
         problems.AddRange(found.Problems);
         problems.AddRange(
             found

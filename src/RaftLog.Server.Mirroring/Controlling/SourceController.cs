@@ -98,10 +98,9 @@ internal sealed class SourceController(
         {
             return await TakeTurnAsync(
                 () =>
-                {
-                    _offsets?.Discard();
-                    return new Promotion(mirror, patterns, _topics, _groups, calls, services).VerifyAsync(either.Token);
-                },
+                    new Promotion(mirror, patterns, _topics, _groups, _offsets, calls, services).VerifyAsync(
+                        either.Token
+                    ),
                 either.Token
             );
         }

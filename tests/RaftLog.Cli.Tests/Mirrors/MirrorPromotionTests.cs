@@ -166,6 +166,30 @@ public class MirrorPromotionTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
+    public async Task A_promotion_of_some_topics_keeps_the_held_offsets_of_the_others()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.CreateAsync("payments", records: 1);
+        await pair.CommitAtSourceAsync("billing", "orders", 1);
+        await using var first = pair.Source.Client.CreateProducer<string, string>(new() { TransactionalId = "a" });
+        await using var second = pair.Source.Client.CreateProducer<string, string>(new() { TransactionalId = "b" });
+        var transaction = await first.BeginTransactionAsync(Ct);
+        await transaction.SendAsync("orders", "k", "first", ct: Ct);
+        await pair.MirrorAsync();
+        await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await pair.AwaitProblemAsync("offsetsHeld");
+
+        // Offsets that are read from now on wait for this transaction too.
+        await (await second.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "second", ct: Ct);
+        await pair.AtTarget.DoAsync("mirror promote kafka --topics payments --yes");
+        await transaction.CommitAsync(Ct);
+
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task Offsets_that_the_source_has_deleted_are_deleted_and_offsets_committed_here_stay()
     {
         await using var pair = await MirrorPair.StartAsync();
