@@ -47,7 +47,7 @@ internal sealed class CopyProgress(long nowMs)
         }
     }
 
-    /// <summary>Records the source's end while nothing is copied.</summary>
+    /// <summary>Records the source's end, even if nothing is copied.</summary>
     internal void Saw(long sourceEnd, long seenAtMs)
     {
         lock (_gate)

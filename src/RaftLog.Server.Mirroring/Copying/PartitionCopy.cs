@@ -201,6 +201,8 @@ internal sealed class PartitionCopy(
 
     private async Task AppendAsync(FetchResponse.PartitionData fetched, long sentAtMs)
     {
+        // A partition that cannot store the next batch must still report how much it lacks.
+        progress.Saw(fetched.HighWatermark, sentAtMs);
         var hasSpace = local.StorageShortage is null;
         var range = FetchedRange.Read(
             hasSpace ? fetched.Records.Bytes : default,

@@ -164,6 +164,9 @@ public class MirrorCopyTests
         await pair.Target.Cluster[1].Faults.FillDiskAsync();
         await pair.WriteAsync("orders", records: 10);
         Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("noSpace"));
+        await pair.AtTarget.UntilAsync("mirror status --partitions -o json", static status =>
+            status.Items[0].GetProperty("partitions")[0].GetProperty("sourceEnd").ToString() == "11"
+        );
 
         await pair.Target.Cluster[1].Faults.HealAsync();
         await pair.AssertCopiedAsync("orders");
