@@ -259,6 +259,10 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         // Dead letters outlive the offset retention, and a redrive without its offsets would send them all again.
         if (group.Id.EndsWith(ShareConfigs.RedriveGroupSuffix, StringComparison.Ordinal))
             return false;
+
+        // The mirror cannot renew its offsets while its source is down, which is when a standby needs them.
+        if (committed.IsMirrored && context.Topics.TryGet(topic, out var copy) && copy.Mirror is not null)
+            return false;
         if (group.RetentionStartMs(committed) is not { } fromMs)
             return false;
         if (group.IsSubscribedTo(topic))

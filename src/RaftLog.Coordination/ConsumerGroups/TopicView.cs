@@ -5,8 +5,8 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The metadata that affects assignment: topic names, ids, partition counts and ACLs. Immutable. <c>Next</c> returns
-/// the same instance if none of these changed, so groups can detect changes by reference.
+/// The metadata that affects groups: topic names, ids, partition counts, origins and ACLs. Immutable. <c>Next</c>
+/// returns the same instance if none of these changed, so groups can detect changes by reference.
 /// </summary>
 public sealed class TopicView
 {
@@ -22,7 +22,7 @@ public sealed class TopicView
         _image.TopicsByName.Values.Where(static topic => !topic.IsInternal).Select(static topic => topic.Name);
 
     /// <summary>
-    /// Returns the view of an image. Returns this instance if the only changes are irrelevant to assignment (leaders,
+    /// Returns the view of an image. Returns this instance if the only changes are irrelevant to groups (leaders,
     /// replicas, configs).
     /// </summary>
     public TopicView Next(MetadataImage image)
@@ -52,7 +52,12 @@ public sealed class TopicView
             var other = others.Current;
             if (ReferenceEquals(topic, other))
                 continue;
-            if (topic.Id != other.Id || topic.Partitions.Length != other.Partitions.Length || topic.Name != other.Name)
+            if (
+                topic.Id != other.Id
+                || topic.Partitions.Length != other.Partitions.Length
+                || topic.Name != other.Name
+                || topic.Mirror != other.Mirror
+            )
                 return false;
         }
 

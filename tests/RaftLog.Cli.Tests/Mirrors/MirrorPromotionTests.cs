@@ -247,4 +247,22 @@ public class MirrorPromotionTests
         (await promotion.Ended).Expect(ExitCode.Success);
         Assert.Equal("0\nlate\n", (await pair.AtTarget.DoAsync("consume orders --until end")).Out);
     }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Copied_offsets_outlast_the_offset_retention_while_the_mirror_is_stopped()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 5);
+        await pair.CommitAtSourceAsync("billing", "orders", 2);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 2);
+        await pair.AtTarget.DoAsync("mirror stop kafka");
+        await pair.AtTarget.DoAsync("group seek local --topic orders --to end --yes");
+
+        await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromDays(8));
+
+        await pair.AwaitGroupOffsetAsync("local", "orders", -1);
+        Assert.Equal([2], (await pair.Target.Client.Admin.ListGroupOffsetsAsync("billing", Ct)).Values);
+    }
 }
