@@ -70,8 +70,7 @@ internal sealed class MirrorController(IReadOnlyDictionary<string, SourceControl
             return new(!promotion.DryRun, TopicsOf(name, patterns), [], []);
         var sample =
             mirror.IsStopped ? new([], [], [], [Problems.Stopped])
-            : sources.TryGetValue(name, out var source)
-                ? await source.VerifyAsync(mirror, patterns, promotion.Force, ct)
+            : sources.TryGetValue(name, out var source) ? await source.VerifyAsync(mirror, promotion, ct)
             : new Promotion.Sample([], [], [], [NotConfigured(name)]);
         var isApplied = !promotion.DryRun && (promotion.Force || !SourceController.HasErrors(sample.Problems));
         if (isApplied)

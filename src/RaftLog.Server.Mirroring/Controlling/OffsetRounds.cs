@@ -39,6 +39,13 @@ internal sealed class OffsetRounds(
                 : Array.Empty<MirrorProblem>(),
         ];
 
+    /// <summary>Returns the problems that the last copy had with these groups.</summary>
+    internal IEnumerable<MirrorProblem> ProblemsOf(IEnumerable<SourceGroup> selected)
+    {
+        var ids = selected.Select(static group => group.Id).ToHashSet();
+        return _writeProblems.Where(each => ids.Overlaps(each.Resources));
+    }
+
     /// <summary>Drops the held offsets in these topics, because newer ones are about to be written.</summary>
     internal void Discard(IReadOnlySet<string> names)
     {

@@ -27,6 +27,9 @@ internal sealed class Promotion(
 {
     private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(3);
 
+    /// <summary>True to copy no offsets, and to report the groups' problems as of the last round.</summary>
+    internal required bool IsDryRun { get; init; }
+
     /// <summary>Returns the last sample. Its topics may be promoted if it has no errors.</summary>
     /// <exception cref="SourceException">The source cannot be read.</exception>
     internal async Task<Sample> VerifyAsync(CancellationToken ct)
@@ -68,7 +71,11 @@ internal sealed class Promotion(
         );
 
         // The groups must not get ahead of their output, even if the promotion is then forced.
-        if (problems.Count == 0)
+        if (IsDryRun)
+        {
+            problems.AddRange(rounds?.ProblemsOf(found.Groups) ?? []);
+        }
+        else if (problems.Count == 0)
         {
             rounds?.Discard(names);
             problems.AddRange(await groups.WriteAsync(found, reports, ct));

@@ -82,13 +82,9 @@ internal sealed class SourceController(
     }
 
     /// <summary>Lists the obstacles to a promotion, and copies the groups' offsets as far as possible.</summary>
-    internal async Task<Promotion.Sample> VerifyAsync(
-        MirrorImage mirror,
-        IReadOnlyList<string> patterns,
-        bool isForced,
-        CancellationToken ct
-    )
+    internal async Task<Promotion.Sample> VerifyAsync(MirrorImage mirror, MirrorPromotion request, CancellationToken ct)
     {
+        var (patterns, isForced) = (request.Topics ?? [], request.Force);
         using var limit = new CancellationTokenSource(
             isForced ? ForcedTimeout : Timeout.InfiniteTimeSpan,
             services.Time
@@ -98,9 +94,10 @@ internal sealed class SourceController(
         {
             return await TakeTurnAsync(
                 () =>
-                    new Promotion(mirror, patterns, _topics, _groups, _offsets, calls, services).VerifyAsync(
-                        either.Token
-                    ),
+                    new Promotion(mirror, patterns, _topics, _groups, _offsets, calls, services)
+                    {
+                        IsDryRun = request.DryRun,
+                    }.VerifyAsync(either.Token),
                 either.Token
             );
         }

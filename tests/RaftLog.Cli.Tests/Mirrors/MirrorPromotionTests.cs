@@ -134,6 +134,10 @@ public class MirrorPromotionTests
 
         Assert.Equal(["billing"], await pair.AwaitProblemAsync("groupDiffers"));
         await pair.AwaitGroupOffsetAsync("billing", "orders", 3);
+        (await pair.AtTarget.RunAsync("mirror promote kafka --dry-run")).Fails(
+            ExitCode.Conflict,
+            "skip or repeat records"
+        );
         (await pair.AtTarget.RunAsync("mirror promote kafka --yes")).Fails(ExitCode.Conflict, "skip or repeat records");
         await pair.CommitAtSourceAsync("billing", "orders", 3);
         var promotion = (await pair.AtTarget.DoAsync("mirror promote kafka --yes -o json")).Item;
@@ -160,6 +164,7 @@ public class MirrorPromotionTests
         await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(["output-0"], await pair.AwaitProblemAsync("offsetsHeld"));
+        await pair.AtTarget.DoAsync("mirror promote kafka --topics input --dry-run");
         await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
         Assert.Equal([1], (await pair.Target.Client.Admin.ListGroupOffsetsAsync("processor", Ct)).Values);
     }
