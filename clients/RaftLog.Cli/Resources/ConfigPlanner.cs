@@ -67,6 +67,13 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         bool isIncomplete
     )
     {
+        // The cluster validates each new topic only against the existing topics.
+        plan.Errors.AddRange(
+            from name in wanted.Keys.Except(current.Keys)
+            group name by name.Replace('.', '_') into alike
+            where alike.Count() > 1
+            select $"topics {Phrases.List(alike)}: Their names collide, because . and _ count as the same character. Rename one."
+        );
         foreach (var (name, topic) in wanted)
             await (
                 current.TryGetValue(name, out var existing)

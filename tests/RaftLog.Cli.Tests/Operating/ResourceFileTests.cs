@@ -130,6 +130,7 @@ public class ResourceFileTests(LiveCluster shared)
     [InlineData("orders: { replicationFactor: 1 }", "replication factor of 3")]
     [InlineData("orders: { configs: { retention.mss: 1 } }", "retention.mss")]
     [InlineData("mailers: { replicationFactor: 9 }", "9")]
+    [InlineData("a.b: {}\n  a_b: {}", "collide")]
     [InlineData("orders: { partitions: 2000000000 }", "topic ")]
     [InlineData("orders: {}\nquotas: [{ user: alice, limits: { connection_creation_rate: 1 } }]", "quotas of user ")]
     public async Task A_difference_that_cannot_be_applied_prevents_all_changes(string topic, string problem)
