@@ -184,6 +184,22 @@ public sealed class OffsetTests
     }
 
     [Fact]
+    public void An_offset_committed_after_the_last_member_left_is_kept_for_the_whole_retention_period()
+    {
+        var bench = new GroupHarness();
+        bench.Leave((bench.StableGroup()[0], null));
+        bench.Commit(1);
+        bench.Advance(WeekMs - 1000);
+
+        bench.Commit(2);
+        bench.Advance(WeekMs - 1000);
+
+        Assert.Equal(2, bench.FetchOne().CommittedOffset);
+        bench.Advance(2 * bench.Settings.RetentionCheckMs);
+        Assert.Equal(-1, bench.FetchOne().CommittedOffset);
+    }
+
+    [Fact]
     public void No_offsets_expire_during_a_wall_clock_jump()
     {
         var bench = new GroupHarness();

@@ -327,12 +327,10 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal override long? RetentionStartMs(CommittedOffset committed)
     {
-        // KIP-211: for an empty group, the retention period starts when the last member left. For a group with members,
-        // the period starts at the offset commit, and applies only to topics that no member subscribes to.
-        if (MemberType is null)
-            return Math.Max(committed.CommittedAtMs, SinceMs);
+        // KIP-211: for an empty group, the retention period starts when the last member left, or at a later commit. For
+        // a group with members, it starts at the commit, and applies only to topics that no member subscribes to.
         if (State == ClassicGroupState.Empty)
-            return SinceMs >= 0 ? SinceMs : committed.CommittedAtMs;
+            return Math.Max(committed.CommittedAtMs, SinceMs);
         return State == ClassicGroupState.Stable && _subscribedTopics is not null ? committed.CommittedAtMs : null;
     }
 
