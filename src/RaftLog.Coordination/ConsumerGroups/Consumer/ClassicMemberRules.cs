@@ -57,8 +57,7 @@ internal sealed class ClassicMemberRules(
         }
 
         progress.Refresh(group, reason, now);
-        var owned = migrations.SetOf(subscription!.OwnedPartitions.Select(static row => (row.Topic, row.Partitions)));
-        if (!progress.TryReconcile(group, memberId, owned, now))
+        if (!progress.TryReconcile(group, memberId, migrations.OwnedIn(subscription!), now))
         {
             context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(memberId, ErrorCode.UnknownMemberId));
             return;

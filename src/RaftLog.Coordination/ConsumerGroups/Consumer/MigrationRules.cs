@@ -122,8 +122,14 @@ internal sealed class MigrationRules(
             member.Metadata.Classic!.Protocols[0].Metadata
         );
 
-    /// <summary>Resolves partitions from topic names to topic ids. Unknown topics are omitted.</summary>
-    internal PartitionSet SetOf(IEnumerable<(string Topic, List<int> Partitions)> rows)
+    /// <summary>The partitions that a classic member reported as owned when it joined.</summary>
+    internal PartitionSet OwnedIn(ConsumerProtocolSubscription subscription) =>
+        SetOf(subscription.OwnedPartitions.Select(static row => (row.Topic, row.Partitions)));
+
+    /// <summary>
+    /// Resolves partitions from topic names to topic ids. Unknown topics and negative partitions are omitted.
+    /// </summary>
+    private PartitionSet SetOf(IEnumerable<(string Topic, List<int> Partitions)> rows)
     {
         var partitions = new List<TopicIdPartition>();
         foreach (var (name, numbers) in rows)
@@ -132,7 +138,7 @@ internal sealed class MigrationRules(
                 partitions.AddRange(numbers.Select(number => new TopicIdPartition(topic.Id, number)));
         }
 
-        return PartitionSet.Of(partitions);
+        return PartitionSet.Of(partitions.Where(static each => each.Partition >= 0));
     }
 
     private string NameOf(Guid topicId) => context.Topics.TryGet(topicId, out var topic) ? topic.Name : "";
@@ -206,9 +212,8 @@ internal sealed class MigrationRules(
         var group = new ConsumerGroup(classic.Id);
         context.Groups[group.Id] = group;
         progress.Decide(group, new ConsumerGroupRecord(group.Id, new StoredConsumerGroup(classic.Generation, 0)));
-        foreach (var (member, subscription, assignment) in migratingMembers)
+        foreach (var ((member, subscription, _), partitions) in migratingMembers.Zip(OwnedBy(migratingMembers)))
         {
-            var partitions = SetOf(assignment.AssignedPartitions.Select(static row => (row.Topic, row.Partitions)));
             progress.Decide(group, new ConsumerMemberRecord(group.Id, member.Id, MetadataOf(member, subscription)));
             progress.Decide(group, new TargetAssignmentRecord(group.Id, member.Id, partitions));
             var current = new MemberAssignment(
@@ -228,6 +233,25 @@ internal sealed class MigrationRules(
 
         progress.Decide(group, new TargetEpochRecord(group.Id, new StoredTargetEpoch(classic.Generation, now.UnixMs)));
         return group;
+    }
+
+    /// <summary>
+    /// Returns each member's partitions: its assignment, and the unassigned partitions that its subscription reports as
+    /// owned. A cooperative member keeps processing those while it revokes them, and after an interrupted rebalance has
+    /// cleared the assignments.
+    /// </summary>
+    private List<PartitionSet> OwnedBy(List<MigratingMember> members)
+    {
+        HashSet<TopicIdPartition> claimed = [];
+        var owned = members.ConvertAll(member =>
+            Claim(SetOf(member.Assignment.AssignedPartitions.Select(static row => (row.Topic, row.Partitions))))
+        );
+        for (var i = 0; i < members.Count; i++)
+            owned[i] = owned[i].Union(Claim(OwnedIn(members[i].Subscription)));
+        return owned;
+
+        PartitionSet Claim(PartitionSet partitions) =>
+            PartitionSet.Of(partitions.Partitions.ToArray().Where(claimed.Add));
     }
 
     private static ConsumerMemberMetadata MetadataOf(ClassicMember member, ConsumerProtocolSubscription subscription) =>

@@ -91,6 +91,57 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public void An_upgrade_after_an_interrupted_rebalance_assigns_no_partition_that_a_cooperative_member_owns()
+    {
+        var members = ClassicGroup(_bench);
+        _bench.Join(JoinRequestHolding(members[0], 0, 1));
+        _bench.Join(JoinRequestHolding(members[1], 2, 3));
+        Assert.Equal(ClassicGroupState.CompletingRebalance, _bench.State);
+        _bench.JoinTwice();
+
+        var joined = _bench.JoinConsumer("new");
+
+        Assert.Equal(PartitionSet.Empty, joined.Assigned());
+        Assert.Equal(
+            [TestTopics.Set("t", 0, 1), TestTopics.Set("t", 2, 3)],
+            members.Select(member => _bench.Consumers().Find(member)!.Current.Assigned)
+        );
+    }
+
+    [Fact]
+    public void An_upgrade_leaves_a_partition_with_its_assignee_when_another_member_reports_it_as_owned()
+    {
+        var members = ClassicGroup(_bench);
+        _bench.Join(JoinRequestHolding(members[0], 0, 1, 2));
+
+        _bench.JoinConsumer("new");
+
+        Assert.Equal(
+            [TestTopics.Set("t", 0, 1), TestTopics.Set("t", 2, 3)],
+            members.Select(member => _bench.Consumers().Find(member)!.Current.Assigned)
+        );
+    }
+
+    [Fact]
+    public void An_upgrade_ignores_a_negative_partition_in_a_classic_assignment()
+    {
+        var (member, join) = _bench.JoinTwice();
+        _bench.Advance(3000);
+        var request = new SyncGroupRequest
+        {
+            GroupId = GroupHarness.Group,
+            MemberId = member,
+            GenerationId = join.Join.GenerationId,
+            Assignments = [new() { MemberId = member, Assignment = Assignment(-1, 0) }],
+        };
+        _bench.Ask(caller => _bench.Machine.DecideSync(caller, request, _bench.Now), 3);
+
+        _bench.JoinConsumer("new");
+
+        Assert.Equal(TestTopics.Set("t", 0), _bench.Consumers().Find(member)!.Current.Assigned);
+    }
+
+    [Fact]
     public void A_group_is_downgraded_when_its_last_consumer_protocol_member_leaves()
     {
         var members = ClassicGroup(_bench);
@@ -406,14 +457,16 @@ public sealed class MigrationTests
         return _bench.Ask(caller => _bench.Machine.DecideSync(caller, request, _bench.Now), 5).Sync;
     }
 
-    private JoinGroupResponse JoinHolding(string memberId, PartitionSet held)
+    private static JoinGroupRequest JoinRequestHolding(string memberId, params int[] held)
     {
         var request = GroupHarness.JoinRequest(memberId);
-        request.Protocols[0].Metadata = GroupHarness.Subscription(
-            1,
-            ["t"],
-            held.ByTopic().SelectMany(static row => row.Partitions)
-        );
+        request.Protocols[0].Metadata = GroupHarness.Subscription(1, ["t"], held);
+        return request;
+    }
+
+    private JoinGroupResponse JoinHolding(string memberId, PartitionSet held)
+    {
+        var request = JoinRequestHolding(memberId, [.. held.ByTopic().SelectMany(static row => row.Partitions)]);
         var join = _bench.Join(request).Join;
         Assert.Equal(ErrorCode.None, join.ErrorCode);
         return join;
