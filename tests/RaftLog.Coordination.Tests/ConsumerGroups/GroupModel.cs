@@ -286,6 +286,20 @@ internal sealed class GroupModel
             [.. Members.Select(static member => member.Again(Never))]
         );
 
+    private void SaveStaticIds()
+    {
+        if (_durable is not { } saved)
+            return;
+        foreach (var member in saved.Members)
+        {
+            if (member.Instance is null || FindInstance(member.Instance) is not { } current)
+                continue;
+            if (saved.Leader == member.Id)
+                _durable = saved with { Leader = current.Id };
+            member.Id = current.Id;
+        }
+    }
+
     private ErrorCode Check(string id, int generation)
     {
         if (Find(id) is null)
@@ -350,6 +364,7 @@ internal sealed class GroupModel
         // A group with members has a leader.
         if (Find(Leader!)?.Join is null)
             Leader = Members.First(static member => member.Join is not null).Id;
+        SaveStaticIds();
         State = Phase.Syncing;
         PhaseEnds = now + RebalanceMs;
         foreach (var member in Members)
@@ -408,7 +423,7 @@ internal sealed class GroupModel
         internal Expected? Join;
         internal Expected? Sync;
 
-        public required string Id { get; init; }
+        public required string Id { get; set; }
 
         public required string? Instance { get; init; }
 

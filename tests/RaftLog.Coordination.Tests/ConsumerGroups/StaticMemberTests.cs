@@ -47,6 +47,26 @@ public sealed class StaticMemberTests
         Assert.Equal(ErrorCode.FencedInstanceId, bench.Heartbeat(follower, 1, "i2"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_id_issued_in_a_rebalance_survives_a_failover_before_the_assignment(bool wasRemoved)
+    {
+        var (bench, leader, follower) = TwoStatic();
+        if (wasRemoved)
+            bench.Leave(("", "i1"));
+        bench.Join(instanceId: "i3");
+        var again = bench.Join(instanceId: "i1");
+        bench.Join(follower, "i2");
+        var (id, generation) = (again.Join.MemberId, again.Join.GenerationId);
+
+        bench.Failover();
+
+        Assert.Equal(ErrorCode.IllegalGeneration, bench.Heartbeat(id, generation, "i1"));
+        Assert.Equal(ErrorCode.FencedInstanceId, bench.Heartbeat(leader, 1, "i1"));
+        Assert.Equal(id, bench.Live.LeaderId);
+    }
+
     [Fact]
     public void A_restarted_leader_of_version_9_gets_the_full_response_with_skip_assignment()
     {

@@ -284,6 +284,28 @@ internal sealed class ClassicGroup(string id) : Group(id)
             )
         );
 
+    /// <summary>
+    /// The stored generation with the current ids of its static members; null if no such id has changed. A new
+    /// coordinator that knew only a former id would fence the running instance.
+    /// </summary>
+    internal ClassicGroupRecord? ToRecordWithStaticIds()
+    {
+        if (_stored is not { } stored || stored.Members.All(member => CurrentIdOf(member) == member.MemberId))
+            return null;
+        var leader = stored.Members.FirstOrDefault(member => member.MemberId == stored.LeaderId);
+        return new ClassicGroupRecord(
+            Id,
+            stored with
+            {
+                LeaderId = leader is null ? stored.LeaderId : CurrentIdOf(leader),
+                Members = [.. stored.Members.Select(member => member with { MemberId = CurrentIdOf(member) })],
+            }
+        );
+
+        string CurrentIdOf(StoredClassicMember member) =>
+            member.InstanceId is { } instanceId && FindStatic(instanceId) is { } current ? current : member.MemberId;
+    }
+
     internal override ErrorCode CheckOffsetCommit(
         in OffsetCommitter committer,
         IReadOnlyList<OffsetCommitRequest.Topic> topics

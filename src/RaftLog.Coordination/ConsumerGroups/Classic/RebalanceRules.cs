@@ -235,6 +235,9 @@ internal sealed class RebalanceRules(GroupContext context)
             return;
         }
 
+        // The responses give restarted static members their new ids, so those ids must survive a failover.
+        if (group.ToRecordWithStaticIds() is { } record)
+            context.Decision.Append(record);
         foreach (var member in group.Members)
         {
             RespondToJoin(member, JoinGroupResponses.Generation(group, member.Id, group.IsLeader(member.Id)));
