@@ -36,6 +36,16 @@ public sealed class StaticMemberTests
     }
 
     [Fact]
+    public void A_static_member_of_a_full_group_can_restart()
+    {
+        var (bench, _, _) = TwoStatic();
+        bench.Machine.Settings = bench.Settings with { MembersMax = 2 };
+
+        Assert.Equal(ErrorCode.None, bench.Join(instanceId: "i2").Join.ErrorCode);
+        Assert.Equal(ErrorCode.GroupMaxSizeReached, bench.Join(instanceId: "i3").Join.ErrorCode);
+    }
+
+    [Fact]
     public void The_new_id_survives_a_failover()
     {
         var (bench, _, follower) = TwoStatic();

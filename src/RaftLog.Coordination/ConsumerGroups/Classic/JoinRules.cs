@@ -46,7 +46,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         }
 
         var join = new Join(group, caller, request, ProtocolsOf(request));
-        if (!HasCapacity(group, request.MemberId))
+        if (!HasCapacity(group, request))
         {
             rebalances.RemoveMember(group, request.MemberId, new MemberDeparture(GroupRebalanceReason.OverCapacity));
             rebalances.CompleteIfAllJoined(group, now);
@@ -101,8 +101,13 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     /// Enforces <c>group.max.size</c>. Outside the join phase, existing members are always accepted. During the join
     /// phase, only members that have rejoined count, so an oversized group shrinks to the limit.
     /// </summary>
-    private bool HasCapacity(ClassicGroup group, string memberId)
+    private bool HasCapacity(ClassicGroup group, JoinGroupRequest request)
     {
+        // A restarted static member has no id yet, and takes the place of its previous instance.
+        var memberId =
+            request.GroupInstanceId is { } instanceId && group.FindStatic(instanceId) is { } present
+                ? present
+                : request.MemberId;
         var membersMax = context.Settings.MembersMax;
         return group.State switch
         {
