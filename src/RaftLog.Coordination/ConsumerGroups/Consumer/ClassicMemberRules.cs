@@ -172,20 +172,15 @@ internal sealed class ClassicMemberRules(
         out ConsumerMember? member
     )
     {
-        // An admin client identifies a static member of either protocol by instance id alone.
-        member =
-            identity.MemberId.Length == 0 && identity.GroupInstanceId is { } instanceId
-                ? group.FindStatic(instanceId)
-                : group.Find(identity.MemberId);
+        // An admin client removes members of either protocol, and identifies a static member by instance id alone.
+        member = identity.GroupInstanceId is { } instanceId
+            ? group.FindStatic(instanceId)
+            : group.Find(identity.MemberId);
         if (member is null || gone.Contains(member))
             return ErrorCode.UnknownMemberId;
-        if (identity.MemberId.Length == 0)
-            return ErrorCode.None;
-        if (!member.IsClassic)
-            return ErrorCode.UnknownMemberId;
-        return identity.GroupInstanceId is not null && identity.GroupInstanceId != member.Metadata.InstanceId
-            ? ErrorCode.FencedInstanceId
-            : ErrorCode.None;
+        return identity.MemberId.Length == 0 || identity.MemberId == member.Id
+            ? ErrorCode.None
+            : ErrorCode.FencedInstanceId;
     }
 
     private ErrorCode Check(

@@ -132,6 +132,29 @@ public sealed class ConsumerMemberTests
         Assert.Equal(first.Union(second), _bench.Beat("a", 2, first).Assigned());
     }
 
+    [Theory]
+    [InlineData("b", null)]
+    [InlineData("b", "i")]
+    [InlineData("", "i")]
+    public void An_administrator_removes_a_member_with_LeaveGroup(string memberId, string? instanceId)
+    {
+        var (first, second) = _bench.TwoShare(instanceOfSecond: instanceId);
+
+        Assert.Equal(ErrorCode.None, _bench.Leave((memberId, instanceId)).Members[0].ErrorCode);
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(7, "b", 2, version: 9));
+        Assert.Equal(first.Union(second), _bench.Beat("a", 2, first).Assigned());
+    }
+
+    [Fact]
+    public void LeaveGroup_with_the_instance_id_of_another_member_is_fenced()
+    {
+        _bench.TwoShare(instanceOfSecond: "i");
+
+        Assert.Equal(ErrorCode.FencedInstanceId, _bench.Leave(("former", "i")).Members[0].ErrorCode);
+        Assert.Equal(2, _bench.Consumers().MembersCount);
+    }
+
     [Fact]
     public void A_static_member_that_leaves_permanently_is_gone()
     {

@@ -201,7 +201,7 @@ public sealed class MigrationTests
         Assert.Equal(ErrorCode.IllegalGeneration, _bench.Commit(1, member, 1, version: 8));
         Assert.Equal(ErrorCode.None, _bench.Commit(1, member, 2, version: 8));
 
-        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Leave(("new", null)).Members[0].ErrorCode);
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Leave(("unknown", null)).Members[0].ErrorCode);
         Assert.Equal(ErrorCode.None, _bench.Leave((member, null)).Members[0].ErrorCode);
 
         Assert.Equal("new", Assert.Single(_bench.Consumers().Members).Id);
