@@ -89,7 +89,9 @@ internal sealed class HeartbeatRules(
         )
             return rejected;
         var known = group?.Find(request.MemberId);
-        var metadata = MetadataOf(known?.Metadata ?? FindInstanceIdOwner(group, request)?.Metadata, caller, request);
+
+        // A join is complete: its null fields mean "none", and only in later heartbeats "unchanged".
+        var metadata = MetadataOf(isJoining ? null : known?.Metadata, caller, request);
         if (lookup is null && metadata.Pattern is { } pattern && !progress.IsMatched(group, pattern))
         {
             context.Decision.SkipCommitWait();

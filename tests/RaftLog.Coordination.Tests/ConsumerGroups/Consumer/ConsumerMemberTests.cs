@@ -111,6 +111,21 @@ public sealed class ConsumerMemberTests
         Assert.Equal(["a", "b2"], _bench.Consumers().Members.Select(static member => member.Id));
     }
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("a2")]
+    public void A_restarted_static_member_inherits_neither_subscription_nor_assignor(string memberId)
+    {
+        _bench.Topics = TestTopics.View(("t", 1), ("u", 1));
+        _bench.JoinConsumer("a", pattern: "u.*", instanceId: "i", assignor: "range");
+        _bench.Beat("a", -2, instanceId: "i");
+
+        var again = _bench.JoinConsumer(memberId, ["t"], instanceId: "i");
+
+        Assert.Equal(TestTopics.Set("t", 0), again.Assigned());
+        Assert.Equal("uniform", _bench.DescribeConsumers().AssignorName);
+    }
+
     [Fact]
     public void A_group_instance_id_that_is_in_use_is_rejected()
     {
