@@ -32,7 +32,10 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     /// <summary>The certificate's audience, for log messages.</summary>
     internal string Audience => IsForClients ? "clients" : "other brokers";
 
-    /// <summary>Hashes the files' current contents.</summary>
+    /// <summary>
+    /// Hashes the files' current contents. Each file is hashed separately, so that moving a certificate from one file
+    /// to the next is a change.
+    /// </summary>
     /// <exception cref="TlsFileException">A file cannot be read.</exception>
     internal byte[] Digest()
     {
@@ -48,7 +51,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
         foreach (var (name, path) in all)
         {
             if (path is not null)
-                digest.AppendData(ReadOrThrow(name, path, File.ReadAllBytes));
+                digest.AppendData(SHA256.HashData(ReadOrThrow(name, path, File.ReadAllBytes)));
         }
 
         return digest.GetHashAndReset();

@@ -46,6 +46,7 @@ public sealed class RevokedCertificateTests : IDisposable
     [InlineData("a list")]
     [InlineData("its authority")]
     [InlineData("its authority leaves ca")]
+    [InlineData("its authority moves from ca to revoked")]
     public async Task A_revoked_client_is_disconnected_within_seconds_and_stays_blocked_without_affecting_others(
         string revocation
     )
@@ -76,9 +77,11 @@ public sealed class RevokedCertificateTests : IDisposable
             "itself" => (_revokedFile, stolen.Certificate),
             "a list" => (_revokedFile, _partner.Revoke(stolen.Certificate)),
             "its authority" => (_revokedFile, _partner.Pem),
-            _ => (_ca, _ours.Pem),
+            _ => (_ca, $"{_ours.Pem}\n"),
         };
         File.WriteAllText(file, text);
+        if (revocation == "its authority moves from ca to revoked")
+            File.WriteAllText(_revokedFile, _partner.Pem);
         for (var second = 0; second < 3; second++)
             time.Advance(TimeSpan.FromSeconds(1));
 
