@@ -10,12 +10,6 @@ namespace RaftLog.Server.Security.Tls;
 /// <summary>A client listener's TLS settings, loaded from the files in its <c>tls</c> section. Thread-safe.</summary>
 internal sealed class ListenerTls : IClientTls, IDisposable
 {
-    /// <summary>
-    /// The file polling interval; checking on every connection would cost too much. Including the sweep of open
-    /// connections, a revocation takes effect within 3 s.
-    /// </summary>
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
-
     private readonly TlsIdentity _identity;
     private readonly PrincipalRules _rules;
     private readonly string _section;
@@ -68,7 +62,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
             options,
             section
         );
-        tls._identity.Watch(CheckInterval);
+        tls._identity.Watch();
         return tls;
     }
 

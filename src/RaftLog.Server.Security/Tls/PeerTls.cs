@@ -13,8 +13,6 @@ namespace RaftLog.Server.Security.Tls;
 /// </summary>
 internal sealed class PeerTls : IDisposable
 {
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
-
     private readonly TlsIdentity _identity;
     private readonly ILogger _logger;
 
@@ -45,7 +43,7 @@ internal sealed class PeerTls : IDisposable
     public void Dispose() => _identity.Dispose();
 
     /// <summary>Polls the files until disposal, so that changes are detected even without new connections.</summary>
-    internal void Watch() => _identity.Watch(CheckInterval);
+    internal void Watch() => _identity.Watch();
 
     internal SslServerAuthenticationOptions ServerOptions()
     {

@@ -19,6 +19,12 @@ internal sealed class TlsIdentity : IDisposable
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
 
+    /// <summary>
+    /// The pause between two reads of the files. Including the sweep of open connections, a revocation takes effect
+    /// within 3 s.
+    /// </summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
+
     private readonly TlsFiles _files;
     private readonly Action<string, DateTimeOffset> _reportExpiry;
     private readonly TimeProvider _time;
@@ -59,9 +65,11 @@ internal sealed class TlsIdentity : IDisposable
     public void Dispose() => _timer?.Dispose();
 
     /// <summary>Starts checking the files periodically, even without new connections.</summary>
-    internal void Watch(TimeSpan interval) =>
-        // self is not null: the timer's state is this object.
-        _timer ??= _time.CreateTimer(static self => ((TlsIdentity)self!).Check(), this, interval, interval);
+    internal void Watch()
+    {
+        _timer ??= _time.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        ScheduleCheck();
+    }
 
     /// <summary>The last successfully loaded credentials. Does no I/O.</summary>
     internal TlsCredentials Latest => Volatile.Read(ref _credentials);
@@ -114,7 +122,12 @@ internal sealed class TlsIdentity : IDisposable
             // An unhandled exception on a timer thread would crash the process.
             BackgroundWorkLog.EscapedException(_logger, "checking certificates", e);
         }
+
+        ScheduleCheck();
     }
+
+    /// <summary>The timer is not periodic, so that checks do not pile up behind a hung file system.</summary>
+    private void ScheduleCheck() => _timer?.Change(CheckInterval, Timeout.InfiniteTimeSpan);
 
     private void WarnAboutValidity(TlsCredentials credentials)
     {

@@ -101,10 +101,24 @@ public sealed class CertificateExpiryTests : IDisposable
         using var broker = Open(_folder.Write("one", ours.Issue("one", until: 50), ours.Pem));
 
         _folder.Write("one", ours.Issue("one", until: 400), ours.Pem);
-        _time.Advance(TimeSpan.FromHours(1));
+        _time.Advance(TimeSpan.FromSeconds(2));
 
         Assert.Equal([("cluster.listener.tls", 49), ("cluster.listener.tls", 399)], _shown);
         Assert.True(_log.HasMessage("new connections use CN=one"));
+    }
+
+    [Fact]
+    public void A_broken_renewal_is_logged_within_seconds_without_connections()
+    {
+        using var ours = new TestAuthority("ours");
+        var files = _folder.Write("one", ours.Issue("one", until: 50), ours.Pem);
+        using var broker = Open(files);
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        File.WriteAllText(files.Key!, "no key"); // Write sets the path.
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.True(_log.HasMessage("Failed to reload the TLS certificates for other brokers"));
     }
 
     private PeerTls Open(PeerTlsOptions files)
