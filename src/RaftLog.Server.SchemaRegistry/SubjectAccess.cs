@@ -26,14 +26,13 @@ internal sealed class SubjectAccess
     /// <summary>The method and route of the request, which distinguishes denials in the audit log.</summary>
     internal string? Route { get; init; }
 
-    internal bool CanRead(string subject) =>
-        Allows(AclOperation.Read, subject, OnDenial.Omit) || Allows(AclOperation.Write, subject, OnDenial.Omit);
+    internal bool CanRead(string subject) => CanRead(subject, OnDenial.Omit);
 
     /// <summary>Requires an operation. Write implies Read, because a producer looks up its schemas.</summary>
     internal void Require(AclOperation operation, string subject)
     {
         if (
-            !(operation is AclOperation.Read or AclOperation.DescribeConfigs && CanRead(subject))
+            !(operation is AclOperation.Read or AclOperation.DescribeConfigs && CanRead(subject, OnDenial.TryAlternative))
             && !Allows(operation, subject, OnDenial.Fail)
         )
             throw new RegistryException(
@@ -44,7 +43,7 @@ internal sealed class SubjectAccess
 
     /// <summary>Returns a version that the client may read. The error does not reveal the subjects.</summary>
     internal SubjectVersion RequireAny(IReadOnlyList<SubjectVersion> uses) =>
-        uses.FirstOrDefault(use => CanRead(use.Subject)) is { Version: > 0 } readable ? readable
+        uses.FirstOrDefault(use => CanRead(use.Subject, OnDenial.TryAlternative)) is { Version: > 0 } readable ? readable
         : Allows(AclOperation.Read, uses[0].Subject, OnDenial.Fail) ? uses[0]
         : throw new RegistryException(
             RegistryError.Forbidden,
@@ -68,6 +67,9 @@ internal sealed class SubjectAccess
         subject.LastIndexOf('-') is > 0 and var dash && subject[dash..] is "-key" or "-value"
             ? subject[..dash]
             : subject;
+
+    private bool CanRead(string subject, OnDenial onDenial) =>
+        Allows(AclOperation.Read, subject, onDenial) || Allows(AclOperation.Write, subject, onDenial);
 
     private bool Allows(AclOperation operation, string subject, OnDenial onDenial)
     {

@@ -1,0 +1,39 @@
+using System.Net;
+using RaftLog.Server.Configuration;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Security.Authorization;
+
+/// <summary>Observe mode reports the schema registry requests that enforcement would deny.</summary>
+public sealed class ObservedRegistryTests
+{
+    [Theory]
+    [InlineData("subjects/money/versions/1")]
+    [InlineData("schemas/ids/1")]
+    public async Task A_schema_read_without_an_ACL_is_served_and_logged(string path)
+    {
+        using var log = new RecordedLog();
+        var token = TestContext.Current.CancellationToken;
+        await using var broker = await BrokerServer.StartAsync(
+            new BrokerOptions
+            {
+                Node = { DataDir = NodeOptions.InMemoryDataDir },
+                Listeners = [new() { Port = 0 }],
+                Admin = { Port = 0 },
+                SchemaRegistry = { Port = 0 },
+                Security = { Authorizer = AuthorizerKind.Observe },
+            },
+            new BrokerDependencies { LoggerFactory = log },
+            token
+        );
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.BaseAddress = new Uri(broker.SchemaRegistryUrl!); // The port is set.
+        using var schema = new StringContent("""{"schema":"\"int\""}""", null, "application/json");
+        using var registered = await http.PostAsync("subjects/money/versions", schema, token);
+
+        using var read = await http.GetAsync(path, token);
+
+        Assert.Equal(HttpStatusCode.OK, read.StatusCode);
+        Assert.True(log.HasMessage("User:ANONYMOUS has no permission for Read on Topic 'money'"));
+    }
+}
