@@ -115,6 +115,7 @@ public static class BrokerOptionsChecks
         ListenerTlsChecks.Add(options, errors);
         AuthenticationChecks.AddErrors(options, errors);
         AuthorizationChecks.AddErrors(options, errors);
+        SecurityKeys.AddErrors(options.Security, errors);
         SchemaRegistryKeys.AddErrors(options, errors);
         if (HasValidPeerConfig(options, errors))
             PeerChecks.AddErrors(options, errors);

@@ -1,3 +1,5 @@
+using RaftLog.Coordination.Metadata;
+
 namespace RaftLog.Server.Configuration;
 
 /// <summary>The configuration keys for authentication and authorization.</summary>
@@ -80,6 +82,17 @@ internal static class SecurityKeys
                 "Opens every resource that no ACL matches to all clients: Kafka's `allow.everyone.if.no.acl.found`. That includes the cluster, and with it the ACLs."
             )
         );
+
+    internal static void AddErrors(SecurityOptions security, ConfigErrors errors)
+    {
+        const string Key = "security.audit.topic";
+        if (security.Audit.Topic is not { } topic || !errors.IsValid(Key))
+            return;
+        if (TopicNames.Check(topic) is { } problem)
+            errors.Add(Key, problem);
+        else if (TopicNames.IsInternal(topic))
+            errors.Add(Key, $"{topic} is an internal topic; choose another name");
+    }
 
     internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() =>
         new(

@@ -9,12 +9,16 @@ namespace RaftLog.Server.Observability;
 /// </summary>
 /// <remarks>
 /// <see cref="RepeatKey"/> defines which lines are identical. Debug and trace lines are never suppressed, because an
-/// operator who enables them wants every line.
+/// operator who enables them wants every line. Neither are audited successes, because a count would lose the order of
+/// changes that undo each other.
 /// </remarks>
 /// <param name="inner">The host's factory, which this class does not dispose.</param>
 /// <param name="time">The clock for the interval.</param>
 internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time) : ILoggerFactory
 {
+    /// <summary>The category of the audit log, which logs successes as information.</summary>
+    internal const string AuditCategory = "RaftLog.Audit";
+
     /// <summary>The minimum time between identical lines.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -207,6 +211,7 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
                 return;
             var passes =
                 logLevel < LogLevel.Information
+                || (logLevel == LogLevel.Information && category == AuditCategory)
                 || lines.ShouldWrite(
                     RepeatKey.Of(category, eventId, state, exception, formatter),
                     new SuppressedLogEntry(inner, logLevel, eventId, formatter(state, exception), state, exception)

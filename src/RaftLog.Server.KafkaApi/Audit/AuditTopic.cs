@@ -161,9 +161,11 @@ internal sealed class AuditTopic : IAsyncDisposable
                 created: null,
                 cancellationToken
             );
-            return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None
-                ? $"the topic does not exist and cannot be created: {result.Message ?? result.Error.ToString()}"
-                : null;
+            var result = results.GetValueOrDefault(_name);
+            if (!_cluster.Image.TryGetTopic(_name, out topic))
+                return result?.Error == Protocol.ErrorCode.UnknownTopicOrPartition
+                    ? "the topic does not exist, and automatic topic creation is disabled; create the topic"
+                    : $"the topic does not exist and cannot be created: {result?.Message ?? result?.Error.ToString()}";
         }
 
         // A compacted topic does not accept records without keys.

@@ -15,7 +15,7 @@ namespace RaftLog.Server.KafkaApi.Audit;
 /// </summary>
 internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IAuthenticationAudit
 {
-    internal const string Category = "RaftLog.Audit";
+    internal const string Category = RateLimitedLogger.AuditCategory;
 
     /// <summary>
     /// The maximum number of failed changes audited per request. Successful changes are always audited, so that a large

@@ -490,6 +490,63 @@ public sealed class AuditTests
     }
 
     [Fact]
+    public async Task Changes_that_undo_each_other_are_all_audited_in_order()
+    {
+        using var log = new RecordedLog();
+        await using var broker = await StartAsync(log, ListenerSecurity.Plaintext);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+
+        await client.CreateTopicAsync("orders");
+        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+            new() { Topics = [new() { Name = "orders" }], TimeoutMs = 20_000 },
+            6
+        );
+        await client.CreateTopicAsync("orders");
+
+        Assert.Equal(
+            [true, false, true],
+            Audited(log).Select(static line => line.Contains("CreateTopics", StringComparison.Ordinal))
+        );
+    }
+
+    [Theory]
+    [InlineData(false, "delete", "automatic topic creation is disabled; create the topic")]
+    [InlineData(true, "compact", "the topic is compacted")]
+    public async Task An_unusable_audit_topic_is_explained_and_gets_no_record(bool creates, string policy, string why)
+    {
+        using var log = new RecordedLog();
+        await using var broker = await BrokerServer.StartAsync(
+            new BrokerOptions
+            {
+                Node = { DataDir = NodeOptions.InMemoryDataDir },
+                Listeners = [new() { Port = 0 }],
+                Admin = { Port = 0 },
+                AutoCreateTopics = creates,
+                TopicDefaults = { ["cleanup.policy"] = policy },
+                Security = { Audit = { Topic = "audit" } },
+            },
+            new BrokerDependencies { LoggerFactory = log },
+            TestContext.Current.CancellationToken
+        );
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+
+        await client.CreateTopicAsync("orders");
+
+        await TestCluster.EventuallyAsync(() => log.HasMessage(why));
+        var fetched = await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0), 11);
+        Assert.True(fetched.Only().Records.Bytes.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData("audit log")]
+    [InlineData("__consumer_offsets")]
+    public void An_invalid_or_internal_audit_topic_is_a_configuration_error(string name) =>
+        Assert.Equal(
+            "security.audit.topic",
+            Assert.Single(BrokerOptionsChecks.Of(new() { Security = { Audit = { Topic = name } } })).Path
+        );
+
+    [Fact]
     public async Task Dropped_events_are_counted_and_logged()
     {
         using var bench = new AuthenticationHarness();
