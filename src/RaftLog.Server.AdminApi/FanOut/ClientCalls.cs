@@ -24,7 +24,7 @@ internal sealed class ClientCalls
 
     /// <summary>
     /// The maximum throttle delay. An admin API call has no Kafka connection to mute, so throttling delays the response
-    /// instead. The delay must stay below the request timeout.
+    /// instead. The delay must stay below the request timeout, so a produce that needs a longer delay is rejected.
     /// </summary>
     private static readonly TimeSpan ThrottleMax = TimeSpan.FromSeconds(3);
 
@@ -177,9 +177,16 @@ internal sealed class ClientCalls
             throw new PeerCallException($"{header.RequestApiKey} is not supported by this broker.");
         var slot = new SingleResponseQueue();
         var context = new RequestContext(slot, client, header, _time);
-        if (_quotas.AreSet)
+        if (_quotas.ProduceDebtOf(context) > ThrottleMax)
+        {
+            HandlerFailure.Respond(api.Handler, context, request, ErrorCode.ThrottlingQuotaExceeded);
+        }
+        else
+        {
             _quotas.RecordReceived(context, call.Length);
-        api.Handler.Handle(context, request);
+            api.Handler.Handle(context, request);
+        }
+
         await slot.Completion;
         ReadOnlyMemory<byte> responseBytes;
         try

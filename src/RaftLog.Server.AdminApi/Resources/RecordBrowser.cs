@@ -47,14 +47,21 @@ internal sealed class RecordBrowser
         cursors.ForEach(cursor => SaveProgress(cursor, hasMoved: false));
         var open = cursors.ToList();
         var (records, stop) = await MergeAsync(cursors, open);
-        var isAtEnd = open.TrueForAll(static cursor => cursor.IsDone);
+        var scanned = cursors.Sum(static cursor => cursor.ScannedRecords);
+
+        // Withheld records can be read later, so the next page must try again.
+        var isWithheld = cursors.Exists(static cursor => cursor.IsWithheld);
+        var isAtEnd = !isWithheld && open.TrueForAll(static cursor => cursor.IsDone);
 
         // Unavailable partitions can also take all of the token's room, and then the next page would be this page.
-        if (records.Count == 0 && _failures.Count > 0 && (open.Count == 0 || (!isAtEnd && stop == ScanStop.Limit)))
+        var isStuck = isWithheld ? scanned == 0 : open.Count == 0 || (!isAtEnd && stop == ScanStop.Limit);
+        if (records.Count == 0 && _failures.Count > 0 && isStuck)
             throw _failures[0].Problem;
+        if (isWithheld && stop == ScanStop.Limit && records.Count < _query.Limit)
+            stop = ScanStop.Time;
         return new RecordPage(
             records,
-            cursors.Sum(static cursor => cursor.ScannedRecords),
+            scanned,
             cursors.Sum(static cursor => cursor.ScannedBytes),
             isAtEnd ? ScanStop.End : stop,
             isAtEnd ? null : Paging.WriteToken(_query.Order, _progress.Format()),

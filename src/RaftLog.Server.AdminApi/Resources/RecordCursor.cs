@@ -51,6 +51,9 @@ internal sealed class RecordCursor(
 
     internal bool IsDone => !HasRecord && (query.IsNewestFirst ? _scanBoundary <= log.Start : _scanBoundary >= log.End);
 
+    /// <summary>True if the leader has withheld the next records, for example because of a quota.</summary>
+    internal bool IsWithheld { get; private set; }
+
     internal long ScannedRecords { get; private set; }
 
     internal long ScannedBytes { get; private set; }
@@ -125,11 +128,15 @@ internal sealed class RecordCursor(
         if (response.ErrorCode != ErrorCode.None)
             throw ApiException.Of(response.ErrorCode, failure);
         if (response.Responses is not [{ Partitions: [var fetched] }])
+        {
+            IsWithheld = true;
             throw ApiException.Of(
                 ErrorCode.OffsetNotAvailable,
                 failure,
                 "the fetch was throttled by a quota, or the broker or its object store is overloaded. Retry the request."
             );
+        }
+
         if (fetched.ErrorCode != ErrorCode.None)
             throw ApiException.Of(fetched.ErrorCode, failure);
 

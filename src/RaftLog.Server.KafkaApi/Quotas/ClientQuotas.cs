@@ -70,6 +70,12 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
             Charge(request, ClientQuota.Produced, bytes);
     }
 
+    /// <summary>Returns the time until a producer is back within its quota; zero for any other request.</summary>
+    internal TimeSpan ProduceDebtOf(RequestContext request) =>
+        request.Api == ApiKey.Produce && Find(request, ClientQuota.Produced) is { } share
+            ? ThrottleTimeOf(Math.Max(0, -BucketOf(ClientQuota.Produced, share).Take(0, share.Rate, Now)) / share.Rate)
+            : TimeSpan.Zero;
+
     /// <summary>Charges thread time spent on a request.</summary>
     internal void RecordRequestTime(RequestContext request, TimeSpan onThread)
     {
