@@ -159,6 +159,43 @@ public partial class BrokerTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Check_reports_the_files_with_which_a_broker_would_not_start()
+    {
+        var shell = live.WithoutBroker();
+        var empty = shell.Write("empty.txt", "");
+        var file = shell.Write(
+            "broker.yaml",
+            $$"""
+            security: { administrator: { name: me, passwordFile: '{{empty}}' } }
+            admin: { tokenFile: '{{empty}}', oauth: { issuer: i, audience: a, jwksFile: '{{empty}}' } }
+            cluster:
+              seeds: 1@127.0.0.1:19091,2@127.0.0.1:19092,3@127.0.0.1:19093
+              secretFile: '{{empty}}'
+              listener: { tls: { certificate: '{{empty}}', key: '{{empty}}', ca: '{{empty}}' } }
+            tiering: { url: 's3://bucket/prefix', accessKey: a, secretKeyFile: '{{empty}}' }
+            """
+        );
+
+        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(
+            ExitCode.UsageError,
+            "6 errors",
+            $"{file}:1:"
+        );
+
+        Assert.Equal(
+            [
+                "security.administrator.passwordFile",
+                "admin.tokenFile",
+                "admin.oauth.jwksFile",
+                "cluster.secretFile",
+                "cluster.listener.tls.ca",
+                "tiering.secretKeyFile",
+            ],
+            outcome.Items.Select(static finding => finding.GetProperty("key").GetString())
+        );
+    }
+
+    [Fact]
     public async Task Show_says_where_each_value_comes_from_and_hides_the_password()
     {
         var shell = live.WithoutBroker();

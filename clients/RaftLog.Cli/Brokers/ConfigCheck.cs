@@ -17,7 +17,7 @@ internal sealed class ConfigCheck : Verb
     /// <exception cref="CliException">The configuration is invalid.</exception>
     internal static void Check(Invocation run, ConfigSources sources)
     {
-        var configuration = sources.Load(run);
+        var configuration = SecretFileChecks.Validate(sources.Load(run));
         run.Output.Begin("ConfigFindingList");
         foreach (var error in configuration.Errors)
             run.Output.AddWithMessage(RowOf("error", error), error.ToString());
