@@ -1,3 +1,5 @@
+using RaftLog.Admin.Planning;
+
 namespace RaftLog.Cli.Acls;
 
 /// <summary><c>raftlog acl add</c></summary>
@@ -25,7 +27,7 @@ internal sealed class AclAdd : Verb
             throw run.UsageError(
                 "With --prefixed, * matches only names that start with an asterisk. Add the ACLs for * in a separate command."
             );
-        if (acls.Find(AclMatching.HasLiteralAsterisk) is { } withAsterisk)
+        if (acls.Find(static acl => AccessRules.HasLiteralAsterisk(acl.Name)) is { } withAsterisk)
         {
             var hint =
                 $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed.";

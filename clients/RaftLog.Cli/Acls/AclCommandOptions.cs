@@ -1,4 +1,5 @@
 using System.Text.Json;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Acls;
 
@@ -154,10 +155,7 @@ internal sealed class AclCommandOptions
     /// <summary>Also accepts the spellings of Kafka's tools: <c>DescribeConfigs</c>, <c>DESCRIBE_CONFIGS</c>.</summary>
     private static AclOperation ParseOperation(string text)
     {
-        var known = AclMatching
-            .OperationsByResource.Values.SelectMany(static operations => operations)
-            .Distinct()
-            .ToList();
+        var known = AccessRules.Operations.Values.SelectMany(static operations => operations).Distinct().ToList();
         var letters = string.Concat(text.Where(static c => c is not ('-' or '_')));
         return
             known.Find(operation => letters.Equals(operation.ToString(), StringComparison.OrdinalIgnoreCase))
@@ -169,7 +167,9 @@ internal sealed class AclCommandOptions
 
     /// <summary>Rejects host names and subnets, because such an ACL would silently never match.</summary>
     private static string ParseHost(string text) =>
-        AclMatching.IsHost(text) ? text : throw new FormatException("an IP address, not a host name or subnet");
+        text == "*" || AccessRules.IsAddress(text)
+            ? text
+            : throw new FormatException("an IP address, not a host name or subnet");
 
     private bool HasOperations(Invocation run) =>
         run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);
@@ -196,9 +196,9 @@ internal sealed class AclCommandOptions
     private List<AclOperation> ExpandOperations(Invocation run, AclResource kind)
     {
         List<AclOperation> operations = [.. run.Get(_operations)];
-        if (operations.Except(AclMatching.OperationsByResource[kind]).ToList() is [var unsupported, ..])
+        if (operations.Except(AccessRules.Operations[kind]).ToList() is [var unsupported, ..])
             throw run.UsageError(
-                $"Operation {ToKebabCase(unsupported)} does not apply to a {ToKebabCase(kind)}. Valid operations: {string.Join(", ", AclMatching.OperationsByResource[kind].Select(ToKebabCase))}."
+                $"Operation {ToKebabCase(unsupported)} does not apply to a {ToKebabCase(kind)}. Valid operations: {string.Join(", ", AccessRules.Operations[kind].Select(ToKebabCase))}."
             );
         if (run.Get(_producer) && kind is AclResource.Topic or AclResource.TransactionalId)
             operations.AddRange(AclOperation.Write, AclOperation.Describe);

@@ -1,3 +1,5 @@
+using RaftLog.Admin.Planning;
+
 namespace RaftLog.Cli.Quotas;
 
 /// <summary><c>raftlog quota set</c></summary>
@@ -33,6 +35,12 @@ internal sealed class QuotaSet : Verb
         }
 
         var entity = _entityOptions.EntityOf(run, changes.Keys);
+        var problem =
+            AccessRules.ProblemWithQuotaEntity("user", entity.User?.Value)
+            ?? AccessRules.ProblemWithQuotaEntity("client-id", entity.ClientId?.Value)
+            ?? AccessRules.ProblemWithQuotaEntity("ip", entity.Address?.Value);
+        if (problem is not null)
+            throw run.UsageError(problem);
         var admin = await run.ConnectAdminAsync();
         var (what, row) = (
             DisplayFormat.Count(changes.Count, "quota"),

@@ -1,3 +1,4 @@
+using RaftLog.Admin.Planning;
 using RaftLog.Cli.Acls;
 using RaftLog.Cli.Quotas;
 using RaftLog.Cli.Users;
@@ -69,7 +70,7 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
         // These are not errors, because an export of another cluster may have them.
         run.Terminal.WriteLines(
             from acl in wanted.Except(current)
-            let reason = AclMatching.FindMismatch(acl)
+            let reason = FindMismatch(acl)
             where reason is not null
             select $"Warning: an ACL of {acl.Principal} for {acl.Name} never matches: {reason}."
         );
@@ -133,6 +134,18 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
                 );
         }
     }
+
+    /// <summary>Returns the reason that an ACL never matches, or null.</summary>
+    private static string? FindMismatch(AclRule acl) =>
+        acl switch
+        {
+            { Host: not "*" } when !AccessRules.IsAddress(acl.Host) => $"its host {acl.Host} is not an IP address",
+            _ when AccessRules.Operations.GetValueOrDefault(acl.Resource)?.Contains(acl.Operation) == false =>
+                "its operation does not apply to that kind of resource",
+            { Resource: AclResource.Topic } when AccessRules.HasLiteralAsterisk(acl.Name) || acl is { Name: "*", Pattern: AclPattern.Prefixed } =>
+                "* is a wildcard only as a whole, literal name; for a prefix, use the pattern prefixed without *",
+            _ => null,
+        };
 
     private static string NameOf(QuotaEntity entity) =>
         string.Join(

@@ -1,3 +1,5 @@
+using RaftLog.Admin.Planning;
+
 namespace RaftLog.Cli.Users;
 
 /// <summary><c>raftlog user add</c></summary>
@@ -22,7 +24,10 @@ internal sealed class UserAdd : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (admin, name) = (await run.ConnectAdminAsync(), run.Get(_name));
+        var name = run.Get(_name);
+        if (AccessRules.ProblemWithUser(name) is { } problem)
+            throw run.UsageError(problem);
+        var admin = await run.ConnectAdminAsync();
         if (await UserCredentials.FindAsync(admin, name, run.Token) is not null)
             throw new CliException(
                 ExitCode.Conflict,

@@ -1,5 +1,5 @@
-using System.Net;
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -152,15 +152,20 @@ internal static class AclBindingResource
             || acl.Principal == ClientIdentity.UserPrefix
         )
             return $"The principal is '{acl.Principal}'. Write User:NAME, or User:* for every user.";
-        if (acl.Host != StandardAcl.AnyHost && !IPAddress.TryParse(acl.Host, out _))
+        if (acl.Host != StandardAcl.AnyHost && !AccessRules.IsAddress(acl.Host))
             return $"The host is '{acl.Host}'. Write one IP address, or * for every address.";
+        if (
+            AccessRules.Operations.TryGetValue((AclResource)acl.ResourceType, out var operations)
+            && !operations.Contains((AclOperation)acl.Operation)
+        )
+            return $"Operation {acl.Operation} does not apply to a {acl.ResourceType}. Valid operations: {string.Join(", ", operations)}.";
         return acl switch
         {
             { ResourceType: BindingResource.Cluster, ResourceName: not StandardAcl.ClusterName } =>
                 $"The resource name of the cluster must be {StandardAcl.ClusterName}.",
             { ResourceName: "" } => "The resource name is empty. Write * for every name.",
-            { ResourceType: BindingResource.Topic, ResourceName: [_, .., '*'] }
-            or { PatternType: BindingPattern.Prefixed, ResourceName: StandardAcl.AnyName } =>
+            _ when (acl.ResourceType == BindingResource.Topic && AccessRules.HasLiteralAsterisk(acl.ResourceName))
+                    || acl is { PatternType: BindingPattern.Prefixed, ResourceName: StandardAcl.AnyName } =>
                 "Only the literal name * is a wildcard. For a prefix, omit the * and choose the prefixed pattern.",
             _ => null,
         };

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.Requests;
@@ -57,7 +58,12 @@ internal static class QuotaResource
         Changes.Validate(update.Set, update.Delete);
         var entry = new AlterClientQuotasRequest.EntryData();
         foreach (var (type, name) in update.Entity)
+        {
+            if (update.Set is { Count: > 0 } && AccessRules.ProblemWithQuotaEntity(type, name) is { } problem)
+                throw ApiException.Invalid(problem);
             entry.Entity.Add(new() { EntityType = type, EntityName = name });
+        }
+
         foreach (var (key, value) in update.Set?.AsEnumerable() ?? [])
             entry.Ops.Add(new() { Key = key, Value = value });
         foreach (var key in update.Delete ?? [])

@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Text;
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.Requests;
-using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Server.AdminApi.Management;
@@ -55,10 +55,8 @@ internal static class UserResource
     private static Task<ChangeReceipt> CreateAsync(ApiRequest request, NewUser user)
     {
         request.Caller.RequireOnCluster(ApiKey.AlterUserScramCredentials, AclOperation.Alter);
-        if (user.Name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal))
-            throw ApiException.Invalid(
-                $"The name starts with '{ClientIdentity.UserPrefix}', which belongs only in an ACL's principal. Omit the prefix."
-            );
+        if (AccessRules.ProblemWithUser(user.Name) is { } problem)
+            throw ApiException.Invalid(problem);
         if (request.Image.Users.ContainsKey(user.Name))
             throw ApiException.Conflict(
                 ErrorCode.DuplicateResource,

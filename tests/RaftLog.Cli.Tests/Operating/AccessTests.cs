@@ -73,6 +73,10 @@ public class AccessTests(LiveCluster live)
     [InlineData("quota set --user u speed=1", "producer_byte_rate")]
     [InlineData("quota set --user u connection_creation_rate=1", "applies only to IP addresses")]
     [InlineData("quota set --user u --default-user request_percentage=1", "cannot be combined with --default-user")]
+    [InlineData("quota set --user User:u request_percentage=1", "Omit the prefix")]
+    [InlineData("quota set --client-id * request_percentage=1", "not a wildcard")]
+    [InlineData("quota set --ip 10.1.2 connection_creation_rate=1", "not an IP address")]
+    [InlineData("user add User:u", "Omit the prefix")]
     [InlineData("quota unset --user u --default-ip", "cannot be combined with a user")]
     public async Task Invalid_arguments_are_rejected_before_contacting_a_broker(string line, string why) =>
         (await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.UsageError, why);

@@ -197,6 +197,9 @@ public sealed class ManagementAccessTests : IAsyncDisposable
         [
             (Batch("anna", "Read topic t", "Read topic orders-*"), "ACL 2 is invalid. Only the literal name *"),
             (Batch("anna", "Read topic t", "Alter cluster mine"), "must be kafka-cluster"),
+            (Batch("anna", "Read topic *.pii"), "Only the literal name *"),
+            (Batch("anna", "Write group g"), "Operation Write does not apply to a Group"),
+            (valid.Replace("}]", ""","host":"10.1.2"}]""", StringComparison.Ordinal), "Write one IP address"),
             (Batch("anna", "Read topic "), "The resource name is empty"),
             (Batch("anna", "read,write topic t"), "$.acls[0].operation"),
             (Batch("anna", "any topic t"), "$.acls[0].operation"),

@@ -1,0 +1,85 @@
+using System.Net;
+using RaftLog.Protocol;
+
+namespace RaftLog.Admin.Planning;
+
+/// <summary>
+/// Recognizes ACLs, users and quotas that would never match a client. As in Kafka, the controller accepts them, so the
+/// CLI and the admin API reject them.
+/// </summary>
+internal static class AccessRules
+{
+    private const string UserPrefix = "User:";
+
+    /// <summary>The operations that apply to each type of resource.</summary>
+    internal static IReadOnlyDictionary<AclResource, AclOperation[]> Operations { get; } =
+        new Dictionary<AclResource, AclOperation[]>
+        {
+            [AclResource.Topic] =
+            [
+                AclOperation.All,
+                AclOperation.Read,
+                AclOperation.Write,
+                AclOperation.Create,
+                AclOperation.Delete,
+                AclOperation.Alter,
+                AclOperation.Describe,
+                AclOperation.DescribeConfigs,
+                AclOperation.AlterConfigs,
+            ],
+            [AclResource.Group] =
+            [
+                AclOperation.All,
+                AclOperation.Read,
+                AclOperation.Delete,
+                AclOperation.Describe,
+                AclOperation.DescribeConfigs,
+                AclOperation.AlterConfigs,
+            ],
+            [AclResource.TransactionalId] =
+            [
+                AclOperation.All,
+                AclOperation.Write,
+                AclOperation.Describe,
+                AclOperation.TwoPhaseCommit,
+            ],
+            [AclResource.Cluster] =
+            [
+                AclOperation.All,
+                AclOperation.Create,
+                AclOperation.Delete,
+                AclOperation.Alter,
+                AclOperation.Describe,
+                AclOperation.ClusterAction,
+                AclOperation.DescribeConfigs,
+                AclOperation.AlterConfigs,
+                AclOperation.IdempotentWrite,
+            ],
+        };
+
+    /// <summary>False also for <c>10.1.2</c> and <c>010.1.2.3</c>, which parse as other addresses.</summary>
+    internal static bool IsAddress(string text) =>
+        IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text);
+
+    /// <summary>True for a name such as <c>eu.*</c>. Its asterisk is not a wildcard, so it matches no topic.</summary>
+    internal static bool HasLiteralAsterisk(string name) => name is [_, _, ..] && name.Contains('*');
+
+    /// <summary>Returns the reason that no client would authenticate with this name, or null.</summary>
+    internal static string? ProblemWithUser(string name) =>
+        name.StartsWith(UserPrefix, StringComparison.Ordinal)
+            ? $"The name starts with '{UserPrefix}', which belongs only in an ACL's principal. Omit the prefix."
+            : null;
+
+    /// <summary>Returns the reason that a quota for this part of an entity would limit no client, or null.</summary>
+    /// <param name="type">Kafka's entity type.</param>
+    /// <param name="name">The name; null for the default entity.</param>
+    internal static string? ProblemWithQuotaEntity(string type, string? name) =>
+        (type, name) switch
+        {
+            (_, null) => null,
+            (_, "*") => $"The name * is not a wildcard in a quota. Set the quota for the default {type} instead.",
+            ("user", _) => ProblemWithUser(name),
+            ("ip", _) when !IsAddress(name) => $"'{name}' is not an IP address.",
+            _ => null,
+        };
+}
