@@ -1,10 +1,27 @@
 using System.Text.Json;
+using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests;
 
 /// <summary><c>raftlog group</c></summary>
 public class GroupTests(LiveCluster live)
 {
+    [Fact]
+    public async Task A_shift_beyond_the_largest_offset_ends_at_the_log_end()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        var largest = new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = long.MaxValue };
+        await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, largest, TestContext.Current.CancellationToken);
+
+        await scene.DoAsync("group seek billing --by 1 -p 0 --yes");
+
+        var offsets = await live.Client.Admin.ListGroupOffsetsAsync(
+            scene.Billing,
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal(2, offsets[new(scene.Orders, 0)]);
+    }
+
     [Fact]
     public async Task Lag_is_what_is_left_in_each_partition()
     {

@@ -197,6 +197,11 @@ internal sealed class GroupSeek : Verb
             let name = new TopicPartition(topic, target.Key)
             let position = committed.GetValueOrDefault(name)
             where shift is null || position is not null
-            select OffsetReset.Plan(name, logs[target.Key], position, position?.Offset + shift ?? target.Value);
+            select OffsetReset.Plan(
+                name,
+                logs[target.Key],
+                position,
+                (Int128?)position?.Offset + shift ?? target.Value
+            );
     }
 }
