@@ -95,6 +95,18 @@ public class UncleanElectionTests
     }
 
     [Fact]
+    public void A_new_empty_replica_is_elected_only_if_its_partition_is_named()
+    {
+        var empty = Log(4, lastTerm: 0, lastIndex: 0, end: 0);
+
+        var all = _controller.Machine.DecideUncleanElection(null, new([empty], []));
+
+        Assert.Empty(all.Records);
+        Assert.StartsWith("Only empty replicas", Assert.Single(all.Result).Message, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.None, Elect(empty).Error);
+    }
+
+    [Fact]
     public void A_refilling_log_is_elected_only_if_it_is_longer()
     {
         var filled = Log(4, lastIndex: 70) with { IsRefilling = true, IsSuspect = true };

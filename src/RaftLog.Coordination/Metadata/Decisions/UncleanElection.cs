@@ -32,19 +32,19 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
             [
                 .. named.Select(row =>
                     LeaderElection.Find(image, row.Topic, row.Partition, out var topic)
-                    ?? DecidePartition(topic!, topic!.Partitions[row.Partition])
+                    ?? DecidePartition(topic!, topic!.Partitions[row.Partition], isNamed: true)
                 ),
             ]
             : image
                 .TopicsByName.Values.SelectMany(topic =>
-                    topic.Partitions.Select(partition => DecidePartition(topic, partition))
+                    topic.Partitions.Select(partition => DecidePartition(topic, partition, isNamed: false))
                 )
                 .Where(static result => result.Error != ErrorCode.ElectionNotNeeded)
                 .ToImmutableArray();
         return new(Records(), results);
     }
 
-    private ElectionResult DecidePartition(TopicImage topic, PartitionImage partition)
+    private ElectionResult DecidePartition(TopicImage topic, PartitionImage partition, bool isNamed)
     {
         var group = topic.GroupOf(partition.Index);
         if (_chosen.TryGetValue(group, out var chosen))
@@ -59,6 +59,14 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
             return Reject(
                 ErrorCode.EligibleLeadersNotAvailable,
                 "Eligible topic partition leaders are not available: no live broker has an intact log for the partition."
+            );
+
+        // A broker that started without its volume has new, empty replicas. Electing one would discard the whole
+        // partition, even if the volume returns.
+        if (!isNamed && best.LastIndex == LogIndex.Zero && partition.State.IsReported)
+            return Reject(
+                ErrorCode.EligibleLeadersNotAvailable,
+                "Only empty replicas are available: start a broker with its original data directory, or name the partition to discard all its records."
             );
 
         // Exclude voters that are refilling a lost log, because a broker of release 0.1.0 does not count their votes.
