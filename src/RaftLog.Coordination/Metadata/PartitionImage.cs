@@ -58,6 +58,9 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     /// <summary>The target during a reassignment, and otherwise the assignment.</summary>
     public ImmutableArray<ReplicaIdentity> Wanted => HasTarget ? Target : Assignment;
 
+    /// <summary>During a reassignment, the smaller of the old and new replication factors; otherwise 0.</summary>
+    public int ReassignmentReplicaCount => Math.Min(Assignment.CopyCount(), Target.CopyCount());
+
     /// <summary>
     /// True while data replicas are being reassigned. Clients see only these reassignments, not witness changes.
     /// </summary>

@@ -65,6 +65,7 @@ public sealed class Partition : IReplicaListener
 
         _reporter = new(published.Id, node, log, pump, replica.Members, services.Reports);
         _reassignment = new(
+            published,
             node,
             log,
             replica.Handover,
@@ -163,11 +164,8 @@ public sealed class Partition : IReplicaListener
     /// </summary>
     public int InSyncCount => _reporter.InSyncCount;
 
-    /// <summary>
-    /// The effective <c>min.insync.replicas</c>, capped at the replica count. Otherwise a default of two would reject
-    /// every acks=all produce to a single-replica topic.
-    /// </summary>
-    public int InSyncReplicasMin => Math.Min(Settings.MinInSyncReplicas, _reporter.ReplicaCount);
+    /// <summary>The effective <c>min.insync.replicas</c>, capped at the replication factor.</summary>
+    public int InSyncReplicasMin => Published.InSyncReplicasMin(_reporter.ReplicaCount);
 
     /// <summary>
     /// True when a witness is suspect, or does not respond to this leader. Valid while there is a <see cref="Report"/>.
@@ -391,6 +389,7 @@ public sealed class Partition : IReplicaListener
     internal void Inherit(Partition earlier)
     {
         _reassignment.Inherit(earlier._reassignment);
+        Published.ReassignmentReplicaCount = earlier.Published.ReassignmentReplicaCount;
         _newestLeader = earlier._newestLeader;
         Published.Publish(CurrentStatus());
         PreferLeader(earlier.Replica.Handover.Preferred);

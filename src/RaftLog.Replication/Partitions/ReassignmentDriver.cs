@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using RaftLog.Raft;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Leadership;
 
@@ -11,6 +12,7 @@ namespace RaftLog.Replication.Partitions;
 /// pump.
 /// </summary>
 internal sealed class ReassignmentDriver(
+    PublishedPartition partition,
     RaftNode node,
     ReplicatedLog log,
     LeadershipHandover handover,
@@ -74,7 +76,15 @@ internal sealed class ReassignmentDriver(
         // A pending configuration change completes automatically, under this leader or the next.
         if (!node.HasCommittedOwnTerm || node.Configuration.IsJoint || node.ConfigurationIndex > node.CommitIndex)
             return new ReassignmentStep(ReassignmentStepKind.CatchUp);
-        return ReassignmentStep.Next(node.Configuration, _target, node.Self(), IsCaughtUp, IsHealthy, IsUnreachable);
+        return ReassignmentStep.Next(
+            node.Configuration,
+            _target,
+            node.Self(),
+            IsCaughtUp,
+            IsHealthy,
+            IsUnreachable,
+            partition.ReassignmentReplicaCount
+        );
     }
 
     /// <summary>

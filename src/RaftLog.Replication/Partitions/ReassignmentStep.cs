@@ -34,17 +34,22 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
     /// waits.
     /// </param>
     /// <param name="isUnreachable">Whether a member is known to be down; null for none.</param>
+    /// <param name="replicaCount">
+    /// The smaller of the old and new replication factors. A group with fewer voting replicas promotes each new replica
+    /// as soon as it has caught up, so that a broker that stays down does not keep the others out of the ISR.
+    /// </param>
     internal static ReassignmentStep Next(
         RaftConfiguration current,
         IReadOnlyList<Member>? target,
         Member self,
         Func<Member, bool> isCaughtUp,
         Func<Member, bool>? isHealthy = null,
-        Func<Member, bool>? isUnreachable = null
+        Func<Member, bool>? isUnreachable = null,
+        int replicaCount = 0
     )
     {
         bool IsHealthy(Member member) => member == self || isHealthy?.Invoke(member) != false;
-        var step = Plan(current, target, self, isCaughtUp, isUnreachable ?? (static _ => false));
+        var step = Plan(current, target, self, isCaughtUp, isUnreachable ?? (static _ => false), replicaCount);
         if (step.Change?.KeepsQuorum(current, IsHealthy) == false)
             return new(ReassignmentStepKind.CatchUp)
             {
@@ -70,7 +75,8 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
         IReadOnlyList<Member>? target,
         Member self,
         Func<Member, bool> isCaughtUp,
-        Func<Member, bool> isUnreachable
+        Func<Member, bool> isUnreachable,
+        int replicaCount
     )
     {
         if (target is null)
@@ -103,7 +109,12 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
         // is added later, once the leader has left the group.
         var entering = target.Where(t => !current.Voters.Contains(t) && current.Find(t.Node) == t).ToList();
         if (!entering.TrueForAll(m => isCaughtUp(m)))
-            return new(ReassignmentStepKind.CatchUp);
+        {
+            var missing = replicaCount - current.SmallestVoterSet;
+            var ready = entering.Where(m => !m.IsWitness && isCaughtUp(m)).Take(missing).ToList();
+            return ready.Count > 0 ? Propose(addVoters: ready) : new(ReassignmentStepKind.CatchUp);
+        }
+
         var leaving = current.Voters.Where(v => v != self && !target.Contains(v)).Select(v => v.Node).ToList();
         if (entering.Count > 0 || leaving.Count > 0)
             return Propose(remove: leaving, addVoters: entering);

@@ -9,6 +9,7 @@ public sealed class PublishedPartition
 {
     private PartitionSettings _settings;
     private long _compactionHorizon;
+    private int _reassignmentReplicaCount;
 
     // A sequence lock: the one writer makes the version odd, writes the status, and makes the version even again.
     private PartitionStatus _status;
@@ -28,6 +29,16 @@ public sealed class PublishedPartition
     {
         get => Volatile.Read(ref _settings);
         internal set => Volatile.Write(ref _settings, value);
+    }
+
+    /// <summary>
+    /// During a reassignment, the smaller of the old and new replication factors; otherwise 0. The group has fewer
+    /// voting replicas than this while it replaces a lost replica.
+    /// </summary>
+    public int ReassignmentReplicaCount
+    {
+        get => Volatile.Read(ref _reassignmentReplicaCount);
+        set => Volatile.Write(ref _reassignmentReplicaCount, value);
     }
 
     /// <summary>
@@ -66,6 +77,14 @@ public sealed class PublishedPartition
             }
         }
     }
+
+    /// <summary>
+    /// Returns the effective <c>min.insync.replicas</c>, which is capped at the replication factor. Otherwise a default
+    /// of two would reject every acks=all produce to a single-replica topic.
+    /// </summary>
+    /// <param name="votingReplicas">The number of non-witness voters in the committed configuration.</param>
+    internal int InSyncReplicasMin(int votingReplicas) =>
+        Math.Min(Settings.MinInSyncReplicas, Math.Max(votingReplicas, ReassignmentReplicaCount));
 
     /// <summary>Publishes a new status; one writer at a time.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

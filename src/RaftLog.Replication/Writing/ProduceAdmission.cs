@@ -41,8 +41,7 @@ internal sealed class ProduceAdmission(
     internal bool HasSpace => log.Health == ReplicaHealth.Healthy && !disk.IsOutOfSpace;
 
     /// <summary>The effective <c>min.insync.replicas</c> in the committed configuration.</summary>
-    private int RequiredReplicas =>
-        Math.Min(partition.Settings.MinInSyncReplicas, node.CommittedConfiguration.SmallestVoterSet);
+    private int RequiredReplicas => partition.InSyncReplicasMin(node.CommittedConfiguration.SmallestVoterSet);
 
     /// <summary>Returns the reason to reject the batch, or Ok.</summary>
     internal ProduceStatus Check(PendingProduce produce)

@@ -1,6 +1,5 @@
 using RaftLog.Admin.Health;
 using RaftLog.Admin.Models;
-using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Sampling;
 using static RaftLog.Admin.Text.DisplayFormat;
@@ -56,8 +55,9 @@ internal static class PartitionCauses
         if (led.InSync.Count >= led.InSyncMin)
             yield break;
         var outOfSync = partition
-            .Image.State.Voters.Copies()
-            .Select(static voter => voter.Node.Value)
+            .Image.State.Voters.Concat(partition.Image.Assignment)
+            .Where(static replica => !replica.IsWitness)
+            .Select(static replica => replica.Node.Value)
             .Except(led.InSync);
         var full = partition.Members.FindAll(broker =>
             partition.Snapshot.Observations.GetValueOrDefault(broker)?.Disk.IsFull == true

@@ -5,7 +5,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
-using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Storage.Log;
 
@@ -512,12 +511,12 @@ internal sealed class PartitionApplier
     /// </summary>
     private bool IsAssignedLocally(PartitionImage partition) => partition.IsPlacedOn(_self);
 
-    private Partition Open(MetadataImage image, TopicImage topic, PartitionImage partition)
+    private void Open(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         // If an unclean election chose this replica, retry making it the only voter, in case an earlier attempt failed.
         if (partition.Survivor?.Replica == _self)
             ApplyUncleanElection(topic, partition);
-        return _host.OpenPartition(
+        var opened = _host.OpenPartition(
             topic.GroupOf(partition.Index),
             new TopicPartition(topic.Name, partition.Index),
             [.. partition.FirstVoters.Select(v => new Member(v.Node, v.NodeUuid))],
@@ -532,6 +531,9 @@ internal sealed class PartitionApplier
             partition.State.ConfigurationIndex,
             ElectionForecast.FloorOf(partition.State)
         );
+
+        // A sole voter serves produce requests before the other partitions are open and get their placements.
+        opened.Published.ReassignmentReplicaCount = partition.ReassignmentReplicaCount;
     }
 
     private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) =>

@@ -24,6 +24,7 @@ internal sealed class PlacementApplier(ReplicationHost host)
             return;
         }
 
+        open.Published.ReassignmentReplicaCount = partition.ReassignmentReplicaCount;
         var wanted = new Placement(partition.Target, partition.Wanted[0].Node);
         if (_applied.TryGetValue(group, out var applied) && applied.IsSameAs(wanted))
             return;
