@@ -309,6 +309,20 @@ public sealed class ReplicationHost : IDisposable
     }
 
     /// <summary>
+    /// Makes this broker lead only as a last resort while only other brokers reach the controller (ADR 0008). One
+    /// thread at a time.
+    /// </summary>
+    /// <returns>False if the value is unchanged.</returns>
+    public bool SetCutOffFromController(bool isCutOff)
+    {
+        if (_services.Leadership.IsCutOffFromController == isCutOff)
+            return false;
+        _services.Leadership.IsCutOffFromController = isCutOff;
+        _registry.ReconsiderLeading();
+        return true;
+    }
+
+    /// <summary>
     /// Sets the total bytes per second that local leaders may send to lagging new replicas; null restores the
     /// configured value. Also applies to reassignments in progress.
     /// </summary>

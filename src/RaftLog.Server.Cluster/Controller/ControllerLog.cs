@@ -73,4 +73,11 @@ internal static partial class ControllerLog
         "Promoting brokers {Seeds} to metadata voters: they are in cluster.seeds and caught up. The replication factor of internal topics is raised where possible"
     )]
     internal static partial void SeedsSeated(ILogger logger, string seeds);
+
+    [LoggerMessage(
+        4086,
+        LogLevel.Warning,
+        "The controller is unreachable from this broker, although other brokers reach it; transferring this broker's leaderships. Check the network between this broker and the controller"
+    )]
+    internal static partial void CutOffFromController(ILogger logger);
 }

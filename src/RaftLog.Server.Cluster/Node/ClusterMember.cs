@@ -170,6 +170,7 @@ internal sealed class ClusterMember : IAsyncDisposable
                 && (_node.Host.Rollback.MayHaveLostReplicas || _group.Status.IsSuspect)
         );
         _periodicTasks?.Start(_stopping.Token);
+        _node.Recovery.Compared += CheckControllerLink;
         await _registration.RegisterAsync(Self(endpoints, peer), cancellationToken);
         await CatchUpAsync(cancellationToken);
         await _node.History.MarkJoinedAsync().WaitAsync(cancellationToken);
@@ -216,6 +217,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>Stops the background tasks. The Raft groups stay open.</summary>
     public async ValueTask DisposeAsync()
     {
+        _node.Recovery.Compared -= CheckControllerLink;
         await _stopping.CancelAsync();
         await Task.WhenAll(
             _registration.StoppedAsync(),
@@ -279,6 +281,17 @@ internal sealed class ClusterMember : IAsyncDisposable
         _applier.Post(_state.Committed, committed);
         _applier.SetRegistrationIndex(index);
         await (_node.IsStandalone ? _applier.SettledAsync() : _applier.AppliedAsync()).WaitAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// The controller fences a broker that it cannot reach, and no other broker advertises a fenced leader. The
+    /// followers that still reach this broker start no election, so this broker has to transfer its leaderships.
+    /// </summary>
+    private void CheckControllerLink(bool onlyPeersHaveController)
+    {
+        var isCutOff = onlyPeersHaveController && _registration.IsControllerUnreachable;
+        if (_node.Host.SetCutOffFromController(isCutOff) && isCutOff)
+            ControllerLog.CutOffFromController(_logger);
     }
 
     private async Task WaitUntilUnfencedAsync(CancellationToken cancellationToken)

@@ -41,6 +41,11 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     }
 
     /// <summary>
+    /// Raised after each periodic comparison, with true if a peer is connected to a controller and this broker is not.
+    /// </summary>
+    internal event Action<bool>? Compared;
+
+    /// <summary>
     /// Completes when the open metadata replica was closed because a recovery superseded it. The broker has to start
     /// again.
     /// </summary>
@@ -122,7 +127,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     /// Compares terms with one peer. When this completes, a superseded replica on either side is closed, unless the
     /// peer did not respond.
     /// </summary>
-    internal async Task CompareAsync(NodeId peer, CancellationToken cancellationToken)
+    /// <returns>True if the peer is, or is connected to, a controller.</returns>
+    internal async Task<bool> CompareAsync(NodeId peer, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(ResponseTimeout, _node.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -136,6 +142,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             );
             var peerHistory = MetadataHistory.Decode(response);
             await Task.Run(() => ApplyPeerHistory(peer, peerHistory), cancellationToken);
+            return peerHistory.HasController;
         }
         catch (Exception e)
             when (e
@@ -147,6 +154,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         {
             // The peer is down, or runs a release without this call.
             cancellationToken.ThrowIfCancellationRequested();
+            return false;
         }
     }
 
@@ -164,7 +172,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private Task CompareWithAllAsync(IEnumerable<NodeId>? peers, CancellationToken cancellationToken) =>
+    private Task<bool[]> CompareWithAllAsync(IEnumerable<NodeId>? peers, CancellationToken cancellationToken) =>
         Task.WhenAll((peers ?? []).Select(peer => CompareAsync(peer, cancellationToken)));
 
     private async Task PollAsync(CancellationToken cancellationToken)
@@ -174,7 +182,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             while (true)
             {
                 await Task.Delay(_interval, _node.Time, cancellationToken);
-                await CompareWithAllAsync(_node.Network?.Connected, cancellationToken);
+                var hasController = await CompareWithAllAsync(_node.Network?.Connected, cancellationToken);
+                Compared?.Invoke(Array.Exists(hasController, static has => has) && !Describe().HasController);
             }
         }
         catch (OperationCanceledException)

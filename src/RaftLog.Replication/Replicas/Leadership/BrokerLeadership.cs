@@ -9,6 +9,7 @@ namespace RaftLog.Replication.Replicas.Leadership;
 internal sealed class BrokerLeadership(int handoversMax, DiskAdmission admission, DiskMonitor disk)
 {
     private volatile bool _isDraining;
+    private volatile bool _isCutOffFromController;
     private volatile int _brokerInMaintenance = NodeId.None.Value;
     private int _handovers;
 
@@ -26,6 +27,13 @@ internal sealed class BrokerLeadership(int handoversMax, DiskAdmission admission
     {
         get => new(_brokerInMaintenance);
         set => _brokerInMaintenance = value.Value;
+    }
+
+    /// <summary>True while only other brokers reach the controller.</summary>
+    internal bool IsCutOffFromController
+    {
+        get => _isCutOffFromController;
+        set => _isCutOffFromController = value;
     }
 
     internal bool IsDiskFull => admission.RejectsWrites;

@@ -12,6 +12,7 @@ namespace RaftLog.Replication.Replicas.Leadership;
 /// <param name="IsDraining">True if the broker is about to stop.</param>
 /// <param name="IsInMaintenance">True if the broker is in maintenance mode.</param>
 /// <param name="IsPreferredStable">See <see cref="PeerLivenessMonitor.IsStable"/>.</param>
+/// <param name="IsCutOffFromController">True if only other brokers reach the controller.</param>
 internal readonly record struct LeaderCondition(
     bool HasCommitted,
     bool IsCorrupt = false,
@@ -19,7 +20,8 @@ internal readonly record struct LeaderCondition(
     bool IsDiskFailed = false,
     bool IsDraining = false,
     bool IsInMaintenance = false,
-    bool IsPreferredStable = true
+    bool IsPreferredStable = true,
+    bool IsCutOffFromController = false
 );
 
 /// <summary>An in-sync follower that is not in maintenance mode.</summary>
@@ -114,7 +116,10 @@ internal sealed class HandoverPlanner(ReplicaSettings settings, IRandom random)
             { IsCorrupt: true } => HandoverReason.Corrupt,
             { IsDiskFailed: true } when Choose(HandoverReason.DiskFailed, followers) is not null =>
                 HandoverReason.DiskFailed,
-            { IsInMaintenance: true } => IfPossible(HandoverReason.Maintenance, followers),
+            { IsInMaintenance: true } or { IsCutOffFromController: true } => IfPossible(
+                HandoverReason.Maintenance,
+                followers
+            ),
             _ => IfPossible(HandoverReason.Preferred, followers),
         };
 

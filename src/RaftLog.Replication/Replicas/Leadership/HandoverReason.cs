@@ -27,6 +27,6 @@ internal enum HandoverReason : byte
     /// <summary>The broker is about to stop.</summary>
     Draining,
 
-    /// <summary>The broker is in maintenance mode.</summary>
+    /// <summary>The broker is in maintenance mode, or is cut off from the controller.</summary>
     Maintenance,
 }

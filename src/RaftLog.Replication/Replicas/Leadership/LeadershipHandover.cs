@@ -46,7 +46,8 @@ internal sealed class LeadershipHandover(
     {
         var willingness =
             broker.IsDraining ? Willingness.Unwilling
-            : IsDiskFull || broker.Disk.IsFailed || IsInMaintenance || isCorrupt ? Willingness.Reluctant
+            : IsDiskFull || broker.Disk.IsFailed || IsInMaintenance || broker.IsCutOffFromController || isCorrupt
+                ? Willingness.Reluctant
             : Willingness.Willing;
         return willingness == Willingness.Willing || node.IsLoneVoter() ? Willingness.Willing : willingness;
     }
@@ -116,7 +117,8 @@ internal sealed class LeadershipHandover(
                 broker.Disk.IsFailed && node.IsDispensable,
                 broker.IsDraining,
                 IsInMaintenance,
-                liveness.IsStable(Preferred)
+                liveness.IsStable(Preferred),
+                broker.IsCutOffFromController
             );
 
     private ReadOnlySpan<Successor> Followers()
