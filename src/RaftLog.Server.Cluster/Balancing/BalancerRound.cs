@@ -28,8 +28,19 @@ internal sealed class BalancerRound(
         ),
     ];
 
-    /// <summary>The brokers whose replicas are recreated. A broker in maintenance mode is expected to return.</summary>
-    internal SortedSet<int> Lost { get; } = [.. overdue.Where(id => id != image.BrokerInMaintenance().Value)];
+    /// <summary>
+    /// The brokers whose replicas are recreated, including brokers that were unregistered without being drained. A
+    /// broker in maintenance mode is expected to return.
+    /// </summary>
+    internal SortedSet<int> Lost { get; } =
+    [
+        .. overdue.Where(id => id != image.BrokerInMaintenance().Value),
+        .. image
+            .TopicsByName.Values.SelectMany(static topic => topic.Partitions)
+            .SelectMany(static partition => partition.Replicas)
+            .Select(static broker => broker.Value)
+            .Where(id => !image.Brokers.ContainsKey(id)),
+    ];
 
     /// <summary>The brokers that started or stopped a moment ago. They get no replicas, witnesses or votes.</summary>
     internal IReadOnlySet<int> Unstable { get; init; } = new HashSet<int>();

@@ -66,6 +66,7 @@ internal sealed class ControllerPeriodicTasks(
         if (image.FormatLevel == 0)
             return;
         await PromoteSeedsAsync(image, cancellationToken);
+        await DropDepartedVotersAsync(image, cancellationToken);
         await ReconcileWitnessesAsync(image, cancellationToken);
 
         // The group rejects a membership change until the previous change is committed.
@@ -84,6 +85,17 @@ internal sealed class ControllerPeriodicTasks(
             return;
         await decider.DecideAsync(m => m.DecideAutoJoinVoters(seeds), cancellationToken);
         ControllerLog.SeedsSeated(logger, string.Join(", ", promoted));
+    }
+
+    private async Task DropDepartedVotersAsync(MetadataImage image, CancellationToken cancellationToken)
+    {
+        var current = group.Status.Configuration;
+        if (MetadataMembership.RemainingVoters(current, image).Count == image.MetadataVoters.Count)
+            return;
+        await decider.DecideAsync(
+            m => m.DecideSetMetadataVoters(MetadataMembership.RemainingVoters(current, m.Image)),
+            cancellationToken
+        );
     }
 
     /// <summary>Assigns missing witnesses, to a limited number of partitions per round (ADR 0012).</summary>

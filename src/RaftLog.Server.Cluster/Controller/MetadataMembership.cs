@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -44,6 +45,17 @@ internal static class MetadataMembership
                 m.Member == voter && m.IsHealthy && m.MatchIndex >= members.Max(static other => other.MatchIndex)
             );
     }
+
+    /// <summary>
+    /// Returns the intended voters, without those that were unregistered while they had no vote, as after a metadata
+    /// recovery. Waiting for such a broker would keep the other intended voters from being promoted.
+    /// </summary>
+    internal static ImmutableSortedSet<int> RemainingVoters(RaftConfiguration current, MetadataImage image) =>
+        [
+            .. image.MetadataVoters.Where(id =>
+                image.Brokers.ContainsKey(id) || (current.Find(new NodeId(id)) is { } member && current.IsVoter(member))
+            ),
+        ];
 
     /// <summary>
     /// Removes members whose broker has registered with a new data directory. The old member is removed first, in a

@@ -129,7 +129,7 @@ internal sealed class BalancerModel
         new(
             Machine.Image,
             Capacities
-                .Where(each => !Machine.Image.Brokers[each.Key].IsFenced)
+                .Where(each => Machine.Image.Brokers.GetValueOrDefault(each.Key) is { IsFenced: false })
                 .ToDictionary(
                     static each => each.Key,
                     each =>

@@ -63,6 +63,17 @@ public sealed class BalancerTests
     }
 
     [Fact]
+    public void The_replicas_of_a_broker_that_was_unregistered_without_a_drain_are_recreated()
+    {
+        var model = OnFirstThree("----");
+        model.Stop(3, isOverdue: false);
+        model.Run(model.Machine.DecideUnregisterBroker(new(3)));
+
+        Assert.Equal(BalancerStatus.Balanced, model.Converge());
+        Assert.Equal([12, 12, 0, 12], model.Counts);
+    }
+
+    [Fact]
     public void A_broker_in_maintenance_is_never_replaced()
     {
         var model = OnFirstThree("----");

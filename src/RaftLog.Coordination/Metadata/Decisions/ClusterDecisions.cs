@@ -81,14 +81,12 @@ internal static class ClusterDecisions
 
             if (Same(known, broker))
                 return new([], MetadataResult.Done);
-            if (known.NodeUuid != broker.NodeUuid)
-            {
-                var readmission = new Reassignment(image).Readmit(known.Identity, broker.Identity);
-                return new([new RegisterBrokerRecord(broker), .. readmission], MetadataResult.Done);
-            }
+            if (known.NodeUuid == broker.NodeUuid)
+                return new([new RegisterBrokerRecord(broker)], MetadataResult.Done);
         }
 
-        return new([new RegisterBrokerRecord(broker)], MetadataResult.Done);
+        var readmission = new Reassignment(image).Readmit(broker.Identity);
+        return new([new RegisterBrokerRecord(broker), .. readmission], MetadataResult.Done);
     }
 
     public static Decision<MetadataResult> Fence(MetadataImage image, NodeId node, bool fenced)

@@ -38,11 +38,11 @@ internal sealed class Reassignment(MetadataImage image)
     }
 
     /// <summary>
-    /// Reassigns a broker's current and target replicas to its new identity, after it returns with an empty data
-    /// directory. Partitions whose only replica was on that broker are skipped, because there is no copy to recover
-    /// from.
+    /// Reassigns a broker's current and target replicas to its new identity, after it registers with another data
+    /// directory. The previous directory may have been unregistered meanwhile. Partitions whose only replica was on
+    /// that broker are skipped, because there is no copy to recover from.
     /// </summary>
-    public ImmutableArray<MetadataRecord> Readmit(ReplicaIdentity before, ReplicaIdentity after)
+    public ImmutableArray<MetadataRecord> Readmit(ReplicaIdentity broker)
     {
         foreach (var topic in image.TopicsById.Values.OrderBy(static topic => topic.Name, StringComparer.Ordinal))
         {
@@ -51,10 +51,14 @@ internal sealed class Reassignment(MetadataImage image)
                 var wanted = partition.Wanted;
                 if (!partition.HasTarget && wanted.Length == 1)
                     continue;
-                if (wanted.Contains(before))
-                    _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before, after);
-                else if (wanted.Contains(before.AsWitness()))
-                    _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before.AsWitness(), after.AsWitness());
+                foreach (var before in wanted)
+                {
+                    if (before.Node != broker.Node)
+                        continue;
+                    var after = before.IsWitness ? broker.AsWitness() : broker;
+                    if (before != after)
+                        ReassignTo(topic.GroupOf(partition.Index), partition, wanted.Replace(before, after));
+                }
             }
         }
 
