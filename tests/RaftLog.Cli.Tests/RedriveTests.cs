@@ -46,6 +46,36 @@ public class RedriveTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_selected_letter_is_sent_once_although_the_others_alternate_with_foreign_records()
+    {
+        await WriteHostedLettersAsync(1);
+        await using var producer = live.Client.CreateProducer<string, string>();
+        var (random, own) = (new Random(1), HeadersOf("raftlog-dlq-", [$"group={_scene.Billing}"]));
+        for (var i = 0; i < 30_000; i++)
+            await producer.EnqueueAsync(_scene.Payments, null, "", new() { Headers = random.Next(2) == 0 ? own : [] }, Ct);
+        await producer.FlushAsync(Ct);
+
+        for (var run = 0; run < 2; run++)
+            await _scene.DoAsync("queue redrive billing --dead-letters payments --yes -t orders");
+
+        Assert.Equal(["0"], await ValuesAsync());
+    }
+
+    [Fact]
+    public void Skipped_offsets_are_stored_only_next_to_finished_letters()
+    {
+        var finished = new FinishedLetters();
+        foreach (var first in (int[])[0, 3, 6, 9, 12])
+            finished.Skip(first, first + 2);
+        finished.Add(8, 9);
+
+        var (offset, metadata) = finished.ToCommit();
+
+        var stored = FinishedLetters.FromCommit(offset, metadata);
+        Assert.Equal([0, 1, 6, 7, 8, 9, 10], Enumerable.Range(0, 15).Where(i => stored.Contains(i)));
+    }
+
+    [Fact]
     public async Task A_wrong_group_or_source_topic_is_reported()
     {
         await WriteHostedLettersAsync(2);

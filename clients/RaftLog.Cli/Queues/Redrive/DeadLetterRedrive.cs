@@ -109,7 +109,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 
     /// <summary>
     /// Reads the unfinished letters that existed at the first call, so that records that fail again wait for the next
-    /// run. Finishes the offsets that hold no letter of the group.
+    /// run. Skips the offsets that hold no letter of the group.
     /// </summary>
     private async IAsyncEnumerable<List<ResolvedLetter>> ReadChunksAsync(
         Dictionary<int, FinishedLetters> progress,
@@ -138,7 +138,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             if (remaining() == 0)
                 break;
             var (finished, letter) = (progress[record.Partition], DeadLetter.Of(record, group));
-            finished.Add(next[record.Partition], letter is null ? record.Offset + 1 : record.Offset);
+            finished.Skip(next[record.Partition], letter is null ? record.Offset + 1 : record.Offset);
             next[record.Partition] = record.Offset + 1;
             (records, letters) = (records + 1, letter is null ? letters : letters + 1);
             if (letter is not null && !finished.Contains(record.Offset) && Selection.Includes(letter))

@@ -14,8 +14,11 @@ internal sealed class FinishedLetters
 {
     private const string Tag = "redrive1:";
 
-    /// <summary>Sorted, and never adjacent. The first range starts at offset 0, and may be empty.</summary>
-    private readonly List<(long First, long End)> _ranges = [(0, 0)];
+    /// <summary>
+    /// Sorted, and never adjacent. The first range starts at offset 0, and may be empty. A range that consists only of
+    /// skipped offsets is not stored.
+    /// </summary>
+    private readonly List<(long First, long End, bool IsStored)> _ranges = [(0, 0, true)];
 
     internal long FirstUnfinished => _ranges[0].End;
 
@@ -47,13 +50,14 @@ internal sealed class FinishedLetters
 
     internal (long Offset, string Metadata) ToCommit()
     {
-        if (_ranges.Count == 1)
+        var stored = _ranges.FindAll(static range => range.IsStored);
+        if (stored.Count == 1)
             return (FirstUnfinished, "");
         using var bytes = new MemoryStream();
         using (var writer = new BinaryWriter(new BufferedStream(new DeflateStream(bytes, CompressionLevel.Optimal))))
         {
-            writer.Write7BitEncodedInt(_ranges.Count - 1);
-            foreach (var (previous, range) in _ranges.Zip(_ranges.Skip(1)))
+            writer.Write7BitEncodedInt(stored.Count - 1);
+            foreach (var (previous, range) in stored.Zip(stored.Skip(1)))
             {
                 writer.Write7BitEncodedInt64(range.First - previous.End);
                 writer.Write7BitEncodedInt64(range.End - range.First);
@@ -67,7 +71,7 @@ internal sealed class FinishedLetters
     internal int MetadataLengthWith(IEnumerable<long> offsets)
     {
         var copy = new FinishedLetters();
-        _ranges.ForEach(range => copy.Add(range.First, range.End));
+        _ranges.ForEach(range => copy.Merge(range.First, range.End, range.IsStored));
         foreach (var offset in offsets)
             copy.Add(offset, offset + 1);
         return copy.ToCommit().Metadata.Length;
@@ -78,7 +82,15 @@ internal sealed class FinishedLetters
 
     internal bool Contains(long offset) => offset < _ranges[IndexAtOrBelow(offset)].End;
 
-    internal void Add(long first, long end)
+    internal void Add(long first, long end) => Merge(first, end, isStored: true);
+
+    /// <summary>
+    /// Adds offsets that hold no letter of the group. They only extend and join the stored ranges, because a shared
+    /// topic can have more of them than a commit holds, and the next run finds them again.
+    /// </summary>
+    internal void Skip(long first, long end) => Merge(first, end, isStored: false);
+
+    private void Merge(long first, long end, bool isStored)
     {
         if (first >= end)
             return;
@@ -88,9 +100,10 @@ internal sealed class FinishedLetters
             first = _ranges[low].First;
         else
             low++;
+        isStored |= _ranges.FindIndex(low, high + 1 - low, static range => range.IsStored) >= 0;
         _ranges.RemoveRange(low, high + 1 - low);
-        _ranges.Insert(low, (first, end));
+        _ranges.Insert(low, (first, end, isStored));
     }
 
-    private int IndexAtOrBelow(long offset) => ~_ranges.BinarySearch((offset, long.MaxValue)) - 1;
+    private int IndexAtOrBelow(long offset) => ~_ranges.BinarySearch((offset, long.MaxValue, true)) - 1;
 }
