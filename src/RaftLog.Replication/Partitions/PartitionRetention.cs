@@ -56,7 +56,7 @@ internal sealed class PartitionRetention(
         // Segments expire only after all evicted records.
         if (newStart >= _log.FirstOffset)
             newStart = Offset.Max(newStart, RetentionStart(settings, nowMs));
-        newStart = shares.LimitRetention(newStart, settings.ShareRetention);
+        newStart = shares.LimitRetention(newStart, settings);
         return newStart > partition.Status.LogStartOffset ? TrimCommand.ToBytes(newStart) : null;
     }
 

@@ -112,6 +112,37 @@ public sealed class ShareRetentionTests : IShareHost, IShareReaderLookup
         Assert.Equal(50, broker.Partition.Status.LogStartOffset.Value);
     }
 
+    [Theory]
+    [InlineData(ShareRetention.Wait, 20_000, true)]
+    [InlineData(ShareRetention.DeadLetter, -1, true)]
+    [InlineData(ShareRetention.DeadLetter, 20_000, false)]
+    public void Records_stop_expiring_as_soon_as_the_configs_change(ShareRetention policy, long retentionMs, bool deletes)
+    {
+        var settings = SettingsOf(isTiered: false) with
+        {
+            RetentionMs = 20_000,
+            ShareRetention = ShareRetention.DeadLetter,
+        };
+        using var broker = Open(new TieredBroker(), settings);
+        broker.Produce(50);
+        Start(broker, Offset.Zero);
+        _hasDeadLetters = false;
+        broker.Pass(30);
+
+        broker.Partition.Configure(
+            settings with
+            {
+                ShareRetention = policy,
+                RetentionMs = retentionMs,
+                DeletesOldSegments = deletes,
+            }
+        );
+        _hasDeadLetters = true;
+
+        Assert.Equal(Offset.Zero, Acquire(broker, 5)[0].First);
+        Assert.Empty(_letters);
+    }
+
     [Fact]
     public void The_age_follows_the_oldest_unfinished_record()
     {

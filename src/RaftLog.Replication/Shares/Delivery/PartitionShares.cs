@@ -149,11 +149,12 @@ public sealed class PartitionShares
     /// Pump only.
     /// </summary>
     /// <param name="expiredEnd">The end of the records that exceed the retention limits.</param>
-    /// <param name="policy">The topic's policy.</param>
-    internal Offset LimitRetention(Offset expiredEnd, ShareRetention policy)
+    /// <param name="settings">The settings with those limits.</param>
+    internal Offset LimitRetention(Offset expiredEnd, PartitionSettings settings)
     {
+        var policy = settings.ShareRetention;
         if (CurrentLeader() is { } current)
-            current.ExpiredEnd = policy == ShareRetention.DeadLetter ? expiredEnd : Offset.Zero;
+            current.Expiry = (expiredEnd, settings);
         if (policy == ShareRetention.Delete)
             return expiredEnd;
 

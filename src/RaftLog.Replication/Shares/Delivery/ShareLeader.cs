@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
 
 namespace RaftLog.Replication.Shares.Delivery;
 
@@ -73,12 +74,22 @@ internal sealed class ShareLeader : IDisposable
 
     internal ShareLogReader Reader { get; }
 
-    /// <summary>Retention waits for the dead letters of the unfinished records below this offset.</summary>
-    internal Offset ExpiredEnd { get; set; }
+    /// <summary>The end of the expired records at the last retention check, and the settings of that check.</summary>
+    internal (Offset End, PartitionSettings? Settings) Expiry { get; set; }
 
     internal ILogger Logger => _services.Logger;
 
     internal long UptimeMs => (long)_services.Calendar.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>
+    /// Retention waits for the dead letters of the unfinished records below this offset. After a change of the topic's
+    /// configs, no record counts as expired until the next retention check.
+    /// </summary>
+    private Offset ExpiredEnd =>
+        Expiry.Settings is { ShareRetention: ShareRetention.DeadLetter } settings
+        && ReferenceEquals(settings, Partition.Settings)
+            ? Expiry.End
+            : Offset.Zero;
 
     /// <summary>Ends the term's deliveries: drops the locks, and fails all waiting requests.</summary>
     public void Dispose()
