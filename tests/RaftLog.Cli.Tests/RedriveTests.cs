@@ -174,6 +174,15 @@ public class RedriveTests(LiveCluster live)
         Assert.Equal(["bad", "good", "good"], await ValuesAsync());
     }
 
+    [Fact]
+    public async Task A_run_with_a_count_does_not_advise_discarding_the_letters_that_it_has_not_reached()
+    {
+        await QueueAsync(copies: true, "a");
+        await live.Client.Admin.DeleteShareOffsetsAsync(_scene.Own("mailers"), _scene.Orders, Ct);
+
+        (await _scene.RunAsync("queue redrive mailers --yes --count 1")).Fails(ExitCode.Failed, "without --count");
+    }
+
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]

@@ -185,7 +185,9 @@ internal sealed class QueueRedrive : Verb
                     ExitCode.Failed,
                     $"{report.LeftOut:N0} of {report.LeftOut + report.Finished:N0} dead letters were skipped; {report.Finished:N0} were sent back.",
                     report.Explanation,
-                    "The next run tries the skipped letters again. To give them up, add --discard."
+                    run.Has(_count)
+                        ? "The next run tries the skipped letters again. To give them up, repeat the command without --count, and then with --discard."
+                        : "The next run tries the skipped letters again. To give them up, add --discard."
                 )
         );
     }
