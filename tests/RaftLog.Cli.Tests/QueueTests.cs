@@ -65,6 +65,21 @@ public class QueueTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Scheduling_stays_on_until_it_is_turned_off()
+    {
+        var scene = new CliScenario(live);
+        (string, string)[] steps = [(" --scheduling", "true"), ("", "true"), (" --scheduling false", "false")];
+        foreach (var (option, expected) in steps)
+        {
+            await scene.DoAsync($"queue create mailers orders{option}");
+            await scene.SettleAsync();
+
+            var configs = await live.Client.Admin.DescribeTopicConfigAsync(scene.Orders, Ct);
+            Assert.Equal(expected, configs["raftlog.share.scheduling.enable"].Value);
+        }
+    }
+
+    [Fact]
     public async Task A_queue_that_has_lost_its_position_starts_at_the_first_record()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);

@@ -200,8 +200,8 @@ internal sealed class QueueCreate : Verb
     private async Task<PlannedTopic> PlanTopicAsync(Invocation run, AdminClient admin, bool isNewQueue)
     {
         var topic = await PlannedTopic.ReadAsync(admin, run.Get(_topic), run.Token);
-        if (run.Get(_scheduling))
-            await topic.SetAsync(TopicConfigs.ShareSchedulingEnable, "true");
+        if (run.Has(_scheduling))
+            await topic.SetAsync(TopicConfigs.ShareSchedulingEnable, run.Get(_scheduling) ? "true" : "false");
         if (run.Get(_retentionPolicy) is { } policy)
         {
             await topic.SetAsync(TopicConfigs.ShareRetentionPolicy, policy);
