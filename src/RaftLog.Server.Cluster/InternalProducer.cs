@@ -17,8 +17,8 @@ namespace RaftLog.Server.Cluster;
 /// request   topic id : uuid | partition : int32 | count : int32 | count x { milliseconds since 1970 : int64 | value :
 /// compact bytes } response  status : int8, see <see cref="ProduceStatus"/>
 /// </code>
-/// <see cref="PeerCallKind.AppendOwnBatch"/> carries one record batch after the partition, for records with keys or
-/// headers.
+/// <see cref="PeerCallKind.AppendOwnBatch"/> carries one record batch after the partition. It is used for dead letters,
+/// which have keys and headers.
 /// </remarks>
 internal sealed class InternalProducer(
     IClusterMetadata cluster,
@@ -50,7 +50,7 @@ internal sealed class InternalProducer(
             cancellationToken
         );
 
-    /// <summary>Appends a complete batch to partition <paramref name="selector"/> modulo the partition count.</summary>
+    /// <summary>Appends dead letters to partition <paramref name="selector"/> modulo the partition count.</summary>
     /// <returns>Null once the batch is committed, otherwise the failure reason.</returns>
     internal Task<string?> AppendBatchAsync(
         string topicName,
@@ -88,7 +88,8 @@ internal sealed class InternalProducer(
             throw new InvalidDataException("Malformed append request: the record batch is invalid.");
         var reader = new KafkaReader(request);
         var group = new RaftGroupId(reader.ReadUuid(), reader.ReadInt32());
-        return new[] { (byte)await AppendLocallyAsync(group, request[PartitionBytes..], cancellationToken) };
+        var batch = request[PartitionBytes..];
+        return new[] { (byte)await AppendLocallyAsync(group, batch, PeerCallKind.AppendOwnBatch, cancellationToken) };
     }
 
     private async Task<string?> AppendAsync(
@@ -111,7 +112,7 @@ internal sealed class InternalProducer(
             // no leaders to its controller.
             var isLocalLeader = partitions.TryGet(group, out var replica) && replica.Status.IsLeader;
             var status = isLocalLeader
-                ? await AppendLocallyAsync(group, batch, cancellationToken)
+                ? await AppendLocallyAsync(group, batch, kind, cancellationToken)
                 : await CallAsync(partition.Leader, kind, requestFor(group), cancellationToken);
             return status == ProduceStatus.Ok ? null : $"partition {partition.Index} returned {status}";
         }
@@ -130,7 +131,8 @@ internal sealed class InternalProducer(
     )
     {
         var (group, records) = Read(request);
-        return new[] { (byte)await AppendLocallyAsync(group, BatchOf(records), cancellationToken) };
+        var batch = BatchOf(records);
+        return new[] { (byte)await AppendLocallyAsync(group, batch, PeerCallKind.AppendOwnRecords, cancellationToken) };
     }
 
     private async Task<ProduceStatus> CallAsync(
@@ -149,6 +151,7 @@ internal sealed class InternalProducer(
     private async Task<ProduceStatus> AppendLocallyAsync(
         RaftGroupId group,
         ReadOnlyMemory<byte> records,
+        PeerCallKind kind,
         CancellationToken cancellationToken
     )
     {
@@ -162,6 +165,7 @@ internal sealed class InternalProducer(
             ProducerId = RecordBatchHeader.NoProducerId,
             ProducerEpoch = -1,
             BaseSequence = -1,
+            HasDeadLetters = kind == PeerCallKind.AppendOwnBatch,
         };
         partition.Produce(batch, AckLevel.Quorum, appended, 0);
         return await appended.Status.WaitAsync(cancellationToken);

@@ -100,6 +100,30 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    public async Task Dead_letters_may_use_half_of_the_free_space_that_produces_must_leave()
+    {
+        const int LetterBytes = 5000;
+        const int PreallocatedBytes = 64 << 10;
+        using var broker = new Broker(_disk);
+        var partition = broker.Open();
+        for (var i = 0; i < 30; i++)
+            Produce(broker, partition);
+        await broker.Host.RunMaintenanceAsync();
+        var minimum = _disk.GetSpace().Total / 20;
+
+        Assert.InRange(await FillUpAsync(hasDeadLetters: false), minimum - (4 * LetterBytes), minimum);
+        Assert.InRange(await FillUpAsync(hasDeadLetters: true), (minimum / 2) - PreallocatedBytes, minimum * 6 / 10);
+        Assert.Equal(ReplicaHealth.Healthy, partition.Status.Health);
+
+        async Task<long> FillUpAsync(bool hasDeadLetters)
+        {
+            while (Produce(broker, partition, LetterBytes, hasDeadLetters) == ProduceStatus.Ok)
+                await broker.Host.RunMaintenanceAsync();
+            return _disk.GetSpace().Free;
+        }
+    }
+
+    [Fact]
     public void A_lack_of_descriptors_is_not_reported_as_a_full_disk()
     {
         using var broker = new Broker(_disk);
@@ -143,10 +167,16 @@ public sealed class FullDiskTests
             Enumerable.Range(0, 100).Select(_ => Produce(broker, partition)).First(status => status != ProduceStatus.Ok)
         );
 
-    private static ProduceStatus Produce(Broker broker, Partition partition, int bytes = BatchBytes)
+    private static ProduceStatus Produce(
+        Broker broker,
+        Partition partition,
+        int bytes = BatchBytes,
+        bool hasDeadLetters = false
+    )
     {
         var responses = new RecordingProduceObserver();
-        partition.Produce(broker.Batch(valueBytes: bytes), AckLevel.Quorum, responses, 0);
+        var batch = broker.Batch(valueBytes: bytes) with { HasDeadLetters = hasDeadLetters };
+        partition.Produce(batch, AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
         return responses[0].Status;
     }

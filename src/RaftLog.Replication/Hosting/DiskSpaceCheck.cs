@@ -44,7 +44,7 @@ internal sealed class DiskSpaceCheck(
         // Refill the disk reserve before produces resume, but leave some free space for consumer offset commits.
         var freeMin = _monitor.RejectBelow(space.Total);
         space = space with { Free = space.Free - storage.Directory.Reserve.Refill(space.Free - (freeMin / 2)) };
-        admission.SetHeadroom(space.IsKnown ? space.Free - freeMin : long.MaxValue);
+        admission.SetHeadroom(space.IsKnown ? space.Free - freeMin : long.MaxValue, freeMin);
         _space = new(space);
         if (_monitor.Observe(space))
         {

@@ -56,9 +56,7 @@ internal sealed class ProduceAdmission(
                 ? ProduceStatus.ReadOnly
                 : ProduceStatus.Overloaded;
 
-        // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep
-        // reading, and reads must keep working on a full disk.
-        if (disk.IsOutOfSpace && produce.Batch is { OnlyInTerm: null, Marker: null })
+        if (disk.IsOutOfSpace && !IsAcceptedOnFullDisk(produce.Batch))
             return ProduceStatus.StorageError;
         return produce.Acks == AckLevel.Quorum && RequiredReplicas is > 1 and var required && inSyncCount() < required
             ? ProduceStatus.NotEnoughReplicas
@@ -102,4 +100,12 @@ internal sealed class ProduceAdmission(
             uncommitted.Add(bytes - _countedBytes);
         _countedBytes = bytes;
     }
+
+    /// <summary>
+    /// Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep
+    /// reading, and reads must keep working on a full disk. Retention may wait for dead letters before it frees space.
+    /// </summary>
+    private bool IsAcceptedOnFullDisk(in ProducedBatch batch) =>
+        batch is not { OnlyInTerm: null, Marker: null }
+        || (batch.HasDeadLetters && disk.HasSpaceForDeadLetters(batch.Payload.Length));
 }

@@ -37,6 +37,9 @@ public readonly record struct ProducedBatch
     /// </summary>
     public Term? OnlyInTerm { get; init; }
 
+    /// <summary>True for a share group's dead letters, which are accepted for longer while the disk fills up.</summary>
+    public bool HasDeadLetters { get; init; }
+
     /// <summary>True if the batch header has the transactional flag.</summary>
     public bool IsTransactional { get; init; }
 
