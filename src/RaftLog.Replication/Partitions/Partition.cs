@@ -286,14 +286,8 @@ public sealed class Partition : IReplicaListener
     public TimestampLookup? FindByTimestamp(long timestampMs, bool onlyStable = false) =>
         _reader.FindByTimestamp(timestampMs, onlyStable);
 
-    /// <summary>
-    /// Finds the first record with the largest timestamp below offset <paramref name="end"/> (KIP-734). Returns null if
-    /// there is none. Blocks.
-    /// </summary>
-    /// <exception cref="StorageFailedException">A disk read failed.</exception>
-    /// <exception cref="LogCorruptException">The log is corrupt.</exception>
-    public TimestampLookup? FindMaxTimestamp(Offset end) =>
-        new TimestampSearch(_log.Store, Status.LogStartOffset, end).FindMax();
+    /// <inheritdoc cref="PartitionReader.FindMaxTimestamp"/>
+    public TimestampLookup? FindMaxTimestamp(Offset end) => _reader.FindMaxTimestamp(end);
 
     /// <summary>Lists the tracked idempotent producers, for DescribeProducers. Runs on the pump.</summary>
     public Task<IReadOnlyList<ProducerDescription>> DescribeProducersAsync() =>

@@ -49,12 +49,46 @@ internal sealed class PartitionReader(
     /// null when there is none. Blocks.
     /// </summary>
     /// <exception cref="StorageFailedException">A disk read failed.</exception>
-    /// <exception cref="LogCorruptException">The log is corrupt.</exception>
+    /// <exception cref="LogCorruptException">The result may be a corrupt record that can be repaired.</exception>
     internal TimestampLookup? FindByTimestamp(long timestampMs, bool onlyStable)
     {
         var status = partition.Status;
         var end = onlyStable ? status.LastStableOffset : status.HighWatermark;
-        return new TimestampSearch(log.Store, status.LogStartOffset, end).FindFirst(timestampMs);
+        return Search(status.LogStartOffset, end).FindFirst(timestampMs);
+    }
+
+    /// <summary>
+    /// Finds the first record with the largest timestamp below offset <paramref name="end"/> (KIP-734). Returns null if
+    /// there is none. Blocks.
+    /// </summary>
+    /// <exception cref="StorageFailedException">A disk read failed.</exception>
+    /// <exception cref="LogCorruptException">The result may be a corrupt record that can be repaired.</exception>
+    internal TimestampLookup? FindMaxTimestamp(Offset end) => Search(partition.Status.LogStartOffset, end).FindMax();
+
+    /// <summary>
+    /// Returns a search that skips only lost records. A later offset would make the client skip or delete records that
+    /// another replica still has.
+    /// </summary>
+    private TimestampSearch Search(Offset start, Offset end)
+    {
+        return new(log.Store, start, end, RequireLost);
+
+        void RequireLost(LogCorruption range)
+        {
+            var from = Offset.Max(range.Offset, start);
+            if (from < Offset.Min(range.EndOffset, end) && !ReportAndCheckLost(range, from))
+                throw new LogCorruptException(range);
+        }
+    }
+
+    /// <summary>
+    /// Starts the repair of a corrupt range. Returns true if no other source has the record at <paramref name="from"/>.
+    /// Otherwise the client's retry finds either a repaired log or a new leader.
+    /// </summary>
+    private bool ReportAndCheckLost(LogCorruption range, Offset from)
+    {
+        log.ReportCorruption(range);
+        return corruption.IsLost(range, state.IsUploaded(from)) && range.HidesRecords;
     }
 
     private PartitionRead ReadTail(in PartitionStatus status, Offset from, Offset end, int bytesMax, bool atLeastOne)
@@ -106,10 +140,7 @@ internal sealed class PartitionReader(
         catch (LogCorruptException e)
         {
             batches.Dispose();
-            log.ReportCorruption(e.Corruption);
-
-            // If another replica has the records, the client's retry finds either a repaired log or a new leader.
-            var isLost = corruption.IsLost(e.Corruption, state.IsUploaded(from)) && e.Corruption.HidesRecords;
+            var isLost = ReportAndCheckLost(e.Corruption, from);
             return new PartitionRead(isLost ? ReadStatus.Corrupt : ReadStatus.StorageError, status, null)
             {
                 CorruptRangeEnd = e.Corruption.EndOffset,

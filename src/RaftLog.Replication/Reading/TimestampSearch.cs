@@ -8,14 +8,15 @@ namespace RaftLog.Replication.Reading;
 /// <param name="log">The log to search.</param>
 /// <param name="start">The first offset to search.</param>
 /// <param name="end">The exclusive end of the offsets to search.</param>
-internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset end)
+/// <param name="beforeSkip">Receives each corrupt range that the search skips, and may throw to end it.</param>
+internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset end, Action<LogCorruption> beforeSkip)
 {
     /// <summary>The smallest possible timestamp, which means that the producer set none.</summary>
     private const long NoTimestampMs = -1;
 
     /// <summary>The first record at or after <paramref name="timestampMs"/>; null when there is none.</summary>
     internal TimestampLookup? FindFirst(long timestampMs) =>
-        log.FindOffsetByTime(timestampMs, end) is { } candidate
+        log.FindOffsetByTime(timestampMs, end, beforeSkip) is { } candidate
             ? Scan(Offset.Max(candidate.BaseOffset, start), timestampMs)
             : null;
 
@@ -35,7 +36,7 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
             var probeMs = best is { } known
                 ? known.TimestampMs + 1 + ((latestMs - (known.TimestampMs + 1)) / 2)
                 : Math.Max(latestMs - backMs, NoTimestampMs);
-            if (log.FindOffsetByTime(probeMs, end) is { } candidate)
+            if (log.FindOffsetByTime(probeMs, end, beforeSkip) is { } candidate)
             {
                 // No match means that the indexed record was trimmed. The index would keep returning it, so fall back
                 // to a scan.
@@ -74,7 +75,7 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
             }
             catch (LogCorruptException e) when (e.Corruption.EndOffset > from)
             {
-                // Skip the corrupt range.
+                beforeSkip(e.Corruption);
                 from = e.Corruption.EndOffset;
             }
         }

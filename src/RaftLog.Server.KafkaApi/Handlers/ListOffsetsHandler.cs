@@ -170,7 +170,7 @@ internal sealed class ListOffsetsHandler(
         }
         catch (Exception e) when (e is StorageFailedException or LogCorruptException)
         {
-            // The replica has marked itself failed. This error makes the client look for another leader.
+            // The client's retry finds either a repaired log or a new leader.
             return Failed(ErrorCode.KafkaStorageError);
         }
     }

@@ -238,10 +238,8 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         }
     }
 
-    /// <summary>
-    /// The first batch on disk with a record at or after <paramref name="timestampMs"/>; null when there is none.
-    /// </summary>
-    public TimestampCandidate? FindTimestamp(long timestampMs, Offset endExclusive)
+    /// <summary>The disk part of <see cref="PartitionLog.FindOffsetByTime"/>.</summary>
+    public TimestampCandidate? FindTimestamp(long timestampMs, Offset endExclusive, Action<LogCorruption>? beforeSkip)
     {
         while (true)
         {
@@ -259,15 +257,19 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
                 SmallestReadBytes,
                 (reader, corruption) =>
                 {
-                    // A timestamp lookup skips corruption and returns the next readable batch.
                     if (corruption is not null)
+                    {
+                        beforeSkip?.Invoke(corruption);
                         return true;
+                    }
+
                     var header = reader.Header;
                     if (header.Kind != EntryKind.Data)
                         return true;
                     if (header.EndOffset > endExclusive)
                         return false;
-                    Load(reader, checkCrc: false);
+                    // The timestamp decides whether the batch is skipped, so it must be intact.
+                    Load(reader, checkCrc: true);
                     var max = BatchFields.MaxTimestamp(reader.PayloadSpan);
                     if (max < timestampMs || BatchFields.IsEmpty(reader.PayloadSpan))
                         return true;

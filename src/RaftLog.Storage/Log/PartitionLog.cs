@@ -568,13 +568,18 @@ public sealed class PartitionLog : IFlushable
     /// The first batch that ends at or before <paramref name="endExclusive"/> and may hold a record at or after
     /// <paramref name="timestampMs"/>; null when there is none. Any thread but the pump; may block.
     /// </summary>
-    /// <exception cref="LogCorruptException">
-    /// The whole log is marked corrupt. Otherwise corrupt ranges are skipped.
-    /// </exception>
+    /// <param name="timestampMs">The time, inclusive.</param>
+    /// <param name="endExclusive">The high watermark or last stable offset.</param>
+    /// <param name="beforeSkip">Receives each corrupt range that the search skips, and may throw to end it.</param>
+    /// <exception cref="LogCorruptException">The whole log is marked corrupt.</exception>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
-    public TimestampCandidate? FindOffsetByTime(long timestampMs, Offset endExclusive)
+    public TimestampCandidate? FindOffsetByTime(
+        long timestampMs,
+        Offset endExclusive,
+        Action<LogCorruption>? beforeSkip = null
+    )
     {
-        if (_reader.FindTimestamp(timestampMs, endExclusive) is { } onDisk)
+        if (_reader.FindTimestamp(timestampMs, endExclusive, beforeSkip) is { } onDisk)
             return onDisk;
         lock (_state.Gate)
             return TailReader.FindTimestamp(_state, timestampMs, endExclusive);
