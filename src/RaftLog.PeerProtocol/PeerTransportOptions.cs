@@ -11,6 +11,9 @@ namespace RaftLog.PeerProtocol;
 /// </summary>
 public sealed record PeerTransportOptions
 {
+    /// <summary>The largest entry payload that fits into a frame of the default size, behind other entries.</summary>
+    public const int EntryBytesMax = 127 << 20;
+
     /// <summary>This broker's node id.</summary>
     public required NodeId SelfId { get; init; }
 
@@ -85,7 +88,7 @@ public sealed record PeerTransportOptions
     /// <summary>
     /// The longest frame to accept after the handshake. Must be large enough for the largest log entry.
     /// </summary>
-    public int FrameBytesMax { get; init; } = 128 << 20;
+    public int FrameBytesMax { get; init; } = EntryBytesMax + (1 << 20);
 
     /// <summary>The initial reconnect backoff, which doubles with each failed attempt.</summary>
     public TimeSpan ReconnectDelayMin { get; init; } = TimeSpan.FromMilliseconds(50);

@@ -1,4 +1,5 @@
 using RaftLog.Configs;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
@@ -38,8 +39,15 @@ internal static class BatchAdmission
         out BatchSummary summary
     )
     {
-        batch = default;
+        (batch, summary) = (default, default);
         var records = received.Bytes;
+        // Such a batch would block all later entries. The limit also applies to a sole replica, which may get peers.
+        if (records.Length > PeerTransportOptions.EntryBytesMax)
+            return new BatchRejection(
+                ErrorCode.MessageTooLarge,
+                $"The record batch has {records.Length} bytes, which exceeds the limit of {PeerTransportOptions.EntryBytesMax} for replication between brokers. Send smaller batches."
+            );
+
         var rules = RulesOf(settings, version, allowTransactional: verifier is not null, nowMs, decompressedBytesMax);
         var result = BatchValidator.Validate(records, rules, out summary);
         if (result != BatchValidationResult.Valid)

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using K4os.Hash.xxHash;
+using RaftLog.Configs;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -24,6 +26,28 @@ public sealed class ProduceTests
 
         Assert.Equal((ErrorCode.InvalidRequiredAcks, -1L), (response.ErrorCode, response.BaseOffset));
         Assert.Equal(0, broker.PartitionOf("t").Status.LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void A_batch_that_cannot_be_replicated_is_rejected_before_the_limits_of_its_topic_apply()
+    {
+        var records = GC.AllocateUninitializedArray<byte>(PeerTransportOptions.EntryBytesMax + 1);
+
+        var rejection = BatchAdmission.Admit(
+            new ReceivedRecords(records, frame: null, new PayloadPool()),
+            new TopicPartition("t", 0),
+            TopicSettings.Default,
+            version: 9,
+            verifier: null,
+            nowMs: 0,
+            decompressedBytesMax: 0,
+            recordErrorsLeft: 0,
+            out _,
+            out _
+        );
+
+        Assert.Equal(ErrorCode.MessageTooLarge, rejection?.Error);
+        Assert.Contains("for replication between brokers", rejection?.Message, StringComparison.Ordinal);
     }
 
     [Fact]
