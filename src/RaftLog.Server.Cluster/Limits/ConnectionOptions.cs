@@ -58,8 +58,8 @@ internal sealed record ConnectionOptions
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The time allowed from a frame's first byte to its last. One second is added for each
-    /// <see cref="FrameBytesPerSecondMin"/> bytes of the frame's length.
+    /// The longest pause within a frame. From its first byte to its last, a frame may take this time, plus one second
+    /// for each <see cref="FrameBytesPerSecondMin"/> bytes of its length.
     /// </summary>
     public TimeSpan FrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

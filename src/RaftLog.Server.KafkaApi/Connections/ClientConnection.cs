@@ -156,7 +156,9 @@ internal sealed class ClientConnection
             var allowed =
                 options.FrameTimeout
                 + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
-            if (!_responses.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed))
+            // The partial frame holds request memory, for which other clients may be waiting.
+            var isSilent = HasPassed(Interlocked.Read(ref _lastActivityTimestamp), options.FrameTimeout);
+            if (!_responses.IsFull && !_awaitsMemory && (isSilent || HasPassed(frameStarted, allowed)))
                 TimeOut("timeout waiting for the rest of a request");
             else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait))
                 ConnectionLog.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
@@ -233,7 +235,10 @@ internal sealed class ClientConnection
     private async ValueTask ReceiveInPlaceAsync(PolledReader socket)
     {
         while (!_frames.Missing.IsEmpty && await socket.ReceiveAsync(_frames.Missing) is > 0 and var bytes)
+        {
             _frames.Advance(bytes);
+            RecordActivity();
+        }
     }
 
     /// <summary>Dispatches the complete frames in the buffer until the response queue is full.</summary>
@@ -304,7 +309,7 @@ internal sealed class ClientConnection
         _frameChargedBytes = 0;
         Interlocked.Add(ref _dispatchedBytes, charged);
         Interlocked.Exchange(ref _frameStartedTimestamp, None);
-        Interlocked.Exchange(ref _lastActivityTimestamp, _services.Time.GetTimestamp());
+        RecordActivity();
         Interlocked.Increment(ref _requestsRead);
         var problem = RequestDispatcher.Dispatch(_services, this, _responses, frame, charged);
         if (problem is null)
@@ -316,7 +321,15 @@ internal sealed class ClientConnection
     private void RecordPartialFrame(int contentBytes)
     {
         Volatile.Write(ref _frameBytes, Math.Max(contentBytes, 0));
-        Interlocked.CompareExchange(ref _frameStartedTimestamp, _services.Time.GetTimestamp(), None);
+        Interlocked.CompareExchange(ref _frameStartedTimestamp, RecordActivity(), None);
+    }
+
+    /// <summary>Records the current time as that of the client's last activity, and returns it.</summary>
+    private long RecordActivity()
+    {
+        var now = _services.Time.GetTimestamp();
+        Interlocked.Exchange(ref _lastActivityTimestamp, now);
+        return now;
     }
 
     /// <summary>
@@ -376,7 +389,7 @@ internal sealed class ClientConnection
     private void RestartFrameClock()
     {
         if (Interlocked.Read(ref _frameStartedTimestamp) != None)
-            Interlocked.Exchange(ref _frameStartedTimestamp, _services.Time.GetTimestamp());
+            Interlocked.Exchange(ref _frameStartedTimestamp, RecordActivity());
     }
 
     /// <summary>

@@ -98,6 +98,30 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task A_large_request_may_arrive_slowly_but_loses_its_memory_when_its_client_falls_silent()
+    {
+        var (broker, time) = await StartWithFakeTimeAsync();
+        await using var _ = broker;
+        using var client = await broker.ConnectAsync();
+        var memory = broker.Connections.RequestMemory;
+
+        // The length prefix announces 64 MiB, which may take 17 minutes.
+        await client.SendRawAsync(new byte[] { 4, 0, 0, 0 });
+        for (var pieces = 1; pieces <= 3; pieces++)
+        {
+            await client.SendRawAsync(new byte[1000]);
+            await TestCluster.EventuallyAsync(() => memory.HeldBytes >= pieces * 1000);
+            time.Advance(TimeSpan.FromSeconds(20));
+        }
+
+        Assert.Empty(broker.Metrics.Ends);
+        time.Advance(TimeSpan.FromSeconds(20));
+
+        await client.AssertClosedAsync();
+        await TestCluster.EventuallyAsync(() => memory.HeldBytes == 0);
+    }
+
+    [Fact]
     public async Task A_stalled_tls_handshake_occupies_a_slot_until_it_times_out()
     {
         using var folder = new TlsFolder();
