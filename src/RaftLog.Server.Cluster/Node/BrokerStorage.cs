@@ -216,6 +216,7 @@ internal sealed class BrokerStorage : IDisposable
         if (Directory.MayHaveLostUnsynced)
             MarkMemoryReplicasSuspect();
         Directory.RecordBoot();
+        Directory.PrepareTrash();
         _checkpoint.BeginRun();
         Directory.Reserve.TargetBytes = Budget.ReserveBytes;
         Probe.Enable();

@@ -231,6 +231,19 @@ public sealed class DataDirectory : IDisposable
         Disk.SyncDirectory("");
     }
 
+    /// <summary>Creates the trash in advance, so that a deletion needs no free inode. Never throws.</summary>
+    public void PrepareTrash()
+    {
+        try
+        {
+            Disk.CreateDirectory(TrashDirectory);
+        }
+        catch (DiskException)
+        {
+            // The first deletion tries again, and reports the error.
+        }
+    }
+
     /// <summary>
     /// Durably renames replica folders into the trash, where <see cref="PurgeTrash"/> deletes them later. Missing
     /// folders are ignored. The number of fsyncs does not grow with the number of folders.

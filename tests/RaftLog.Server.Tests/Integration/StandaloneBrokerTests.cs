@@ -31,6 +31,16 @@ public sealed class StandaloneBrokerTests
     }
 
     [Fact]
+    public async Task Startup_creates_the_trash_so_that_a_deletion_needs_no_free_inode()
+    {
+        var disk = new MemoryDisk();
+
+        await using var broker = await StartAsync(disk);
+
+        Assert.Contains(DataDirectory.TrashDirectory, disk.ListDirectories(""));
+    }
+
+    [Fact]
     public async Task Startup_preserves_the_recovery_checkpoint()
     {
         var disk = new MemoryDisk();
