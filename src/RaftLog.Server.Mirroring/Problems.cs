@@ -209,7 +209,7 @@ internal static class Problems
         Error(
             "tooLarge",
             $"The source's batch at offset {offset} has {bytes} bytes, and this broker accepts {bytesMax}.",
-            "Raise network.requestBytesMax or the memory budget on every broker."
+            "Raise network.requestBytesMax or the memory budget on every broker. No broker accepts more than 127 MiB."
         );
 
     internal static MirrorProblem DecompressedTooLarge(Offset offset) =>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Protocol;
 using RaftLog.Replication.Time;
 using RaftLog.Server.AdminApi;
@@ -351,7 +352,10 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Partitions = node.Partitions,
             Payloads = node.Payloads,
             MemoryBytesMax = memory.MirrorBytes,
-            BatchBytesMax = Math.Min(node.Options.Network.RequestBytesMax, memory.RequestBytes),
+            BatchBytesMax = Math.Min(
+                Math.Min(node.Options.Network.RequestBytesMax, memory.RequestBytes),
+                PeerTransportOptions.EntryBytesMax
+            ),
             ReplicasPerBrokerMax = memory.Replicas,
             Time = node.Time,
             Calendar = node.Calendar,
