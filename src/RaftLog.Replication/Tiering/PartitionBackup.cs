@@ -27,6 +27,12 @@ public sealed record PartitionBackup
     /// <summary>The time of the restore point, in ms since the Unix epoch.</summary>
     public long TimeMs => Manifest.TimeMs;
 
+    /// <summary>
+    /// The time at which the partition got this state, in Unix ms. For a copy by <see cref="CopyToAsync"/>, that is the
+    /// time of the restore, which its name has in place of a leader's small sequence number.
+    /// </summary>
+    public long StoredMs => Math.Max(TimeMs, RemoteKeys.NumberOf(Stored.Name));
+
     /// <summary>The log start offset.</summary>
     public Offset StartOffset => Manifest.LogStart;
 

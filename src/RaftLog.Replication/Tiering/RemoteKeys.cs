@@ -26,6 +26,13 @@ public static class RemoteKeys
     internal static bool IsManifest(string name) =>
         name.EndsWith(ManifestSuffix, StringComparison.Ordinal) && TermOf(name) is not null;
 
+    /// <summary>Returns the number that <see cref="Name"/> has put after the term; 0 for any other name.</summary>
+    internal static long NumberOf(string name) =>
+        name.Split('-') is [_, var text, _]
+        && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : 0;
+
     /// <summary>Returns null for a name that RaftLog did not write.</summary>
     internal static Term? TermOf(string name) =>
         name.Length > TermDigits

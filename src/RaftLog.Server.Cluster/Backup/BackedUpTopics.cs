@@ -18,6 +18,7 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
     {
         // For each id, newest first: its newest copy, or the newest copy before the time, or else its oldest copy.
         OrderedDictionary<Guid, (BackedUpMetadata Metadata, TopicImage Topic)> found = [];
+        Dictionary<Guid, long> lastSeenMs = [];
         var hint = "";
         await foreach (var copy in backup.Metadata.ReadAllAsync(backupId, []))
         {
@@ -27,7 +28,10 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
                 && topic.Id == (topicId ?? topic.Id)
                 && (!found.TryGetValue(topic.Id, out var later) || later.Metadata.TimeMs > beforeMs)
             )
+            {
                 found[topic.Id] = (copy, topic);
+                lastSeenMs.TryAdd(topic.Id, copy.TimeMs);
+            }
         }
 
         if (found.Count == 1)
@@ -37,10 +41,14 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
                 ErrorCode.ResourceNotFound,
                 $"Backup {backupId} has no topic '{name}'{(topicId is { } id ? $" with id {id.ToKafkaString()}" : "")}. A deleted topic stays in its backup for {DisplayFormat.Duration(backup.Storage.Options.LongDelay)}.{hint}"
             );
-        foreach (var each in beforeMs is null ? [] : found.Values.ToList())
+        foreach (var (position, each) in (beforeMs is null ? [] : found.Values.ToList()).Index())
         {
+            // A later topic may lack a manifest of that time only because it was swept. An earlier topic must therefore
+            // have been in the metadata until then, and the metadata is uploaded at least once per lease.
+            if (position > 0 && beforeMs - lastSeenMs[each.Topic.Id] > backup.Folder.Lease.TotalMilliseconds)
+                break;
             var manifests = new RestorePoints(backup.Storage, backupId, each.Topic.GroupOf(0)).ReadAsync([]);
-            if (await manifests.AnyAsync(manifest => manifest.TimeMs <= beforeMs))
+            if (await manifests.AnyAsync(manifest => manifest.StoredMs <= beforeMs))
                 return each;
         }
 

@@ -33,7 +33,7 @@ public class RestoreTests
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
         var scene = await BackedUpAsync(live);
-        var before = DateTime.UtcNow.ToString("O", System.Globalization.CultureInfo.InvariantCulture);
+        var before = TimeAfter(TimeSpan.Zero);
         await scene.DoAsync("topic trim orders --before end --yes");
         await BackupTests.BackUpAsync(scene);
 
@@ -49,7 +49,7 @@ public class RestoreTests
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
         var scene = await BackedUpAsync(live);
-        var before = DateTime.UtcNow.ToString("O", System.Globalization.CultureInfo.InvariantCulture);
+        var before = TimeAfter(TimeSpan.Zero);
         await scene.DoAsync("produce orders --partition 0", "recent\n");
         await scene.DoAsync("topic config set orders retention.ms=1h --yes");
         await BackupTests.BackUpAsync(scene);
@@ -59,6 +59,42 @@ public class RestoreTests
         await scene.DoAsync($"topic restore orders --before {before} --config retention.ms=-1");
 
         Assert.Equal(FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+    }
+
+    [Fact]
+    public async Task A_replacement_that_went_back_too_far_is_corrected_with_a_later_time()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var early = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync("produce orders --partition 0", "later\n");
+        await BackupTests.BackUpAsync(scene);
+        var late = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync($"topic restore orders --replace --before {early} --yes");
+
+        await scene.DoAsync($"topic restore orders --replace --before {late} --yes");
+
+        Assert.Equal(FirstPartition + "later\n", (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+    }
+
+    [Fact]
+    public async Task A_time_whose_manifests_are_swept_does_not_select_a_topic_that_was_deleted_earlier()
+    {
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store, uploadInterval: TimeSpan.FromDays(1));
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.DoAsync("topic create orders");
+        await BackupTests.BackUpAsync(scene);
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        foreach (var key in store.Store.Objects.Keys.Where(key => key.Contains(topicId, StringComparison.Ordinal)))
+            store.Store.Objects.TryRemove(key, out _);
+
+        var outcome = await scene.RunAsync(
+            $"topic restore orders --as payments --before {TimeAfter(TimeSpan.FromHours(1))}"
+        );
+
+        outcome.Fails(ExitCode.Conflict, "2 topics", "--id");
     }
 
     [Fact]
@@ -314,6 +350,9 @@ public class RestoreTests
             Assert.Equal(6, keys.Count);
         }
     }
+
+    private static string TimeAfter(TimeSpan span) =>
+        (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 
     private static async Task<CliScenario> BackedUpAsync(LiveCluster live)
     {
