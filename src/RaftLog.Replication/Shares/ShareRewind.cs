@@ -3,7 +3,7 @@ using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Replication.Shares;
 
-/// <summary>Puts a share group's delivery state back to an earlier manifest, before a restore.</summary>
+/// <summary>Changes the share groups' delivery state in a manifest, before a restore.</summary>
 public static class ShareRewind
 {
     /// <summary>Returns the share groups that have a delivery state in a manifest.</summary>
@@ -30,15 +30,21 @@ public static class ShareRewind
         {
             Updates = [.. shares.Updates.Select(update => update.GroupId == groupId ? rewound : update)],
         };
-        var sections = SnapshotParts.Replace(
-            backup.Manifest.Sections,
-            ShareSection.DeliveriesTag,
-            checkpoint.ToBytes()
-        );
-        if (sections.SequenceEqual(backup.Manifest.Sections))
+        var changed = WithShares(backup, checkpoint);
+        if (changed.Manifest.Sections.SequenceEqual(backup.Manifest.Sections))
             return null;
-        var changed = backup with { Manifest = backup.Manifest with { Sections = sections } };
         return (changed, state.StartOffset.Value, rewound.StartOffset.Value);
+    }
+
+    /// <summary>Removes the delivery state of all groups.</summary>
+    public static PartitionBackup WithoutGroups(PartitionBackup backup) =>
+        ReadShares(backup.Manifest.Sections) is { } shares ? WithShares(backup, shares with { Updates = [] }) : backup;
+
+    private static PartitionBackup WithShares(PartitionBackup backup, ShareCommand checkpoint)
+    {
+        var manifest = backup.Manifest;
+        var sections = SnapshotParts.Replace(manifest.Sections, ShareSection.DeliveriesTag, checkpoint.ToBytes());
+        return backup with { Manifest = manifest with { Sections = sections } };
     }
 
     private static ShareCommand? ReadShares(ReadOnlySpan<byte> sections) =>

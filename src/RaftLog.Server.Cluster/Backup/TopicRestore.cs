@@ -2,6 +2,7 @@ using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
+using RaftLog.Replication.Shares;
 
 namespace RaftLog.Server.Cluster.Backup;
 
@@ -76,7 +77,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         );
         if (isLive && order.BeforeMs is null)
             points = await WithLiveProblemsAsync(points, uploads, isReplaced: existing?.Id == topic.Id);
-        var survey = Survey(order, metadata, points);
+        var survey = Survey(order, metadata, WithOwnQueues(order, points));
         var report = await start.RunAsync(
             survey,
             new() { [topic.Id] = NewTopicOf(order, topic) },
@@ -97,6 +98,19 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 ],
             };
     }
+
+    /// <summary>
+    /// Keeps the share groups' state only if the topic returns to those groups. In a copy, that state would write dead
+    /// letters, and make a group of the same name skip records.
+    /// </summary>
+    private RestorePoint[] WithOwnQueues(TopicRestoreOrder order, RestorePoint[] points) =>
+        order.NewName == order.Topic
+        && cluster.Image.Backup is { } own
+        && (order.From == own.Id || order.From == own.PreviousId || order.From == own.RestoredFrom)
+            ? points
+            : Array.ConvertAll(points, static point =>
+                point.Backup is { } stored ? point with { Backup = ShareRewind.WithoutGroups(stored) } : point
+            );
 
     /// <summary>Adds the problems that only the restore of a single topic has.</summary>
     private BackupSurvey Survey(TopicRestoreOrder order, BackedUpMetadata metadata, RestorePoint[] points)

@@ -327,28 +327,50 @@ public class RestoreTests
         await live.Administrator().DoAsync("cluster restore");
 
         await TakeAsync(live, lost, static job => job.AcceptAsync());
+    }
 
-        static async Task TakeAsync(
-            LiveCluster live,
-            CliScenario scene,
-            Func<ShareDelivery<string, string>, Task> finish
-        )
+    [Fact]
+    public async Task A_copy_of_a_finished_queue_delivers_all_records_and_a_replacement_stays_finished()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        await TakeAsync(live, scene, static job => job.AcceptAsync());
+        await BackupTests.BackUpAsync(scene);
+
+        await scene.DoAsync("topic restore orders --as payments");
+        await scene.DoAsync("topic restore orders --replace --yes");
+
+        await TakeAsync(live, scene, static job => job.AcceptAsync(), "payments");
+        await scene.DoAsync("produce orders --format %k=%v", "a=new\nb=new\nc=new\nd=new\ne=new\nf=new\n");
+        await TakeAsync(live, scene, static job =>
         {
-            await using var consumer = live.Client.CreateShareConsumer<string, string>(
-                new() { GroupId = scene.Own("mailers"), Topics = [scene.Orders] }
-            );
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-            deadline.CancelAfter(RunningCommand.WaitTimeout);
-            HashSet<string?> keys = [];
-            await foreach (var job in consumer.ReadAsync(deadline.Token))
-            {
-                await finish(job);
-                if (keys.Add(job.Record.Key) && keys.Count == 6)
-                    break;
-            }
+            Assert.Equal("new", job.Record.Value);
+            return job.AcceptAsync();
+        });
+    }
 
-            Assert.Equal(6, keys.Count);
+    private static async Task TakeAsync(
+        LiveCluster live,
+        CliScenario scene,
+        Func<ShareDelivery<string, string>, Task> finish,
+        string topic = "orders"
+    )
+    {
+        await using var consumer = live.Client.CreateShareConsumer<string, string>(
+            new() { GroupId = scene.Own("mailers"), Topics = [scene.Own(topic)] }
+        );
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        deadline.CancelAfter(RunningCommand.WaitTimeout);
+        HashSet<string?> keys = [];
+        await foreach (var job in consumer.ReadAsync(deadline.Token))
+        {
+            await finish(job);
+            if (keys.Add(job.Record.Key) && keys.Count == 6)
+                break;
         }
+
+        Assert.Equal(6, keys.Count);
     }
 
     private static string TimeAfter(TimeSpan span) =>
