@@ -22,7 +22,7 @@ internal sealed class RestoreTopic : RestoreVerb
         "--config",
         "NAME=VALUE",
         "A config that replaces the one in the backup.",
-        Values.ParsePair,
+        TopicConfigs.Parse,
         "-c"
     );
     private readonly Option<bool> _replace = new("--replace")

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Planning;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
@@ -120,13 +121,30 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 each.WithProblem("The backup has no records of the topic.")
             );
 
-        // The retention that deleted the records by mistake would delete them again.
         var survey = new BackupSurvey(order.From, metadata, [], points);
-        return survey.WithProblems(point =>
-            from name in survey.FindExpiringConfigs(point, cluster.Configs, backup.Metadata.NowMs)
-            where !order.Configs.ContainsKey(name)
-            select $"The topic's {name} would delete restored records at once. To keep them, add --config {name}=-1."
+        return survey.WithProblems(point => FindDeletingConfigs(order, survey, point));
+    }
+
+    /// <summary>The config that deleted the records by mistake would delete them again.</summary>
+    private IEnumerable<string> FindDeletingConfigs(TopicRestoreOrder order, BackupSurvey survey, RestorePoint point)
+    {
+        // The creation of the topic rejects the invalid configs.
+        var valid = order.Configs.Where(static each =>
+            TopicConfigs.Registry.TryFind(each.Key, out var definition) && definition.Check(each.Value) is null
         );
+        var topic = point.Topic with { Configs = point.Topic.Configs.SetItems(valid) };
+        foreach (
+            var name in survey
+                .FindExpiringConfigs(point with { Topic = topic }, cluster.Configs, backup.Metadata.NowMs)
+                .Except(order.Configs.Keys)
+        )
+            yield return $"The topic's {name} would delete restored records at once. To keep them, add --config {name}=-1.";
+
+        if (
+            point is { Downloads: false, Backup.Bytes: > 0 }
+            && TieringConfigs.Of(survey.Metadata.SettingsOf(topic, cluster.Configs), topic).DeletesObjects
+        )
+            yield return "The topic's remote.log.delete.on.disable would delete the restored records at once. To keep them, add --config remote.log.delete.on.disable=false.";
     }
 
     private NewTopic NewTopicOf(TopicRestoreOrder order, TopicImage topic)

@@ -97,6 +97,34 @@ public class RestoreTests
         outcome.Fails(ExitCode.Conflict, "2 topics", "--id");
     }
 
+    [Theory]
+    [InlineData("cleanup.policy=compact retention.ms=1h", "-c cleanup.policy=delete", "retention.ms", "30d")]
+    [InlineData(
+        "remote.storage.enable=false remote.log.delete.on.disable=true",
+        "",
+        "remote.log.delete.on.disable",
+        "false"
+    )]
+    public async Task A_restore_is_rejected_if_the_configs_of_the_new_topic_delete_its_records(
+        string stored,
+        string option,
+        string config,
+        string remedy
+    )
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync($"topic config set orders {stored} --yes");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic delete orders --yes");
+
+        (await scene.RunAsync($"topic restore orders {option}")).Fails(ExitCode.Conflict, $"--config {config}=");
+        (await scene.RunAsync("topic restore orders -c cleanup.policy=wrong")).Fails(ExitCode.Conflict, "wrong");
+        await scene.DoAsync($"topic restore orders {option} --config {config}={remedy}");
+
+        Assert.Equal(FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+    }
+
     [Fact]
     public async Task A_lost_object_rejects_the_restore_until_it_is_accepted_and_then_costs_only_its_records()
     {
