@@ -87,17 +87,20 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             order.IsDryRun,
             (machine, restore) => RestoreDecisions.RestoreTopics(machine, cluster.Configs, restore, existing?.Id)
         );
-        var completeMs = points.Min(static each => each.CompleteMs);
-        return isLive || order.BeforeMs is not null || completeMs == 0
-            ? report
-            : report with
-            {
-                Warnings =
-                [
-                    .. report.Warnings,
-                    $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.",
-                ],
-            };
+        return report with { Warnings = [.. report.Warnings, .. WarningsOf(order, points, isLive, existing)] };
+    }
+
+    private static IEnumerable<string> WarningsOf(
+        TopicRestoreOrder order,
+        RestorePoint[] points,
+        bool isLive,
+        TopicImage? existing
+    )
+    {
+        if (!isLive && order.BeforeMs is null && points.Min(static each => each.CompleteMs) is > 0 and var completeMs)
+            yield return $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.";
+        if (existing is not null && existing.Id != points[0].Topic.Id)
+            yield return $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.";
     }
 
     /// <summary>

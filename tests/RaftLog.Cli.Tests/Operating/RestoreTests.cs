@@ -22,6 +22,8 @@ public class RestoreTests
 
         (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "2 topics", topicId);
         (await scene.RunAsync($"topic restore orders --id={topicId}")).Fails(ExitCode.Conflict, "--replace");
+        var preview = await scene.DoAsync($"topic restore orders --id={topicId} --replace --dry-run");
+        Assert.Contains("may refer to other records", preview.Error, StringComparison.Ordinal);
         await scene.DoAsync($"topic restore orders --id={topicId} --as payments --from={id}");
 
         await scene.DoAsync("produce payments --partition 0", "new\n");
