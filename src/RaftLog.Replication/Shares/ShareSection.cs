@@ -35,7 +35,10 @@ internal sealed class ShareSection : IStateSection
 
     public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        Table.LimitTo(entry.BaseOffset);
+        // New records follow a leader's first entry. The records of a restored log precede it, and the state of the
+        // snapshot before them already covers them.
+        if (entry.Kind == EntryKind.NoOp)
+            Table.LimitTo(entry.BaseOffset);
         if (entry.Kind != EntryKind.Command)
             return;
         if (payload is [TrimCommand.Type, ..])

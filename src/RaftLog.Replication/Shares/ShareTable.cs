@@ -48,8 +48,8 @@ internal sealed class ShareTable
     }
 
     /// <summary>
-    /// Called with the log end offset before each entry. A snapshot from a backup can be ahead of its log, and the new
-    /// records that reuse those offsets must be delivered.
+    /// Called with the log end offset at the start of a term. A snapshot from a backup can be ahead of its log, and the
+    /// new records that reuse those offsets must be delivered.
     /// </summary>
     internal void LimitTo(Offset logEnd)
     {

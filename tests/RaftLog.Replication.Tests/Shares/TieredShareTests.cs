@@ -64,6 +64,30 @@ public sealed class TieredShareTests : IShareHost, IShareWaiter
         Assert.Equal([0], Acquire(broker));
     }
 
+    [Theory]
+    [InlineData(5, 5)]
+    [InlineData(3, 3)]
+    public void A_new_replica_that_replays_a_restored_log_keeps_its_records_finished(int restored, int finished)
+    {
+        var section = new ShareSection();
+        var state = new ShareCommand(IsCheckpoint: true, LastEpoch: 1, [new("g", 1, new Offset(5), [])]);
+        section.Restore(LogIndex.Zero, ShareSection.DeliveriesTag, state.ToBytes());
+
+        for (var offset = 0; offset <= restored; offset++)
+        {
+            var entry = new LogEntry
+            {
+                Kind = offset < restored ? EntryKind.Data : EntryKind.NoOp,
+                Index = new LogIndex(offset + 1),
+                Term = new Term(1),
+                BaseOffset = new Offset(offset),
+            };
+            section.Replay(entry, []);
+        }
+
+        Assert.Equal(new Offset(finished), section.Table.Groups.Single().Value.StartOffset);
+    }
+
     void IShareWaiter.Wake() => _wakeUps++;
 
     ShareSettings IShareHost.SettingsOf(PublishedPartition partition, string groupId) =>
