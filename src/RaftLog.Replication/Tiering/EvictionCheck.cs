@@ -33,7 +33,7 @@ internal sealed class EvictionCheck(
         if (
             Next < state.EvictableEnd
             && _check.IsCompleted
-            && storage.Client.AcceptsReads
+            && storage.AcceptsReads
             && (_problem is null || storage.Time.GetElapsedTime(_failedAt) >= storage.Options.RequestTimeout)
         )
             _check = CheckAsync();

@@ -28,6 +28,7 @@ public sealed class RemoteStorage : IDisposable
     private long _lastUpload;
     private Task? _probe;
     private (int Count, long Timestamp) _probeFailures;
+    private volatile bool _hasProbeRead;
 
     /// <summary>Takes ownership of the store. Sends no request yet.</summary>
     public RemoteStorage(
@@ -61,6 +62,11 @@ public sealed class RemoteStorage : IDisposable
 
     /// <summary>The memory that the read cache uses.</summary>
     public long CachedBytes => Cache.Bytes;
+
+    /// <summary>
+    /// False while reads fail for the last probe too. Otherwise only some objects are unreadable, as archived ones are.
+    /// </summary>
+    internal bool AcceptsReads => Client.AcceptsReads || _hasProbeRead;
 
     internal TimeProvider Time { get; }
 
@@ -127,11 +133,12 @@ public sealed class RemoteStorage : IDisposable
     private async Task ProbeAsync(string folder)
     {
         await Task.Yield();
-        var (key, content) = (folder + _node, new byte[1]);
+        var (key, content, hasRead) = (folder + _node, new byte[1], false);
         try
         {
             await Client.PutAsync(key, content);
             await Client.ReadAsync(key, 0, content, static _ => true);
+            hasRead = true;
             await Client.ListAsync(folder);
             await Client.DeleteAsync(key);
             _probeFailures = default;
@@ -140,6 +147,8 @@ public sealed class RemoteStorage : IDisposable
         {
             _probeFailures = (_probeFailures.Count + 1, Time.GetTimestamp());
         }
+
+        _hasProbeRead = hasRead;
     }
 
     private sealed class UnsharedFolder : IBackupFolder

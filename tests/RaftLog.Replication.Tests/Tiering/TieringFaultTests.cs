@@ -30,6 +30,46 @@ public class TieringFaultTests
     }
 
     [Fact]
+    public void Uploads_that_the_store_acknowledged_but_did_not_keep_are_repeated_and_then_evicted()
+    {
+        using var broker = new TieredBroker().Open();
+        broker.Pass(2);
+        broker.Store.Intercept = static (operation, effect, _) =>
+        {
+            if (operation != ObjectOperation.Put)
+                effect();
+            return Task.CompletedTask;
+        };
+        broker.Produce(20);
+        broker.Pass(5);
+
+        broker.Store.Intercept = null;
+        broker.Pass(40);
+
+        Assert.True(broker.Partition.Tiering is { HasEvictedRecords: true, Status.Problem: null });
+        Assert.Equal(Enumerable.Range(0, 20), broker.ReadAll());
+    }
+
+    [Fact]
+    public void A_consumer_that_retries_an_archived_object_does_not_stop_evictions()
+    {
+        using var broker = new TieredBroker().Open();
+        broker.Produce(20);
+        broker.Pass(5);
+
+        for (var second = 0; second < 20; second++)
+        {
+            broker.Store.Intercept = static (_, _, _) => throw new ObjectStoreException("Archived.") { IsPermanent = true };
+            Assert.Null(broker.Read(0).Batches);
+            broker.Store.Intercept = null;
+            broker.Produce(5);
+            broker.Pass(1);
+        }
+
+        Assert.InRange(broker.Partition.Tiering.Status.LocalStartOffset.Value, 60, 120);
+    }
+
+    [Fact]
     public void A_replica_with_another_store_keeps_its_segments_and_does_not_replace_evicted_objects()
     {
         var (store, disk) = (new MemoryObjectStore(), new SimulatedDisk(1));

@@ -10,6 +10,9 @@ namespace RaftLog.Replication.Tiering.Uploads;
 /// </summary>
 internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
 {
+    internal const string UploadsVanish =
+        "The object store accepts uploads, but does not return them. Check the bucket's lifecycle rules.";
+
     /// <summary>This many small objects at the tiered end are merged into the next upload.</summary>
     private const int MergedObjects = 8;
 
@@ -78,30 +81,28 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
         TieringLog.OffsetsSkipped(leader.Storage.Logger, leader.Partition.Name, first, last, lost.Key);
     }
 
-    /// <summary>Advances the local start, after replacing the unreadable objects below it.</summary>
+    /// <summary>Advances the local start, after replacing the missing and corrupt objects below it.</summary>
+    /// <exception cref="UploadBlockedException">A replacement is missing or corrupt too.</exception>
     internal async Task EvictAsync(Offset end)
     {
-        var objects = new RemoteObjects(leader.Storage, leader.Partition.Id, usesCache: false);
-        var (start, replaced) = (Offset.Max(editor.Current.LocalStart, leader.LogStart), 0);
-        await CheckAsync(editor.Current.Rows);
+        // An object that the store refuses to return delays the eviction, but not the uploads.
+        if (await TryFindBadAsync(end) is not { } bad)
+            return;
+        var replaced = 0;
+        foreach (var row in bad)
+            replaced += await TryUploadAgainAsync(row) ? 1 : 0;
         if (replaced > 0)
-            TieringLog.ObjectsUploadedAgain(leader.Storage.Logger, leader.Partition.Name, replaced);
-        await editor.CommitAsync(editor.Current with { LocalStart = end });
-
-        async Task CheckAsync(IEnumerable<RemoteObject> rows)
         {
-            foreach (var row in rows.Where(row => row.Overlaps(start, end)))
-            {
-                try
-                {
-                    await (row.IsPage ? CheckAsync(await objects.ReadPageAsync(row)) : objects.ReadFooterAsync(row));
-                }
-                catch (ObjectStoreException e) when (e.IsBadObject)
-                {
-                    replaced += await TryUploadAgainAsync(row) ? 1 : 0;
-                }
-            }
+            TieringLog.ObjectsUploadedAgain(leader.Storage.Logger, leader.Partition.Name, replaced);
+
+            // Below the local start, an object is not uploaded again.
+            if (await TryFindBadAsync(end) is not { } remaining)
+                return;
+            if (remaining.Except(bad).Any())
+                throw new UploadBlockedException(UploadsVanish);
         }
+
+        await editor.CommitAsync(editor.Current with { LocalStart = end });
     }
 
     /// <summary>Starts to bring the objects up to the local log's compaction, if they are behind.</summary>
@@ -143,6 +144,38 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
 
         await editor.CommitAsync(editor.Current with { CleanedEnd = end, CleanedHorizon = horizon });
         _cleaning = null;
+    }
+
+    /// <summary>
+    /// Finds the missing and corrupt rows that an eviction needs. Returns null after any other failure, which the
+    /// store's client reports.
+    /// </summary>
+    private async Task<List<RemoteObject>?> TryFindBadAsync(Offset end)
+    {
+        var objects = new RemoteObjects(leader.Storage, leader.Partition.Id, usesCache: false);
+        var start = Offset.Max(editor.Current.LocalStart, leader.LogStart);
+        var remaining = new Stack<RemoteObject>(editor.Current.Rows.Reverse());
+        List<RemoteObject> bad = [];
+        while (remaining.TryPop(out var row))
+        {
+            if (!row.Overlaps(start, end))
+                continue;
+            try
+            {
+                if (row.IsPage)
+                    Array.ForEach([.. Enumerable.Reverse(await objects.ReadPageAsync(row))], remaining.Push);
+                else
+                    await objects.ReadFooterAsync(row);
+            }
+            catch (ObjectStoreException e)
+            {
+                if (!e.IsBadObject)
+                    return null;
+                bad.Add(row);
+            }
+        }
+
+        return bad;
     }
 
     private async Task<bool> TryCopyFromLogAsync(RemoteObject row)

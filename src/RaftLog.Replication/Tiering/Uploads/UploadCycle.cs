@@ -184,7 +184,7 @@ internal sealed class UploadCycle
         return
             start > Offset.Max(catalog.LocalStart, _leader.LogStart)
             && catalog.Covers(_leader.LogStart)
-            && _leader.Storage.Client.AcceptsReads
+            && _leader.Storage.AcceptsReads
             ? start
             : null;
     }

@@ -199,7 +199,7 @@ internal sealed class UploadScheduler(LeaderTerm leader)
             _isBackupUnfinished = true;
         }
 
-        return "The object store accepts uploads, but does not return them. Check the bucket's lifecycle rules.";
+        return ObjectUploader.UploadsVanish;
     }
 
     private Task<string?> TryCycleAsync(bool isBackup, bool deletes = false) =>
