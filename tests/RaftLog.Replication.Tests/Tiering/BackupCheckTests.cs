@@ -87,6 +87,25 @@ public class BackupCheckTests
     }
 
     [Fact]
+    public void Skipping_a_partly_evicted_object_keeps_its_records_that_are_on_disk()
+    {
+        using var broker = new TieredBroker().Open();
+        broker.Produce(9);
+        broker.Pass(5);
+        var local = (int)broker.Partition.Tiering.Status.LocalStartOffset.Value;
+        Assert.InRange(local, 1, 8);
+        broker.Store.Objects.TryRemove(Assert.Single(broker.DataKeys), out _);
+        Assert.NotNull(BackUp(broker));
+
+        var lost = Assert.Single(broker.Partition.Tiering.LostOffsets);
+        Assert.Null(broker.Finish(broker.Partition.Tiering.BackUpAsync(new BackupCheck { Skipped = [lost] })));
+
+        Assert.Equal(Enumerable.Range(local, 9 - local), broker.ReadAll());
+        using var restored = new TieredBroker(broker.Store, "b").Restore(TieredBroker.Evicting);
+        Assert.Equal(Enumerable.Range(local, 9 - local), restored.ReadAll());
+    }
+
+    [Fact]
     public void A_consumer_that_hits_a_corrupt_object_makes_health_report_it_until_it_is_put_back()
     {
         using var broker = Evicted();

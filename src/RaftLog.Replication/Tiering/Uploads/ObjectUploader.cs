@@ -71,13 +71,24 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
             && await TryCopyFromLogAsync(missing);
     }
 
-    /// <summary>Gives up a lost object or page, unless the leader's log still has its entries.</summary>
+    /// <summary>Gives up the entries of a lost object or page that the leader's log no longer has.</summary>
     internal async Task SkipAsync(LostObject lost)
     {
         if (await TryCopyFromLogAsync(lost.Row))
             return;
-        await editor.CommitAsync(await editor.Objects.WithGapAsync(editor.Current, lost.Row, leader.PutAsync));
-        var (first, last) = (lost.Row.Start.Offset, lost.Row.End.Offset - 1);
+        var local = leader.Log.SegmentBoundaries[0];
+        var gap =
+            local.BaseOffset < lost.Row.End.Offset
+                ? lost.Row with
+                {
+                    End = new EntryBoundary(local.FirstIndex, local.BaseOffset),
+                }
+                : lost.Row;
+        var catalog = await editor.Objects.WithGapAsync(editor.Current, gap, leader.PutAsync);
+        if (await CopyRangeAsync(gap.End, lost.Row.End, existing: null) is [_, ..] rest)
+            catalog = WithCopies(catalog, catalog.Rows.Count(row => row.End.Index <= gap.End.Index), 0, rest);
+        await editor.CommitAsync(catalog);
+        var (first, last) = (gap.Start.Offset, gap.End.Offset - 1);
         TieringLog.OffsetsSkipped(leader.Storage.Logger, leader.Partition.Name, first, last, lost.Key);
     }
 
@@ -208,18 +219,28 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
     private async Task RewriteAsync(RemoteCatalog catalog, int position, int count, bool keepsEqual)
     {
         var (first, end) = (catalog.Rows[position], catalog.Rows[position + count - 1].End);
+        var rows = await CopyRangeAsync(first.Start, end, keepsEqual ? first : null);
+        if (count > 1 || !rows.SequenceEqual([first]))
+            await editor.CommitAsync(WithCopies(catalog, position, count, rows));
+    }
+
+    private async Task<List<RemoteObject>> CopyRangeAsync(
+        EntryBoundary start,
+        EntryBoundary end,
+        RemoteObject? existing
+    )
+    {
         List<RemoteObject> rows = [];
-        for (var next = first.Start; next.Index < end.Index; )
+        for (var next = start; next.Index < end.Index; )
         {
-            var copy = await CopyAsync(next, end.Offset, end.Index, keepsEqual ? first : null);
+            var copy = await CopyAsync(next, end.Offset, end.Index, existing);
             Invariant.Check(copy.Next.Index > next.Index);
             next = copy.Next;
             if (copy.Row is { } row)
                 rows.Add(row);
         }
 
-        if (count > 1 || !rows.SequenceEqual([first]))
-            await editor.CommitAsync(WithCopies(catalog, position, count, rows));
+        return rows;
     }
 
     /// <summary>Replaces rows by new copies, and records what compaction may have done to the copies.</summary>
