@@ -83,15 +83,13 @@ internal static class SecurityKeys
             )
         );
 
-    internal static void AddErrors(SecurityOptions security, ConfigErrors errors)
+    /// <summary>These are not errors, because earlier releases start with such a name.</summary>
+    internal static void AddWarnings(SecurityOptions security, List<string> warnings)
     {
-        const string Key = "security.audit.topic";
-        if (security.Audit.Topic is not { } topic || !errors.IsValid(Key))
+        if (security.Audit.Topic is not { } topic)
             return;
-        if (TopicNames.Check(topic) is { } problem)
-            errors.Add(Key, problem);
-        else if (TopicNames.IsInternal(topic))
-            errors.Add(Key, $"{topic} is an internal topic; choose another name");
+        if ((TopicNames.IsInternal(topic) ? $"{topic} is an internal topic" : TopicNames.Check(topic)) is { } problem)
+            warnings.Add($"security.audit.topic cannot receive events; choose another name: {problem}");
     }
 
     internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() =>

@@ -540,10 +540,10 @@ public sealed class AuditTests
     [Theory]
     [InlineData("audit log")]
     [InlineData("__consumer_offsets")]
-    public void An_invalid_or_internal_audit_topic_is_a_configuration_error(string name) =>
-        Assert.Equal(
-            "security.audit.topic",
-            Assert.Single(BrokerOptionsChecks.Of(new() { Security = { Audit = { Topic = name } } })).Path
+    public void An_invalid_or_internal_audit_topic_gets_a_warning(string name) =>
+        Assert.Contains(
+            BrokerOptionsChecks.WarningsOf(new() { Security = { Audit = { Topic = name } } }),
+            static warning => warning.StartsWith("security.audit.topic", StringComparison.Ordinal)
         );
 
     [Fact]
