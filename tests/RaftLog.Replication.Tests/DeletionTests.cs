@@ -144,6 +144,24 @@ public sealed class DeletionTests
         Assert.Equal(0, Folders(disk));
     }
 
+    [Fact]
+    public void A_folder_that_cannot_be_purged_blocks_no_other_and_is_purged_when_the_disk_recovers()
+    {
+        var disk = new SimulatedDisk(1);
+        using var run = new Run(disk);
+        run.Open();
+        disk.Inject(new SimulatedFault(DiskOperation.Delete, "trash/orders-0.", Times: int.MaxValue));
+
+        run.Host.DeletePartitions(All);
+        run.Io.RunAll();
+        Assert.Single(disk.ListDirectories("trash"));
+
+        disk.HealFaults();
+        run.Time.Advance(new ReplicationOptions().MaintenanceInterval);
+        run.Io.RunAll();
+        Assert.Empty(disk.ListDirectories("trash"));
+    }
+
     private static int Folders(IDisk disk) =>
         disk.ListDirectories("").Count(static name => name.StartsWith("orders-", StringComparison.Ordinal));
 

@@ -29,6 +29,8 @@ internal sealed class Deletions(ReplicaRegistry registry, ReplicaStorage storage
     private readonly HashSet<RaftGroupId> _pendingIds = [];
     private bool _isDeleting;
     private bool _isStopped;
+    private volatile bool _mustRetryPurge;
+    private string? _reportedTrashPath;
 
     /// <summary>Raised on an I/O thread after replicas have been removed. Handlers must not block.</summary>
     internal event Action? Deleted;
@@ -59,7 +61,31 @@ internal sealed class Deletions(ReplicaRegistry registry, ReplicaStorage storage
     }
 
     /// <summary>Empties the trash in the background, including replicas left by an earlier process.</summary>
-    internal void ScheduleTrashPurge() => io.TryRun(new DelegateIoJob(() => storage.Directory.PurgeTrash()));
+    internal void ScheduleTrashPurge()
+    {
+        _mustRetryPurge = false;
+        if (!io.TryRun(new DelegateIoJob(PurgeTrash)))
+            _mustRetryPurge = true;
+    }
+
+    private void PurgeTrash()
+    {
+        var failures = new List<DiskException>();
+        try
+        {
+            storage.Directory.PurgeTrash(failures.Add);
+        }
+        catch (DiskException e)
+        {
+            failures.Add(e);
+        }
+
+        if (failures is not [var first, ..])
+            return;
+        _mustRetryPurge = true;
+        if (Interlocked.Exchange(ref _reportedTrashPath, first.Path) != first.Path)
+            Log.DeletionFailed(logger, failures.Count, first.Path, first);
+    }
 
     private void Add(RaftGroupId key, string folder, RaftReplica? open)
     {
@@ -86,6 +112,8 @@ internal sealed class Deletions(ReplicaRegistry registry, ReplicaStorage storage
             _failed.Clear();
         }
 
+        if (_mustRetryPurge)
+            ScheduleTrashPurge();
         ScheduleBatch();
     }
 

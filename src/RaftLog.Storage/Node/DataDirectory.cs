@@ -294,8 +294,9 @@ public sealed class DataDirectory : IDisposable
     /// Deletes the contents of the trash. Blocks, so run it on an I/O worker. A concurrent call returns immediately and
     /// leaves its work to the running purge. <see cref="MoveToTrash"/> never waits for a purge.
     /// </summary>
+    /// <param name="onSkipped">Receives the error of each folder that remains. If null, errors throw.</param>
     /// <returns>The number of folders deleted.</returns>
-    public int PurgeTrash()
+    public int PurgeTrash(Action<DiskException>? onSkipped = null)
     {
         if (Interlocked.Increment(ref _purges) > 1)
             return 0;
@@ -306,16 +307,23 @@ public sealed class DataDirectory : IDisposable
             do
             {
                 requests = Volatile.Read(ref _purges);
-                var names = Disk.ListDirectories(TrashDirectory);
-                foreach (var name in names)
+                var deletedBefore = deleted;
+                foreach (var name in Disk.ListDirectories(TrashDirectory))
                 {
                     if (_isPurgeStopped)
                         return deleted;
-                    Disk.DeleteDirectory(DiskPath.Combine(TrashDirectory, name));
-                    deleted++;
+                    try
+                    {
+                        Disk.DeleteDirectory(DiskPath.Combine(TrashDirectory, name));
+                        deleted++;
+                    }
+                    catch (DiskException e) when (onSkipped is not null)
+                    {
+                        onSkipped(e);
+                    }
                 }
 
-                if (names.Count > 0)
+                if (deleted > deletedBefore)
                     Disk.SyncDirectory(TrashDirectory);
             } while (Interlocked.CompareExchange(ref _purges, 0, requests) != requests);
         }
