@@ -32,8 +32,10 @@ internal sealed class SubjectAccess
     internal void Require(AclOperation operation, string subject)
     {
         if (
-            !(operation is AclOperation.Read or AclOperation.DescribeConfigs && CanRead(subject, OnDenial.TryAlternative))
-            && !Allows(operation, subject, OnDenial.Fail)
+            !(
+                operation is AclOperation.Read or AclOperation.DescribeConfigs
+                && CanRead(subject, OnDenial.TryAlternative)
+            ) && !Allows(operation, subject, OnDenial.Fail)
         )
             throw new RegistryException(
                 RegistryError.Forbidden,
@@ -43,7 +45,8 @@ internal sealed class SubjectAccess
 
     /// <summary>Returns a version that the client may read. The error does not reveal the subjects.</summary>
     internal SubjectVersion RequireAny(IReadOnlyList<SubjectVersion> uses) =>
-        uses.FirstOrDefault(use => CanRead(use.Subject, OnDenial.TryAlternative)) is { Version: > 0 } readable ? readable
+        uses.FirstOrDefault(use => CanRead(use.Subject, OnDenial.TryAlternative)) is { Version: > 0 } readable
+            ? readable
         : Allows(AclOperation.Read, uses[0].Subject, OnDenial.Fail) ? uses[0]
         : throw new RegistryException(
             RegistryError.Forbidden,

@@ -52,7 +52,13 @@ public class RedriveTests(LiveCluster live)
         await using var producer = live.Client.CreateProducer<string, string>();
         var (random, own) = (new Random(1), HeadersOf("raftlog-dlq-", [$"group={_scene.Billing}"]));
         for (var i = 0; i < 30_000; i++)
-            await producer.EnqueueAsync(_scene.Payments, null, "", new() { Headers = random.Next(2) == 0 ? own : [] }, Ct);
+            await producer.EnqueueAsync(
+                _scene.Payments,
+                null,
+                "",
+                new() { Headers = random.Next(2) == 0 ? own : [] },
+                Ct
+            );
         await producer.FlushAsync(Ct);
 
         for (var run = 0; run < 2; run++)

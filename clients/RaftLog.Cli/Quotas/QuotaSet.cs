@@ -35,8 +35,7 @@ internal sealed class QuotaSet : Verb
         }
 
         var entity = _entityOptions.EntityOf(run, changes.Keys);
-        var problem =
-            AccessRules.ProblemWithQuotaEntity("user", entity.User?.Value)
+        var problem = AccessRules.ProblemWithQuotaEntity("user", entity.User?.Value)
             ?? AccessRules.ProblemWithQuotaEntity("client-id", entity.ClientId?.Value)
             ?? AccessRules.ProblemWithQuotaEntity("ip", entity.Address?.Value);
         if (problem is not null)

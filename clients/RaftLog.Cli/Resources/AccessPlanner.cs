@@ -142,7 +142,8 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
             { Host: not "*" } when !AccessRules.IsAddress(acl.Host) => $"its host {acl.Host} is not an IP address",
             _ when AccessRules.Operations.GetValueOrDefault(acl.Resource)?.Contains(acl.Operation) == false =>
                 "its operation does not apply to that kind of resource",
-            { Resource: AclResource.Topic } when AccessRules.HasLiteralAsterisk(acl.Name) || acl is { Name: "*", Pattern: AclPattern.Prefixed } =>
+            { Resource: AclResource.Topic }
+                when AccessRules.HasLiteralAsterisk(acl.Name) || acl is { Name: "*", Pattern: AclPattern.Prefixed } =>
                 "* is a wildcard only as a whole, literal name; for a prefix, use the pattern prefixed without *",
             _ => null,
         };

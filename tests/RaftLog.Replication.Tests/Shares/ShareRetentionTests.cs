@@ -116,7 +116,11 @@ public sealed class ShareRetentionTests : IShareHost, IShareReaderLookup
     [InlineData(ShareRetention.Wait, 20_000, true)]
     [InlineData(ShareRetention.DeadLetter, -1, true)]
     [InlineData(ShareRetention.DeadLetter, 20_000, false)]
-    public void Records_stop_expiring_as_soon_as_the_configs_change(ShareRetention policy, long retentionMs, bool deletes)
+    public void Records_stop_expiring_as_soon_as_the_configs_change(
+        ShareRetention policy,
+        long retentionMs,
+        bool deletes
+    )
     {
         var settings = SettingsOf(isTiered: false) with
         {

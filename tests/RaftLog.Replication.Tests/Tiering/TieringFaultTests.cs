@@ -59,7 +59,8 @@ public class TieringFaultTests
 
         for (var second = 0; second < 20; second++)
         {
-            broker.Store.Intercept = static (_, _, _) => throw new ObjectStoreException("Archived.") { IsPermanent = true };
+            broker.Store.Intercept = static (_, _, _) =>
+                throw new ObjectStoreException("Archived.") { IsPermanent = true };
             Assert.Null(broker.Read(0).Batches);
             broker.Store.Intercept = null;
             broker.Produce(5);

@@ -197,7 +197,12 @@ public sealed class ManagementRoutesTests(SharedCluster cluster)
     [InlineData("quotas", """{"entity":[{"type":"user"}],"delete":["x"]}""", 400, "$.entity[0]")]
     [InlineData("quotas", """{"entity":[{"type":"team","name":"a"}],"delete":["x"]}""", 400, "team")]
     [InlineData("quotas", """{"entity":[{"type":"user","name":"a"}],"set":{"speed":1}}""", 400, "speed")]
-    [InlineData("quotas", """{"entity":[{"type":"user","name":"User:a"}],"set":{"request_percentage":1}}""", 400, "prefix")]
+    [InlineData(
+        "quotas",
+        """{"entity":[{"type":"user","name":"User:a"}],"set":{"request_percentage":1}}""",
+        400,
+        "prefix"
+    )]
     [InlineData("transactions/m-unknown/abort", "{}", 404, "'m-unknown' cannot be aborted")]
     public async Task Invalid_input_is_explained(string path, string body, int status, string error)
     {

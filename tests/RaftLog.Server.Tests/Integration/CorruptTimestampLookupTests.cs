@@ -32,10 +32,8 @@ public sealed class CorruptTimestampLookupTests
             ReplicaId = -1,
             Topics = [new() { Name = "t", Partitions = [new() { Timestamp = timestamp }] }],
         };
-        var response = await topic.Kafka.RoundTripAsync<ListOffsetsResponse>(
-            request,
-            7,
-            static each => each.Topics[0].Partitions[0].ErrorCode is ErrorCode.None or ErrorCode.KafkaStorageError
+        var response = await topic.Kafka.RoundTripAsync<ListOffsetsResponse>(request, 7, static each =>
+            each.Topics[0].Partitions[0].ErrorCode is ErrorCode.None or ErrorCode.KafkaStorageError
         );
         var row = response.Topics[0].Partitions[0];
         return (row.ErrorCode, row.Offset);

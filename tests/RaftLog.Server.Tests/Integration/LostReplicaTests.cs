@@ -20,7 +20,12 @@ public sealed class LostReplicaTests
         await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
         await cluster.DecideAsync(static machine =>
             machine.DecideIncrementalAlterConfigs(
-                [new(new(ConfigResourceType.Topic, Orders.Topic), [new(ConfigOperation.Set, "min.insync.replicas", "2")])],
+                [
+                    new(
+                        new(ConfigResourceType.Topic, Orders.Topic),
+                        [new(ConfigOperation.Set, "min.insync.replicas", "2")]
+                    ),
+                ],
                 validateOnly: false
             )
         );
