@@ -83,7 +83,7 @@ public sealed record ReplicationOptions
     /// </summary>
     public long StateIntervalBytes { get; init; } = 64 << 20;
 
-    /// <summary>The interval between retention checks. The first check follows a tenth of it after startup.</summary>
+    /// <summary>The interval between retention checks.</summary>
     public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>The initial options of <c>ReplicationHost.Cleaner</c>.</summary>

@@ -152,18 +152,6 @@ public class RetentionTests
     }
 
     [Fact]
-    public void Retention_does_not_wait_for_a_whole_interval_after_startup()
-    {
-        using var broker = new Broker(new MemoryDisk(), new ReplicationOptions());
-        var partition = broker.Open(AWeek);
-        Produce(broker, partition, Ago(broker, 8 * Day));
-
-        Pass(broker, TimeSpan.FromMinutes(1));
-
-        Assert.Equal(1, partition.Status.LogStartOffset.Value);
-    }
-
-    [Fact]
     public void Snapshots_are_rare_with_many_producers_and_few_new_writes()
     {
         var disk = new MemoryDisk();

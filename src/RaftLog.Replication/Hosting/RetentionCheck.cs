@@ -17,16 +17,12 @@ internal sealed class RetentionCheck(
     ILogger logger
 )
 {
-    /// <summary>The first check comes early, or a broker that keeps restarting would never delete anything.</summary>
-    private const int FirstIntervalDivisor = 10;
-
     /// <summary>The interval while the disk is full, so that lowering retention frees space promptly.</summary>
     private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _calendar = shares.Calendar;
     private long _intervalTicks = interval.Ticks;
     private long _lastRun = shares.Calendar.GetTimestamp();
-    private bool _hasRun;
 
     /// <summary>Thread-safe.</summary>
     internal TimeSpan Interval
@@ -49,12 +45,9 @@ internal sealed class RetentionCheck(
     internal Task RunIfDueAsync(bool isDiskFull)
     {
         var elapsed = _calendar.GetElapsedTime(_lastRun);
-        if (
-            elapsed < (_hasRun ? Interval : Interval / FirstIntervalDivisor)
-            && (!isDiskFull || elapsed < FullDiskInterval)
-        )
+        if (elapsed < Interval && (!isDiskFull || elapsed < FullDiskInterval))
             return Task.CompletedTask;
-        (_lastRun, _hasRun) = (_calendar.GetTimestamp(), true);
+        _lastRun = _calendar.GetTimestamp();
         return RunAsync();
     }
 
