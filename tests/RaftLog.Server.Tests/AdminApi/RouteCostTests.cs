@@ -1,4 +1,5 @@
 using System.Net;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.Tests.KafkaApi.Handlers;
@@ -39,7 +40,9 @@ public sealed class RouteCostTests
                 $$"""{"acls":[{{Repeat(Values / 5, static _ => """{"principal":"User:u","operation":"read","resourceType":"topic","resourceName":"t"}""")}}]}""",
             "alterQuotas" =>
                 $$"""{"entity":[{"type":"user","name":"u"}],"set":{{{Repeat(Values, static i => $"\"q{i}\":1")}} } }""",
-            "abortTransaction" => "{}",
+            "abortTransaction" or "stopMirror" => "{}",
+            "startMirror" => $$"""{"settings":{"topics":[{{Repeat(Values, static i => $"\"t{i}\"")}}]} }""",
+            "promoteMirror" => $$"""{"topics":[{{Repeat(Values, static i => $"\"t{i}\"")}}]}""",
             "reassignPartition" => $$"""{"replicas":[{{Repeat(Values, static _ => "1")}}]}""",
             _ => throw new ArgumentException($"Add the largest body of {operation}."),
         };
@@ -55,6 +58,9 @@ public sealed class RouteCostTests
         await cluster.CommitAsync("g", "t", 0);
         await cluster.ProduceAsync("t", 0, Batches.Of(new string('x', 500_000)));
         await cluster.InitProducerAsync("x");
+        await cluster.Kafka.Nodes.DecideAsync(static machine =>
+            MirrorDecisions.Start(machine.Image, new("m", "other"))
+        );
         List<(string Route, HttpStatusCode Status, long AllocatedMiB, int ResponseKiB, double CpuSeconds)> costs = [];
 
         // A deletion has no body and no size parameter, and would remove what the other routes need.
@@ -101,6 +107,7 @@ public sealed class RouteCostTests
                     "{user}" => "u",
                     "{transactionalId}" => "x",
                     "{broker}" => "1",
+                    "{source}" => "m",
                     _ => segment,
                 }
             );
