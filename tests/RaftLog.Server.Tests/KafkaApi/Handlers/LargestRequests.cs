@@ -90,7 +90,9 @@ internal sealed class LargestRequests(ApiKey api, short version, Guid topicId, i
                 "Name" when api == ApiKey.DeleteTopics => null, // by id
                 "Acks" or "ReplicationFactor" => (short)1,
                 "ResourceType" => (sbyte)2, // a topic, for both configs and ACLs
-                "TimeoutMs" or "SessionTimeoutMs" or "MaxBytes" or "PartitionMaxBytes" => 60_000,
+                "TimeoutMs" or "MaxBytes" or "PartitionMaxBytes" => 60_000,
+                // The minimum, because JoinGroup v0 waits this long for the group's other members.
+                "SessionTimeoutMs" => 6000,
                 "RebalanceTimeoutMs" => 1,
                 "ReplicaId" => -1,
                 _ when type == typeof(bool) => name.StartsWith("Include", StringComparison.Ordinal) ? true : null,
