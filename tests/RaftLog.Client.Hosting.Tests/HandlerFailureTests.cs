@@ -13,6 +13,7 @@ public sealed class HandlerFailureTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task Failing_offset_commits_degrade_the_health_check()
     {
         await using var broker = await Records.StartBrokerAsync("one");

@@ -253,6 +253,7 @@ public class ResourceFileTests(LiveCluster shared)
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task The_replication_factor_excludes_replicas_that_are_being_added()
     {
         await using var live = await LiveCluster.StartAsync(3);
