@@ -2,7 +2,7 @@ namespace RaftLog.Simulator;
 
 /// <summary>
 /// Enables one planted bug at a time, and runs ordinary seeds until an invariant fails. The normal build has no planted
-/// bugs, so it launches the bug bank build.
+/// bugs, so it builds and launches the simulator that has them (BugBank.props).
 /// </summary>
 internal static class BugBankRun
 {
@@ -11,17 +11,10 @@ internal static class BugBankRun
 #else
     internal static int Run(string[] args)
     {
-        var configuration = Path.GetFileName(
-            Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory))
-        )!;
-        var program = OperatingSystem.IsWindows() ? "RaftLog.Simulator.exe" : "RaftLog.Simulator";
-        var path = Path.GetFullPath(
-            Path.Combine(AppContext.BaseDirectory, "..", "..", "bugbank", configuration, program)
-        );
-        using var process = System.Diagnostics.Process.Start(
-            new System.Diagnostics.ProcessStartInfo(path, ["bugbank", .. args])
-        );
-        process!.WaitForExit();
+        var project = Path.GetFullPath("../../..", AppContext.BaseDirectory);
+        string[] build = ["--project", project, "-c", "Release", "--no-restore", "-p:BugBank=true"];
+        using var process = System.Diagnostics.Process.Start("dotnet", ["run", .. build, "--", "bugbank", .. args]);
+        process.WaitForExit();
         return process.ExitCode;
     }
 #endif
