@@ -19,7 +19,6 @@ public sealed class GroupMetrics : IGroupObserver
     /// <summary>The maximum number of per-partition lag series.</summary>
     internal const int LagSeriesMax = 10_000;
 
-    private const string Others = "(others)";
     private static readonly TimeSpan ScrapeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(1);
     private static readonly string[] StateNames =
@@ -34,7 +33,7 @@ public sealed class GroupMetrics : IGroupObserver
 
     private readonly Counter _commits;
     private readonly Counter _removals;
-    private readonly Counter _rebalances;
+    private readonly RebalanceCounters _rebalances;
     private readonly Gauge _groups;
     private readonly ExpiringGaugeSeries _members;
     private readonly ExpiringGaugeSeries _lag;
@@ -42,7 +41,6 @@ public sealed class GroupMetrics : IGroupObserver
     private readonly Gauge _dropped;
     private readonly bool _perPartition;
     private readonly KafkaNamedMetrics? _kafkaNames;
-    private readonly HashSet<string> _rebalanced = new(StringComparer.Ordinal);
     private int _isCollecting;
     private IGroupMetricsSource? _source;
 
@@ -63,12 +61,12 @@ public sealed class GroupMetrics : IGroupObserver
             "raftlog_group_offsets_removed_total",
             "Committed offsets that expired or were deleted."
         );
-        _rebalances = factory.CreateCounter(
+        _rebalances = new RebalanceCounters(factory.CreateCounter(
             "raftlog_group_rebalances_total",
             "Rebalances started, by cause. Consumption pauses or slows during a rebalance.",
             "group",
             "reason"
-        );
+        ), GroupSeriesMax);
         _groups = factory.CreateGauge("raftlog_groups", "Groups this broker coordinates, by state.", "state");
         _members = new ExpiringGaugeSeries(
             factory.CreateGauge("raftlog_group_members", "Members of the group.", "group")
@@ -96,17 +94,8 @@ public sealed class GroupMetrics : IGroupObserver
     public void ReadFrom(IGroupMetricsSource? source) => Volatile.Write(ref _source, source);
 
     /// <inheritdoc/>
-    public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
-    {
-        groupId = UserText.Escape(groupId);
-        lock (_rebalanced)
-        {
-            if (!_rebalanced.Contains(groupId) && (_rebalanced.Count >= GroupSeriesMax || !_rebalanced.Add(groupId)))
-                groupId = Others;
-        }
-
-        _rebalances.WithLabels(groupId, NameOf(reason)).Inc();
-    }
+    public void RebalanceStarted(string groupId, GroupRebalanceReason reason) =>
+        _rebalances.Count(UserText.Escape(groupId), NameOf(reason));
 
     // These events are only logged: the member counts are read at each scrape.
     void IGroupObserver.RebalanceCompleted(string groupId, int generation, int members) { }
@@ -225,6 +214,7 @@ public sealed class GroupMetrics : IGroupObserver
         _members.End();
         _lag.End();
         _lagMax.End();
+        _rebalances.Retain(groups.Select(static group => group.GroupId));
         _dropped.Set(Math.Max(0, groups.Count - GroupSeriesMax));
         _kafkaNames?.Publish(published, ends);
     }

@@ -151,6 +151,28 @@ public class KafkaNamesTests
     }
 
     [Fact]
+    public async Task The_rebalance_series_of_departed_groups_are_reported_once_and_make_room_for_new_groups()
+    {
+        const string Name = "raftlog_group_rebalances_total";
+        var broker = new Broker();
+        void Rebalance(string group) => broker.Metrics.Groups.RebalanceStarted(group, GroupRebalanceReason.MemberLeft);
+        async Task<string[]> ScrapeGroupsAsync() =>
+            [
+                .. from key in (await broker.ScrapeAsync(Name)).Keys
+                where key.StartsWith(Name, StringComparison.Ordinal)
+                select key.Split('"')[1],
+            ];
+        Rebalance("billing");
+        for (var i = 0; i < GroupMetrics.GroupSeriesMax; i++)
+            Rebalance($"short-lived-{i}");
+
+        Assert.Equal(GroupMetrics.GroupSeriesMax + 1, (await ScrapeGroupsAsync()).Length);
+        Assert.Equal(["(others)", "billing"], (await ScrapeGroupsAsync()).Order(StringComparer.Ordinal));
+        Rebalance("new");
+        Assert.Contains("new", await ScrapeGroupsAsync());
+    }
+
+    [Fact]
     public async Task Total_traffic_does_not_decrease_when_a_topic_is_removed()
     {
         var broker = new Broker();
