@@ -107,8 +107,8 @@ public sealed class GroupMachine
         return false;
     }
 
-    /// <summary>Replays a record that was just appended or was read from the log.</summary>
-    public void Replay(GroupRecord record)
+    /// <summary>Replays a record that was just appended or was read from the log, with its timestamp.</summary>
+    public void Replay(GroupRecord record, long timestampMs)
     {
         switch (record)
         {
@@ -131,7 +131,7 @@ public sealed class GroupMachine
             or TargetAssignmentRecord
             or CurrentAssignmentRecord
             or ResolvedPatternRecord:
-                ReplayConsumer(record);
+                ReplayConsumer(record, timestampMs);
                 break;
             case ShareRecord share:
                 Shares.Replay(share);
@@ -495,7 +495,7 @@ public sealed class GroupMachine
         return group;
     }
 
-    private void ReplayConsumer(GroupRecord record)
+    private void ReplayConsumer(GroupRecord record, long timestampMs)
     {
         if (_context.Find<ConsumerGroup>(record.GroupId) is not { } group)
         {
@@ -508,6 +508,7 @@ public sealed class GroupMachine
         }
 
         group.Replay(record);
+        group.ChangedAtMs = timestampMs;
         if (record is ConsumerGroupRecord { Stored: null } && group.MembersCount == 0)
             RemoveGroup(group.Id);
     }

@@ -45,7 +45,7 @@ internal sealed class HostedGroups(
         if (record.TransactionOf is { } producerId)
             _machine.ReplayInTransaction(read, producerId);
         else
-            _machine.Replay(read);
+            _machine.Replay(read, record.TimestampMs);
         return true;
     }
 
@@ -102,7 +102,7 @@ internal sealed class HostedGroups(
             var (key, value) = GroupRecordCodec.Write(record);
             shard.Append(key, value, now.UnixMs, writer);
             if (writer is null)
-                _machine.Replay(record);
+                _machine.Replay(record, now.UnixMs);
             else
                 _machine.ReplayInTransaction(record, writer.ProducerId);
         }

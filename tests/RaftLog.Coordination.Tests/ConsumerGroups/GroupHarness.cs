@@ -362,11 +362,11 @@ internal sealed class GroupHarness : IGroupObserver
         foreach (var record in decision.Records)
         {
             var (key, value) = GroupRecordCodec.Write(record);
-            _log.Add(key, value, producerId);
+            _log.Add(key, value, Now.UnixMs, producerId);
             if (producerId is { } id)
                 Machine.ReplayInTransaction(record, id);
             else
-                Machine.Replay(record);
+                Machine.Replay(record, Now.UnixMs);
         }
 
         foreach (var response in decision.Responses.ToArray())
@@ -376,8 +376,8 @@ internal sealed class GroupHarness : IGroupObserver
     /// <summary>Applies a record written by another broker.</summary>
     internal void Take(byte[] key, byte[]? value)
     {
-        _log.Add(key, value);
-        Machine.Replay(GroupRecordCodec.Read(key, value)!); // a known record type
+        _log.Add(key, value, Now.UnixMs);
+        Machine.Replay(GroupRecordCodec.Read(key, value)!, Now.UnixMs); // a known record type
     }
 
     /// <summary>Advances the clock, firing each timer at its due time.</summary>

@@ -15,8 +15,8 @@ internal sealed class HarnessLog
     internal IReadOnlyList<(byte[] Key, byte[]? Value)> Records =>
         [.. _entries.OfType<Data>().Select(static data => (data.Key, data.Value))];
 
-    internal void Add(byte[] key, byte[]? value, long? producerId = null) =>
-        _entries.Add(new Data(key, value, producerId));
+    internal void Add(byte[] key, byte[]? value, long timestampMs, long? producerId = null) =>
+        _entries.Add(new Data(key, value, timestampMs, producerId));
 
     internal void AddMarker(long producerId, bool commits) => _entries.Add(new Marker(producerId, commits));
 
@@ -38,7 +38,7 @@ internal sealed class HarnessLog
             if (data.ProducerId is { } producerId)
                 machine.ReplayInTransaction(record, producerId);
             else
-                machine.Replay(record);
+                machine.Replay(record, data.TimestampMs);
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed class HarnessLog
 
     private abstract record Entry;
 
-    private sealed record Data(byte[] Key, byte[]? Value, long? ProducerId) : Entry;
+    private sealed record Data(byte[] Key, byte[]? Value, long TimestampMs, long? ProducerId) : Entry;
 
     private sealed record Marker(long ProducerId, bool Commits) : Entry;
 }

@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
 /// A group whose partitions the coordinator assigns (KIP-848). Except for <see cref="SeenTopics"/>,
-/// <see cref="MatchedTopics"/> and <c>EmptySinceMs</c>, its state is durable and built by <see cref="Replay"/>. The
+/// <see cref="MatchedTopics"/> and <see cref="ChangedAtMs"/>, its state is built by <see cref="Replay"/>. The
 /// coordinator owns the timers.
 /// </summary>
 /// <remarks>
@@ -172,13 +172,13 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         _members.Values.Any(member => TopicsOf(member).Contains(topic, StringComparer.Ordinal));
 
     /// <summary>
-    /// The time the group became empty, or was loaded empty, in Unix ms. Not persisted, because Kafka's records have no
-    /// such field.
+    /// The timestamp of the group's last record other than an offset, in Unix ms. In an empty group, that is when the
+    /// last member left.
     /// </summary>
-    internal long EmptySinceMs { get; set; }
+    internal long ChangedAtMs { get; set; }
 
     internal override long? RetentionStartMs(CommittedOffset committed) =>
-        _members.Count == 0 ? Math.Max(committed.CommittedAtMs, EmptySinceMs) : committed.CommittedAtMs;
+        _members.Count == 0 ? Math.Max(committed.CommittedAtMs, ChangedAtMs) : committed.CommittedAtMs;
 
     internal override void AppendTombstones(GroupDecision decision)
     {

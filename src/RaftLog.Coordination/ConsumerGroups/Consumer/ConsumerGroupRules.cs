@@ -34,9 +34,6 @@ internal sealed class ConsumerGroupRules
     {
         foreach (var group in _context.Groups.Values.OfType<ConsumerGroup>())
         {
-            // The time the group became empty is not stored. Counting from now expires offsets late rather than early.
-            if (group.MembersCount == 0)
-                group.EmptySinceMs = now.UnixMs;
             foreach (var member in group.Members)
             {
                 _timers.RestartSessionTimer(group, member, now);

@@ -33,8 +33,6 @@ internal sealed class DepartureRules(
             );
         }
 
-        if (group.MembersCount == 0)
-            group.EmptySinceMs = now.UnixMs;
         if (migrations.CanDowngrade(group))
             migrations.Downgrade(group, now);
         else

@@ -300,6 +300,27 @@ public sealed class ConsumerMemberTests
     }
 
     [Fact]
+    public void Failovers_neither_extend_nor_shorten_the_offset_retention_of_an_empty_group()
+    {
+        var bench = new GroupHarness(
+            new CoordinatorSettings { OffsetsRetentionMs = 60_000, RetentionCheckMs = 10_000 }
+        );
+        bench.TwoShare();
+        bench.Commit(7, "a", 2, version: 9);
+        bench.Advance(30_000);
+        bench.Beat("a", -1);
+        bench.Beat("b", -1);
+
+        bench.Advance(25_000);
+        bench.Failover();
+        bench.Advance(25_000);
+        Assert.Equal(7, bench.FetchOne().CommittedOffset);
+        bench.Failover();
+        bench.Advance(25_000);
+        Assert.Equal(0, bench.Machine.GroupsCount);
+    }
+
+    [Fact]
     public void A_group_is_described_with_current_and_target_assignments()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
