@@ -120,12 +120,6 @@ internal class Coordinator : IDisposable
             shard.Detach();
     }
 
-    /// <summary>Called on each sweep, before the shards are swept. Never called concurrently.</summary>
-    protected virtual void OnSweep(MetadataImage image)
-    {
-        // Override for work that affects all shards.
-    }
-
     private static RaftGroupId PartitionOf(TopicImage topic, string key) =>
         topic.GroupOf(KeyPartitioner.PartitionOf(key, topic.Partitions.Length));
 
@@ -178,7 +172,6 @@ internal class Coordinator : IDisposable
                 AttachAll(topic);
             if (topic is not null)
                 WarnIfNotCompacted(image);
-            OnSweep(image);
             foreach (var shard in _shards.Values)
                 shard.Sweep();
         }

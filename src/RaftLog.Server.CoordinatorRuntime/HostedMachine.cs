@@ -40,7 +40,7 @@ internal abstract class HostedMachine
 
     /// <summary>
     /// Updates settings and topics from the metadata. Called before activation, and before a call or sweep if the
-    /// metadata has changed.
+    /// metadata has changed. It may append records, except in the call before activation.
     /// </summary>
     internal abstract void ApplyMetadata(MetadataImage image);
 

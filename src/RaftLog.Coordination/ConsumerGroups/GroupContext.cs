@@ -23,6 +23,12 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
     /// <summary>The topics available for assignment.</summary>
     internal TopicView Topics { get; set; } = TopicView.Empty;
 
+    /// <summary>
+    /// True once <see cref="Topics"/> is known to be at least as new as every stored record. Until then, a topic that
+    /// an earlier coordinator knew may be missing from the view, or have the id of its predecessor.
+    /// </summary>
+    internal bool IsMetadataConfirmed { get; set; }
+
     internal IGroupObserver Observer => observer;
 
     /// <summary>

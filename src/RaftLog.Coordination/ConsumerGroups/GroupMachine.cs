@@ -82,6 +82,9 @@ public sealed class GroupMachine
         set => _context.Topics = value;
     }
 
+    /// <summary>True after <see cref="DecideMetadataConfirmed"/>.</summary>
+    public bool IsMetadataConfirmed => _context.IsMetadataConfirmed;
+
     /// <summary>The number of groups.</summary>
     public int GroupsCount => _context.Groups.Count;
 
@@ -387,7 +390,20 @@ public sealed class GroupMachine
     {
         var decision = _context.Decision.Begin();
         _offsets.DecideTopicsDeleted(topics);
-        Shares.TopicsDeleted(topics);
+        Shares.TopicsDeleted(topics.ContainsKey);
+        return decision;
+    }
+
+    /// <summary>
+    /// Deletes the offsets of topics whose deletion earlier coordinators have missed. Call once <see cref="Topics"/>
+    /// has every change that was committed before the records were loaded.
+    /// </summary>
+    public GroupDecision DecideMetadataConfirmed()
+    {
+        var decision = _context.Decision.Begin();
+        _context.IsMetadataConfirmed = true;
+        _offsets.DeleteOffsetsOfDeletedTopics();
+        Shares.TopicsDeleted(id => !Topics.TryGet(id, out _));
         return decision;
     }
 

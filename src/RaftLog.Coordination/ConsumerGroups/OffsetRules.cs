@@ -178,7 +178,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         foreach (var (topic, partition, stored) in context.Offsets.Of(groupId))
         {
-            if (!IsForDeletedTopic(topic, stored.Committed))
+            if (!IsForRecreatedTopic(topic, stored.Committed))
                 yield return (topic, partition, stored.Committed);
         }
     }
@@ -193,7 +193,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         List<OffsetSample> samples = new(rows.Length);
         foreach (var (topic, partition, committed) in rows)
         {
-            if (!IsForDeletedTopic(topic, committed))
+            if (!IsForRecreatedTopic(topic, committed))
                 samples.Add(new OffsetSample(topic, partition, committed.Position));
         }
 
@@ -211,18 +211,14 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     internal void DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
     {
         var names = topics.Values.ToHashSet(StringComparer.Ordinal);
-        foreach (
-            var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf).Where(key => names.Contains(key.Topic))
-        )
-        {
-            if (
-                context
-                    .Offsets.AllOf(key)
-                    .All(offset => offset.TopicId == Guid.Empty || topics.ContainsKey(offset.TopicId))
-            )
-                context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));
-        }
+        DeleteWhere(
+            (name, offset) =>
+                offset.TopicId == Guid.Empty ? names.Contains(name) : topics.ContainsKey(offset.TopicId)
+        );
     }
+
+    /// <summary>Appends tombstones for the offsets of topics that the confirmed metadata lacks.</summary>
+    internal void DeleteOffsetsOfDeletedTopics() => DeleteWhere(IsForDeletedTopic);
 
     /// <summary>
     /// Deletes a group's expired offsets, and the group itself if it has no offsets or members left (KIP-211).
@@ -247,6 +243,16 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             context.Observer.OffsetsRemoved(group.Id, expired);
         if (!hasRemainingOffsets && group.IsEmpty)
             group.AppendTombstones(context.Decision);
+    }
+
+    /// <summary>A tombstone also deletes a partition's pending offsets, so all its offsets must match.</summary>
+    private void DeleteWhere(Func<string, CommittedOffset, bool> isDeleted)
+    {
+        foreach (var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf))
+        {
+            if (context.Offsets.AllOf(key).All(offset => isDeleted(key.Topic, offset)))
+                context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));
+        }
     }
 
     private bool IsExpired(Group group, string topic, int partition, CommittedOffset committed, in DecisionTime now)
@@ -274,13 +280,16 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 
     /// <summary>
     /// True if the topic was deleted and recreated after the commit. Resuming from the offset would skip records of the
-    /// new topic. A topic name that is missing from the metadata does not count as deleted, because the metadata may be
-    /// stale.
+    /// new topic.
     /// </summary>
-    private bool IsForDeletedTopic(string name, CommittedOffset committed) =>
+    private bool IsForRecreatedTopic(string name, CommittedOffset committed) =>
         committed.TopicId != Guid.Empty
         && context.Topics.TryGet(name, out var present)
         && present.Id != committed.TopicId;
+
+    /// <summary>True if the topic is certainly deleted. Unconfirmed metadata may be older than the offset.</summary>
+    private bool IsForDeletedTopic(string name, CommittedOffset committed) =>
+        context.IsMetadataConfirmed && (!context.Topics.TryGet(name, out _) || IsForRecreatedTopic(name, committed));
 
     private ErrorCode CheckCommit(short version, OffsetCommitRequest request, bool isTransactional)
     {
@@ -319,7 +328,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var isUnstable = requireStable && context.Offsets.IsUnstable(groupId, topic, partition);
         var committed = isUnstable ? null : context.Offsets.Find(groupId, topic, partition);
-        if (committed is not null && IsForDeletedTopic(topic, committed))
+        if (committed is not null && IsForRecreatedTopic(topic, committed))
             committed = null;
         return new OffsetFetchResponse.Partitions
         {

@@ -34,6 +34,15 @@ public sealed class TopicView
         return areSame && ReferenceEquals(image.Acls, _image.Acls) ? this : new TopicView(image);
     }
 
+    /// <summary>Returns the names, by id, of the topics that an earlier view has and this view lacks.</summary>
+    public IReadOnlyDictionary<Guid, string> DeletedSince(TopicView earlier)
+    {
+        ArgumentNullException.ThrowIfNull(earlier);
+        return earlier
+            ._image.TopicsById.Values.Where(topic => !_image.TopicsById.ContainsKey(topic.Id))
+            .ToDictionary(static topic => topic.Id, static topic => topic.Name);
+    }
+
     internal bool TryGet(string name, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(name, out topic);
 
     internal bool TryGet(Guid id, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(id, out topic);

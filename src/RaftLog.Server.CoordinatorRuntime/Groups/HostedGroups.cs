@@ -5,6 +5,7 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Records;
+using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
@@ -20,6 +21,7 @@ internal sealed class HostedGroups(
 ) : HostedMachine
 {
     private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
+    private bool _isConfirming;
 
     /// <summary>The entry point for transactional offset commits and markers.</summary>
     internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
@@ -64,15 +66,24 @@ internal sealed class HostedGroups(
                 RecordBytesMax = configs.TopicSettings(image, topic).Get(TopicConfigs.MaxMessageBytes),
             }
             : settings;
-        _machine.Topics = topics.Of(image);
         _machine.SettingsOf = groupId => configs.GroupSettings(image, groupId);
+        var before = _machine.Topics;
+        _machine.Topics = topics.Of(image);
+        if (!_machine.IsMetadataConfirmed)
+            ConfirmMetadata();
+        else if (Count > 0 && before != _machine.Topics && _machine.Topics.DeletedSince(before) is { Count: > 0 } gone)
+            Apply(_machine.DecideTopicsDeleted(gone), services.Now);
     }
 
     /// <inheritdoc/>
     internal override void BeginLeading(in DecisionTime now) => _machine.BeginLeading(now);
 
     /// <inheritdoc/>
-    internal override void FireNextTimer(in DecisionTime now) => Apply(_machine.DecideNextTimer(now), now);
+    internal override void FireNextTimer(in DecisionTime now)
+    {
+        ConfirmMetadata();
+        Apply(_machine.DecideNextTimer(now), now);
+    }
 
     /// <inheritdoc/>
     internal override void Unload(ErrorCode error)
@@ -91,9 +102,36 @@ internal sealed class HostedGroups(
         Apply(commit.Decide(_machine, now), now, commit);
     }
 
-    /// <summary>Deletes the offsets of deleted topics.</summary>
-    internal void OnTopicsDeleted(IReadOnlyDictionary<Guid, string> deleted) =>
-        Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
+    /// <summary>
+    /// Confirms once that the local metadata is not older than the loaded records, so that a missing topic is a deleted
+    /// topic. Requests do not wait for the controller. The next timer or metadata change repeats a failed attempt.
+    /// </summary>
+    private void ConfirmMetadata()
+    {
+        if (_machine.IsMetadataConfirmed || _isConfirming)
+            return;
+        if (Count == 0)
+            Apply(_machine.DecideMetadataConfirmed(), services.Now);
+        else if (services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel)
+            _ = ConfirmWithControllerAsync();
+    }
+
+    private async Task ConfirmWithControllerAsync()
+    {
+        _isConfirming = true;
+        Task call = services.Cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, CancellationToken.None);
+        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        shard.Post(this, () =>
+        {
+            if (call.IsCompletedSuccessfully)
+            {
+                ApplyMetadata(services.Cluster.Image);
+                Apply(_machine.DecideMetadataConfirmed(), services.Now);
+            }
+
+            _isConfirming = false;
+        });
+    }
 
     private void Apply(GroupDecision decision, in DecisionTime now, TransactionalCommit? writer = null)
     {

@@ -361,9 +361,37 @@ public sealed class OffsetTests
         );
         Assert.Equal("u", Assert.Single(bench.Fetch(null).Topics).Name);
 
-        bench.Advance(bench.Settings.RetentionCheckMs);
+        bench.Apply(bench.Machine.DecideMetadataConfirmed());
         Assert.Equal(1, bench.Machine.OffsetsCount);
         Assert.Equal(7, bench.FetchOne("u").CommittedOffset);
+    }
+
+    [Fact]
+    public void A_new_coordinator_that_knows_only_a_topics_predecessor_keeps_the_topics_offsets()
+    {
+        var bench = new GroupHarness { Topics = TopicsOf(("t", 1)) };
+        bench.Commit(100);
+        bench.Topics = TopicsOf(("t", 0));
+        bench.Failover();
+
+        bench.Advance(bench.Settings.RetentionCheckMs);
+        bench.Topics = TopicsOf(("t", 1));
+
+        Assert.Equal(100, bench.FetchOne().CommittedOffset);
+    }
+
+    [Fact]
+    public void The_retention_check_deletes_an_offset_of_a_topic_that_confirmed_metadata_lacks()
+    {
+        var bench = new GroupHarness { Topics = TopicsOf(("t", 0), ("u", 0)) };
+        bench.Apply(bench.Machine.DecideMetadataConfirmed());
+        bench.Commit(100);
+        bench.Commit(7, topic: "u");
+        bench.Topics = TopicsOf(("u", 0));
+
+        bench.Advance(bench.Settings.RetentionCheckMs);
+
+        Assert.Equal((1, 7L), (bench.Machine.OffsetsCount, bench.FetchOne("u").CommittedOffset));
     }
 
     /// <summary>A coordinator's metadata may lag behind a client's.</summary>

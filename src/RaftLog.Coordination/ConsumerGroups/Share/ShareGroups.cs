@@ -161,10 +161,10 @@ public sealed class ShareGroups
             },
         };
 
-    internal void TopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
+    internal void TopicsDeleted(Func<Guid, bool> isDeleted)
     {
         foreach (var group in _context.Groups.Values.OfType<ShareGroup>())
-            RemoveTopics(group, topics.ContainsKey);
+            RemoveTopics(group, isDeleted);
     }
 
     internal void Replay(ShareRecord record)

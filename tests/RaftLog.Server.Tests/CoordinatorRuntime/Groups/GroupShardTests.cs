@@ -151,6 +151,43 @@ public sealed class GroupShardTests
         Assert.Empty((await AskAsync(next, "deleted")).Topics);
     }
 
+    [Fact]
+    public async Task The_next_request_after_a_topics_deletion_finds_no_offsets()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        await CommitAsync(client, 7);
+
+        await DeleteOrdersAsync(broker);
+
+        Assert.Empty((await AskAsync(broker.Groups)).Topics);
+    }
+
+    [Fact]
+    public async Task A_coordinator_that_missed_a_topics_deletion_deletes_the_offsets_once_the_controller_confirms()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        await CommitAsync(client, 7);
+        broker.Groups.Dispose();
+        await DeleteOrdersAsync(broker);
+        using var next = Successor(broker);
+        await Waiting.UntilAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
+
+        // Without a controller, the topic could also be one that this broker does not know yet.
+        Assert.Equal(7, PositionIn(await AskAsync(next)));
+        broker.Cluster.RemoteController = static (_, _, _) => ValueTask.FromResult(ReadOnlyMemory<byte>.Empty);
+        broker.Cluster.Register(2);
+
+        await Waiting.UntilAsync(async () => await AskAsync(next) is { ErrorCode: ErrorCode.None, Topics.Count: 0 });
+    }
+
+    private static Task DeleteOrdersAsync(TestBroker broker) =>
+        broker.Cluster.DecideAsync(
+            static machine => machine.DecideDeleteTopics([new("orders", Guid.Empty)]),
+            CancellationToken.None
+        );
+
     /// <summary>A new coordinator for the same partitions, as after a restart.</summary>
     private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) =>
         new(
