@@ -173,6 +173,8 @@ public sealed class GroupMachine
                 _rebalances.RestartSessionTimer(group, member, now);
             if (group.Members.Count > Settings.MembersMax)
                 _rebalances.Prepare(group, GroupRebalanceReason.OverCapacity, now);
+            else if (group is { MembersCount: > 0, LeaderId: null })
+                _rebalances.Prepare(group, GroupRebalanceReason.Downgraded, now);
         }
 
         _consumers.BeginLeading(now);

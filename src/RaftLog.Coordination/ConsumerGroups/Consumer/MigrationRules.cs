@@ -57,7 +57,8 @@ internal sealed class MigrationRules(
 
     /// <summary>
     /// Converts a group with only classic members to a classic group, and starts a rebalance so that the members
-    /// compute the assignment on the client side again.
+    /// compute the assignment on the client side again. The record has no group leader, from which a new coordinator
+    /// concludes that this rebalance is still due.
     /// </summary>
     internal void Downgrade(ConsumerGroup group, in DecisionTime now)
     {
@@ -76,7 +77,7 @@ internal sealed class MigrationRules(
             EmbeddedConsumerProtocol.ProtocolType,
             group.Epoch,
             protocol.Name,
-            members[0].Id,
+            LeaderId: null,
             now.UnixMs,
             [.. members.Select(member => StoredOf(member, protocol.Name))]
         );

@@ -170,6 +170,22 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public void A_new_coordinator_restarts_the_rebalance_of_a_downgrade()
+    {
+        var members = ClassicGroup(_bench);
+        var epoch = _bench.JoinConsumer("new").MemberEpoch;
+        foreach (var member in members)
+            Sync(member, _bench.Join(member).Join.GenerationId);
+        _bench.Beat("new", -1);
+
+        _bench.Failover();
+
+        Assert.All(members, member => Assert.Equal(ErrorCode.RebalanceInProgress, _bench.Heartbeat(member, epoch)));
+        var joins = members.Select(member => _bench.Join(member)).ToList();
+        Assert.All(joins, join => Assert.Contains(join.Join.Leader, members));
+    }
+
+    [Fact]
     public void A_group_is_downgraded_when_its_last_consumer_protocol_member_misses_heartbeats()
     {
         var members = ClassicGroup(_bench);
