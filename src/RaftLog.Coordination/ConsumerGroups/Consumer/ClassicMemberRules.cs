@@ -35,11 +35,10 @@ internal sealed class ClassicMemberRules(
         if (isUnknown && request.GroupInstanceId is null && caller.Version >= MemberIdRequiredFromVersion)
         {
             // KIP-394: the client must join again with this member id. In a consumer group, no rebalance waits for
-            // pending members, so the coordinator need not track the id.
-            context.Decision.Respond(
-                caller.Handle,
-                JoinGroupResponses.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired)
-            );
+            // pending members.
+            var pendingId = context.NewMemberId(caller.ClientId);
+            timers.AwaitPending(group.Id, pendingId, request.SessionTimeoutMs, now);
+            context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(pendingId, ErrorCode.MemberIdRequired));
             return;
         }
 
@@ -221,6 +220,10 @@ internal sealed class ClassicMemberRules(
                 return ErrorCode.FencedInstanceId;
         }
 
+        // A removed member must learn that it has lost its partitions. Otherwise a cooperative member would commit
+        // their old positions with its new generation.
+        if (!isUnknown && !timers.HasSession(group, request.MemberId))
+            return ErrorCode.UnknownMemberId;
         var isNew = present is null && (isUnknown || group.Find(request.MemberId) is null);
         return isNew && group.MembersCount >= context.Settings.Consumer.MembersMax
             ? ErrorCode.GroupMaxSizeReached

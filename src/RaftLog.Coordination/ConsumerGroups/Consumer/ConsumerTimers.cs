@@ -7,6 +7,14 @@ internal sealed class ConsumerTimers(GroupContext context)
     internal void RestartSessionTimer(ConsumerGroup group, ConsumerMember member, in DecisionTime now) =>
         Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(group, member), now);
 
+    /// <summary>Starts the session of a member id that a classic client has yet to join with (KIP-394).</summary>
+    internal void AwaitPending(string groupId, string memberId, int timeoutMs, in DecisionTime now) =>
+        context.Timers.Set(new GroupTimer(groupId, GroupTimerKind.ConsumerSession, memberId), now.UptimeMs + timeoutMs);
+
+    /// <summary>True for the id of a member, and for a pending id.</summary>
+    internal bool HasSession(ConsumerGroup group, string memberId) =>
+        context.Timers.IsSet(new GroupTimer(group.Id, GroupTimerKind.ConsumerSession, memberId));
+
     /// <summary>
     /// The timeout that expired for a member removed for this reason; 0 if the reason is not a timeout.
     /// </summary>

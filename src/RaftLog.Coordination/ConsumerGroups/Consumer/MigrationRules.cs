@@ -34,7 +34,7 @@ internal sealed class MigrationRules(
             // members.
             if (context.Find<ClassicGroup>(groupId) is { } empty)
             {
-                rebalances.StopTimers(empty);
+                ReplaceTimers(empty, now);
                 if (empty.StoredGroup is not null)
                     empty.AppendTombstones(context.Decision);
             }
@@ -207,7 +207,7 @@ internal sealed class MigrationRules(
             rebalances.RespondToSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
         }
 
-        rebalances.StopTimers(classic);
+        ReplaceTimers(classic, now);
         if (classic.StoredGroup is not null)
             classic.AppendTombstones(context.Decision);
         var group = new ConsumerGroup(classic.Id);
@@ -234,6 +234,14 @@ internal sealed class MigrationRules(
 
         progress.Decide(group, new TargetEpochRecord(group.Id, new StoredTargetEpoch(classic.Generation, now.UnixMs)));
         return group;
+    }
+
+    /// <summary>Stops a classic group's timers. Its pending members may join the consumer group instead.</summary>
+    private void ReplaceTimers(ClassicGroup classic, in DecisionTime now)
+    {
+        rebalances.StopTimers(classic);
+        foreach (var memberId in classic.PendingMembers)
+            timers.AwaitPending(classic.Id, memberId, context.Settings.NewMemberJoinTimeoutMs, now);
     }
 
     /// <summary>

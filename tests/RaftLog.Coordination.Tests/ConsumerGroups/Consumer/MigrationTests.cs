@@ -240,6 +240,19 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public void A_classic_member_that_a_consumer_group_has_removed_cannot_rejoin_with_its_id()
+    {
+        var members = ClassicGroup(_bench);
+        _bench.JoinConsumer("new");
+        _bench.Leave((members[0], null));
+
+        var join = _bench.Join(JoinRequestHolding(members[0], 0, 1)).Join;
+
+        Assert.Equal(ErrorCode.UnknownMemberId, join.ErrorCode);
+        Assert.Equal(ErrorCode.None, _bench.JoinTwice().Join.Join.ErrorCode);
+    }
+
+    [Fact]
     public void A_classic_static_member_replaces_its_previous_instance_of_either_protocol()
     {
         var all = _bench.JoinConsumer("new").Assigned()!;
