@@ -103,7 +103,7 @@ internal sealed class GroupModel
         };
         Members[Members.IndexOf(old)] = member;
         var join = new Expected();
-        if (State == Phase.Stable)
+        if (State == Phase.Stable && topic == old.Topic)
         {
             Save();
             join.Be(JoinOutcome(member));

@@ -35,6 +35,20 @@ public sealed class StaticMemberTests
         Assert.Equal(ErrorCode.FencedInstanceId, bench.Heartbeat(follower, 1, "i2"));
     }
 
+    [Theory]
+    [InlineData("t", ErrorCode.None)]
+    [InlineData("added", ErrorCode.RebalanceInProgress)]
+    public void A_restarted_member_causes_a_rebalance_only_if_its_topics_change(string topic, ErrorCode expected)
+    {
+        var (bench, leader, _) = TwoStatic();
+        var request = GroupHarness.JoinRequest(instanceId: "i2");
+        request.Protocols[0].Metadata = GroupHarness.Subscription(1, ["t", topic], [0]);
+
+        bench.Join(request);
+
+        Assert.Equal(expected, bench.Heartbeat(leader, 1, "i1"));
+    }
+
     [Fact]
     public void A_static_member_of_a_full_group_can_restart()
     {

@@ -210,6 +210,13 @@ internal sealed class ClassicGroup(string id) : Group(id)
         return member;
     }
 
+    /// <summary>True if two consumers subscribe to different topics. False if a subscription is malformed.</summary>
+    internal bool HaveDifferentTopics(ClassicMember a, ClassicMember b) =>
+        IsConsumerGroup
+        && EmbeddedConsumerProtocol.TopicsOf([a.MetadataFor(ProtocolName)]) is { } topicsOfA
+        && EmbeddedConsumerProtocol.TopicsOf([b.MetadataFor(ProtocolName)]) is { } topicsOfB
+        && !topicsOfA.SetEquals(topicsOfB);
+
     /// <summary>
     /// Keeps the group leader if it has rejoined, or else elects the first member that has rejoined. Returns false if
     /// no member has rejoined.

@@ -184,10 +184,14 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         rebalances.CancelSessionTimer(group, oldId);
         group.Update(member, join.Protocols, RebalanceTimeoutOf(join.Request), join.Request.SessionTimeoutMs);
         rebalances.RestartSessionTimer(group, member, now);
-        if (group.State != ClassicGroupState.Stable || group.SelectProtocol() != group.ProtocolName)
+        if (
+            group.State != ClassicGroupState.Stable
+            || group.SelectProtocol() != group.ProtocolName
+            || group.HaveDifferentTopics(old, member)
+        )
         {
-            // Rebalance: either the leader may be computing an assignment for the old member id (KAFKA-9801), or the
-            // selected protocol changes.
+            // Rebalance: the leader may be computing an assignment for the old member id (KAFKA-9801), or the inherited
+            // assignment was made for another protocol or other topics.
             member.AwaitingJoin = join.Caller.Handle;
             rebalances.PrepareOrComplete(group, GroupRebalanceReason.StaticMemberReplaced, now);
             return;
