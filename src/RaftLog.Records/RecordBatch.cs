@@ -67,11 +67,14 @@ public static class RecordBatch
     public static void StampLeaderEpoch(Span<byte> batch, Term term) =>
         BinaryPrimitives.WriteInt32BigEndian(HeaderOf(batch)[RecordBatchHeader.LeaderEpochAt..], term.Value);
 
-    /// <summary>Makes a batch of a committed transaction an ordinary batch, and updates its CRC.</summary>
-    public static void ClearTransactional(Span<byte> batch)
+    /// <summary>Makes a batch neither idempotent nor transactional, and updates its CRC.</summary>
+    public static void ClearProducer(Span<byte> batch)
     {
         var attributes = new RecordBatchHeader(batch).Attributes & ~BatchAttributes.Transactional;
         BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchHeader.AttributesAt..], (short)attributes);
+
+        // The producer id, its epoch and the base sequence are adjacent, and each is -1 when absent.
+        batch[RecordBatchHeader.ProducerIdAt..RecordBatchHeader.RecordsCountAt].Fill(0xFF);
         StampCrc(batch);
     }
 

@@ -1,8 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
-using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
@@ -14,8 +12,9 @@ namespace RaftLog.Replication.Hosting;
 /// replicas get the same log. Blocks.
 /// </summary>
 /// <remarks>
-/// A downloaded log has no transactions: aborted batches become gaps, and committed batches lose their transactional
-/// flag. Nothing therefore depends on a marker that was not uploaded yet, or that compaction has removed.
+/// A downloaded log has no transactions and no producers: aborted batches and markers become gaps, and the other
+/// batches lose their producer. Nothing therefore depends on a marker that was not uploaded yet, or that compaction has
+/// removed. A new replica replays these batches, and must not take another cluster's producers for local ones.
 /// </remarks>
 internal sealed class RestoredLogWriter
 {
@@ -92,9 +91,14 @@ internal sealed class RestoredLogWriter
             }
 
             AppendGap(entry.BaseOffset, entry.Term);
+            if (new RecordBatchHeader(batch.Span).IsControl)
+            {
+                AppendGap(entry.EndOffset, entry.Term);
+                continue;
+            }
+
             var payload = _payloads.Copy(batch.Span);
-            if (!new RecordBatchHeader(batch.Span).IsControl)
-                RecordBatch.ClearTransactional(payload.Span);
+            RecordBatch.ClearProducer(payload.Span);
             Append(EntryKind.Data, entry.Term, entry.RecordSpan, entry.AppendTimeMs, payload);
         }
 
@@ -122,9 +126,6 @@ internal sealed class RestoredLogWriter
             );
         }
 
-        // A replica that replays the downloaded batches must not keep the producers of a mirror's source.
-        if (!SnapshotParts.Find(_manifest.Sections, MirrorSection.Tag).IsEmpty)
-            AppendCommand(ClearProducersCommand.ToBytes());
         if (_log.LastIndex >= _log.LastSegmentIndex)
             _log.Roll(_state, configuration: null, _nowMs);
         Append(EntryKind.NoOp, Term, 0, _manifest.TimeMs, payload: null);
@@ -132,9 +133,6 @@ internal sealed class RestoredLogWriter
         if (!_log.IsClosedDurably)
             throw new StorageFailedException(_log.Directory, "the restored log could not be made durable");
     }
-
-    private void AppendCommand(byte[] command) =>
-        Append(EntryKind.Command, Term, 0, _manifest.TimeMs, _payloads.Copy(command));
 
     private void AppendGap(Offset end, Term term)
     {

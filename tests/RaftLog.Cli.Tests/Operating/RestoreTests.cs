@@ -380,6 +380,32 @@ public class RestoreTests
         });
     }
 
+    /// <summary>Clusters assign the same producer ids, so a restored producer would cause false duplicates.</summary>
+    [Fact]
+    public async Task A_new_replica_of_a_restored_compacted_topic_has_its_records_but_not_its_producers()
+    {
+        await using var live = await LiveCluster.StartAsync(2, isSteady: true, new());
+        var (scene, admin) = (new CliScenario(live), live.Client.Admin);
+        await scene.DoAsync("topic create orders --partitions 1 -r 1 --config cleanup.policy=compact");
+        await scene.DoAsync("produce orders --format %k=%v", "a=idempotent\n");
+        await using (var producer = live.Client.CreateProducer<string, string>(new() { TransactionalId = "checkout" }))
+        {
+            var transaction = await producer.BeginTransactionAsync(Ct);
+            await transaction.SendAsync(scene.Orders, "b", "committed", ct: Ct);
+            await transaction.CommitAsync(Ct);
+        }
+
+        await scene.DoAsync("consume orders -n 2");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic restore orders --as payments");
+        var restoredOn = (await admin.DescribeTopicAsync(scene.Payments, Ct)).Partitions[0].Replicas[0];
+
+        await scene.Shell.DoAsync($"partition reassign {scene.Payments}-0 --to {3 - restoredOn} --yes");
+
+        Assert.Empty((await admin.DescribeProducersAsync(scene.Payments, Ct))[0]);
+        Assert.Equal("idempotent\ncommitted\n", (await scene.DoAsync("consume payments --until end")).Out);
+    }
+
     private static async Task TakeAsync(
         LiveCluster live,
         CliScenario scene,
