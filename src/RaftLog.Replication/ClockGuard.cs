@@ -12,7 +12,7 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
     internal const long SkewMsMax = 3600 * 1000;
 
     /// <summary>The threshold for a large forward jump, and also the minimum settling time after such a jump.</summary>
-    private static readonly TimeSpan LargeJump = TimeSpan.FromDays(1);
+    internal static readonly TimeSpan LargeJump = TimeSpan.FromDays(1);
 
     private volatile bool _isTrusted = true;
     private Reading _trusted = Reading.Of(time);
@@ -33,6 +33,27 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
         _jumped is { } jumped && _trusted.Deviation(time, jumped) > LargeJump && settlingTime < LargeJump
             ? LargeJump
             : settlingTime;
+
+    /// <summary>The time since the last jump; zero while the clock is trusted.</summary>
+    internal TimeSpan SteadyTime => _jumped is { } jumped ? time.GetElapsedTime(jumped.Timestamp) : TimeSpan.Zero;
+
+    /// <summary>
+    /// Continues an earlier run's pause after a forward jump, unless the clock has been set back since.
+    /// </summary>
+    /// <param name="jump">That run's <see cref="Deviation"/>.</param>
+    /// <param name="steadyTime">That run's <see cref="SteadyTime"/>.</param>
+    /// <param name="downtime">The wall-clock time since those values were read.</param>
+    internal void ResumePause(TimeSpan jump, TimeSpan steadyTime, TimeSpan downtime)
+    {
+        if (jump <= deviationMax || downtime < -deviationMax)
+            return;
+        var now = Reading.Of(time);
+        var jumped = new Reading(
+            now.Date - steadyTime,
+            now.Timestamp - (long)(steadyTime.TotalSeconds * time.TimestampFrequency)
+        );
+        (_trusted, _jumped, _isTrusted) = (jumped with { Date = jumped.Date - jump }, jumped, false);
+    }
 
     /// <summary>Samples both clocks. Returns true if the wall clock is trusted.</summary>
     internal bool Observe() => _isTrusted = Sample();

@@ -87,8 +87,10 @@ public sealed class ReplicationHost : IDisposable
             _partitionServices.Shares,
             _partitionServices.Clock,
             options.RetentionInterval,
+            environment.Directory.Disk,
             logger
         );
+        _retention.Restore();
         Checkpoints = new(_registry, environment.Checkpoint, options.CheckpointInterval, time);
         _maintenance = new(Maintain, options.MaintenanceInterval, io, time);
         Scrubber = new(options, _registry, _storage, io, time, logger);

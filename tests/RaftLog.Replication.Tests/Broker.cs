@@ -26,10 +26,11 @@ internal sealed class Broker : IDisposable
     internal Broker(
         IDisk disk,
         ReplicationOptions? options = null,
-        Func<TimeProvider, RemoteStorage>? openRemote = null
+        Func<TimeProvider, RemoteStorage>? openRemote = null,
+        TimeSpan wallOffset = default
     )
     {
-        Clock = new SplitClock(Time);
+        Clock = new SplitClock(Time) { WallOffset = wallOffset };
         _directory = DataDirectory.Open(
             disk,
             new DataDirectoryOptions

@@ -151,6 +151,65 @@ public class RetentionTests
         Assert.Equal((true, 1), (broker.Host.IsClockTrusted, partition.Status.LogStartOffset.Value));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restart_keeps_the_pause_after_a_clock_jump_unless_the_clock_was_corrected(bool isCorrected)
+    {
+        var (disk, jump) = (new MemoryDisk(), 365 * Day);
+        using (var first = new Broker(disk))
+        {
+            Produce(first, first.Open(AWeek), Ago(first, TimeSpan.Zero));
+            first.Clock.WallOffset = jump;
+            Pass(first, TimeSpan.FromSeconds(2));
+        }
+
+        using var broker = new Broker(disk, wallOffset: isCorrected ? TimeSpan.Zero : jump);
+        var partition = broker.Open(AWeek);
+        Enforce(broker);
+        Assert.Equal((isCorrected, 0), (broker.Host.IsClockTrusted, partition.Status.LogStartOffset.Value));
+
+        broker.Clock.WallOffset = TimeSpan.Zero;
+        Pass(broker, TimeSpan.FromSeconds(2));
+        Assert.True(broker.Host.IsClockTrusted);
+    }
+
+    [Fact]
+    public void A_pause_after_a_clock_jump_ends_although_the_broker_keeps_restarting()
+    {
+        var disk = new MemoryDisk();
+        var isTrusted = new List<bool>();
+        for (var run = 0; run < 4; run++)
+        {
+            using var broker = new Broker(disk, wallOffset: run == 0 ? TimeSpan.Zero : Day / 2);
+            broker.Clock.WallOffset = Day / 2;
+            Pass(broker, TimeSpan.FromMinutes(4));
+            isTrusted.Add(broker.Host.IsClockTrusted);
+        }
+
+        Assert.Equal([false, false, true, true], isTrusted);
+    }
+
+    [Theory]
+    [InlineData(3, 0, 1)]
+    [InlineData(3, 2, 0)] // after a long downtime, the operator gets a whole interval
+    [InlineData(8, 0, 0)] // the first run has had its check
+    public void Runs_that_end_before_a_retention_check_count_towards_the_interval(int minutes, int daysDown, int start)
+    {
+        var disk = new MemoryDisk();
+        using (var first = new Broker(disk))
+        {
+            Produce(first, first.Open(AWeek with { RetentionMs = -1 }), Ago(first, 8 * Day));
+            Pass(first, TimeSpan.FromMinutes(minutes));
+        }
+
+        using var broker = new Broker(disk, wallOffset: TimeSpan.FromMinutes(minutes) + (daysDown * Day));
+        var partition = broker.Open(AWeek);
+        Pass(broker, TimeSpan.FromMinutes(3));
+
+        Assert.Equal(start, partition.Status.LogStartOffset.Value);
+    }
+
     [Fact]
     public void Snapshots_are_rare_with_many_producers_and_few_new_writes()
     {

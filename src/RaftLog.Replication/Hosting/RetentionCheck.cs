@@ -3,26 +3,41 @@ using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Shares.Delivery;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Hosting;
 
 /// <summary>
 /// Enforces retention on all partitions at an interval, and watches the wall clock that it depends on.
 /// </summary>
+/// <remarks>
+/// The first check follows a whole interval of uptime, in which an operator can notice a wrong clock or keep data that
+/// expired during the downtime. Runs that ended before their first check count towards that uptime.
+/// </remarks>
 internal sealed class RetentionCheck(
     ReplicaRegistry registry,
     ShareServices shares,
     ClockGuard clock,
     TimeSpan interval,
+    IDisk disk,
     ILogger logger
 )
 {
     /// <summary>The interval while the disk is full, so that lowering retention frees space promptly.</summary>
     private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>The interval between saves of the running timers, and the least uptime before a check.</summary>
+    private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(30);
+
     private readonly TimeProvider _calendar = shares.Calendar;
     private long _intervalTicks = interval.Ticks;
     private long _lastRun = shares.Calendar.GetTimestamp();
+    private long _lastSave = shares.Calendar.GetTimestamp();
+    private RetentionTimers _saved;
+
+    /// <summary>The uptime that earlier runs have spent waiting for a check; null after the first check.</summary>
+    private TimeSpan? _earlierUptime = TimeSpan.Zero;
 
     /// <summary>Thread-safe.</summary>
     internal TimeSpan Interval
@@ -31,10 +46,25 @@ internal sealed class RetentionCheck(
         set => Volatile.Write(ref _intervalTicks, value.Ticks);
     }
 
+    /// <summary>Continues the timers of the previous run. Call before a partition opens. Blocks.</summary>
+    internal void Restore()
+    {
+        _saved = RetentionTimers.Load(disk);
+        var downtime = _calendar.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(_saved.SavedAtMs);
+        if (downtime < ClockGuard.LargeJump)
+            _earlierUptime = _saved.UncheckedUptime;
+        clock.ResumePause(_saved.ClockJump, _saved.SteadyUptime, downtime);
+        if (!clock.IsTrusted)
+            Log.ClockJumped(logger, clock.Deviation, clock.SettlingTime - clock.SteadyTime);
+    }
+
+    /// <summary>Blocks.</summary>
     internal void CheckClock()
     {
         var (deviation, wasTrusted) = (clock.Deviation, clock.IsTrusted);
-        if (clock.Observe() == wasTrusted)
+        var isTrusted = clock.Observe();
+        SaveIfDue();
+        if (isTrusted == wasTrusted)
             return;
         if (wasTrusted)
             Log.ClockJumped(logger, deviation, clock.SettlingTime);
@@ -45,9 +75,10 @@ internal sealed class RetentionCheck(
     internal Task RunIfDueAsync(bool isDiskFull)
     {
         var elapsed = _calendar.GetElapsedTime(_lastRun);
-        if (elapsed < Interval && (!isDiskFull || elapsed < FullDiskInterval))
+        var isDue = elapsed >= Interval || (elapsed >= SaveInterval && elapsed + _earlierUptime >= Interval);
+        if (!isDue && (!isDiskFull || elapsed < FullDiskInterval))
             return Task.CompletedTask;
-        _lastRun = _calendar.GetTimestamp();
+        (_lastRun, _earlierUptime) = (_calendar.GetTimestamp(), null);
         return RunAsync();
     }
 
@@ -61,6 +92,23 @@ internal sealed class RetentionCheck(
             EnforceAsync(waitsForGroups[false], readers: null),
             EnforceOnQueuesAsync([.. waitsForGroups[true]])
         );
+    }
+
+    /// <summary>Saves the timers at an interval, and at once when the clock jumps or a timer ends.</summary>
+    private void SaveIfDue()
+    {
+        var timers = new RetentionTimers(
+            _calendar.GetUtcNow().ToUnixTimeMilliseconds(),
+            _earlierUptime + _calendar.GetElapsedTime(_lastRun) ?? TimeSpan.Zero,
+            !clock.IsTrusted && clock.Deviation > TimeSpan.Zero ? clock.Deviation : TimeSpan.Zero,
+            clock.SteadyTime
+        );
+        var isDue = timers.IsRunning
+            ? _calendar.GetElapsedTime(_lastSave) >= SaveInterval
+                || (timers.ClockJump - _saved.ClockJump).Duration() > SaveInterval
+            : _saved.IsRunning;
+        if (isDue && timers.TrySave(disk))
+            (_saved, _lastSave) = (timers, _calendar.GetTimestamp());
     }
 
     private static Task EnforceAsync(IEnumerable<Partition> partitions, ILookup<RaftGroupId, string>? readers) =>
