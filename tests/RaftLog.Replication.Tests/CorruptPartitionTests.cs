@@ -5,6 +5,7 @@ using RaftLog.Replication.Settings;
 using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tests;
 
@@ -109,6 +110,41 @@ public sealed class CorruptPartitionTests
 
         Assert.Equal(lost + 1, partition.FindByTimestamp(1000 + lost)!.Value.Offset.Value);
         Assert.Equal(59, partition.FindMaxTimestamp(partition.Status.HighWatermark)!.Value.Offset.Value);
+    }
+
+    [Fact]
+    public void A_segment_that_cannot_be_opened_is_reported_until_it_can_and_is_never_skipped()
+    {
+        var disk = new SimulatedDisk(1);
+        using var broker = new Broker(disk);
+        var partition = broker.Open(TinySegments);
+        Fill(broker, 60);
+        disk.Inject(new SimulatedFault(DiskOperation.Open, "00000000000000000001.log", Times: int.MaxValue));
+
+        Assert.Throws<StorageFailedException>(() => partition.FindByTimestamp(1000));
+        Assert.NotNull(partition.Corruption);
+        Assert.Equal(ReadStatus.StorageError, partition.ReadFromDisk(Offset.Zero, 1, true, false).Status);
+
+        disk.HealFaults();
+        broker.Time.Advance(TimeSpan.FromSeconds(2));
+        Assert.Null(partition.Corruption);
+        Assert.Empty(Unreadable(partition));
+    }
+
+    [Fact]
+    public void Index_files_that_cannot_be_opened_hide_no_record()
+    {
+        var disk = new SimulatedDisk(1);
+        using var broker = new Broker(disk);
+        var partition = broker.Open(TinySegments);
+        Fill(broker, 60);
+        disk.Inject(
+            new SimulatedFault(DiskOperation.Open, "index", Times: int.MaxValue) { Failure = DiskFailure.Access }
+        );
+
+        Assert.Equal(30, partition.FindByTimestamp(1030)!.Value.Offset.Value);
+        Assert.Empty(Unreadable(partition));
+        Assert.Null(partition.Corruption);
     }
 
     private static void Fill(MemoryDisk disk, int batches, bool isClean = true)

@@ -63,7 +63,7 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onC
         }
         catch (StorageFailedException)
         {
-            // The message is only delayed. Writes detect a persistent disk failure.
+            // The message is only delayed. The log reports a segment that cannot be opened.
             return false;
         }
 

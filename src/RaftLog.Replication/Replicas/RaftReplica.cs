@@ -67,6 +67,7 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
             Health = recovered.IsCorrupt ? ReplicaHealth.Damaged : ReplicaHealth.Healthy,
             ReportCorruption = corruption => Pump.Post(() => Corruption!.Found(corruption)),
         };
+        Store.OnUnopenableSegment = Log.ReportCorruption;
         _entries = new(Store, Log.ReportCorruption);
         _sender = new(id, Log, _entries, services.Transport);
         _hardState = new(Node, recovered, settings.AcksFromMemory, services.Journal, Pump, Send, StorageFailed);

@@ -12,4 +12,7 @@ public sealed class DiskException(DiskFailure failure, string path, string messa
 
     /// <summary>The message without the path.</summary>
     internal string Reason { get; } = message;
+
+    /// <summary>True if the file is missing, inaccessible or on a failing device.</summary>
+    internal bool IsFileUnusable => Failure is DiskFailure.Io or DiskFailure.Access;
 }

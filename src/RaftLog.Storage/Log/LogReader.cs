@@ -25,13 +25,19 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     private ResumePoints? _resumePoints;
 
     /// <summary>Called for each entry and each corrupt range.</summary>
-    /// <param name="reader">Positioned at the entry.</param>
+    /// <param name="reader">Positioned at the entry. Must not be used for a corrupt range.</param>
     /// <param name="corruption">The corrupt range; null for an intact entry.</param>
     /// <returns>False to stop before this entry or range.</returns>
     private delegate bool Visit(SegmentReader reader, LogCorruption? corruption);
 
-    /// <summary>True to read intact entries even if the whole log is marked corrupt.</summary>
+    /// <summary>
+    /// True to read intact entries even if the whole log is marked corrupt, and to visit a segment that cannot be
+    /// opened as one corrupt range. Other readers fail at such a segment, because its records may be intact.
+    /// </summary>
     public bool ReadsCorruptLog { get; init; }
+
+    /// <inheritdoc cref="PartitionLog.OnUnopenableSegment"/>
+    public Action<LogCorruption>? OnUnopenableSegment { get; set; }
 
     /// <summary>See <see cref="PartitionLog.Read"/>.</summary>
     public LogReadStatus ReadBatches(Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into)
@@ -331,44 +337,70 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             var segment = view.Segments[i];
             if (segment.FirstIndex >= view.DiskEnd)
                 break;
-            var (file, start) = Enter(view, segment, i == firstSegment ? place : static first => first.Start);
-            if (file is null)
-                return false;
-            using (file)
+            switch (OpenAndWalk(view, segment, i == firstSegment ? place : static at => at.Start, bufferBytes, visit))
             {
-                switch (WalkSegment(view, segment, file.File, start, bufferBytes, visit))
-                {
-                    case WalkOutcome.End:
-                        continue;
-                    case WalkOutcome.Stopped:
-                        return !HasChanged(view);
-                    case WalkOutcome.Invalidated:
-                        return false;
-                }
+                case WalkOutcome.Stopped:
+                    return !HasChanged(view);
+                case WalkOutcome.Invalidated:
+                    return false;
             }
         }
 
         return !HasChanged(view);
     }
 
-    /// <summary>
-    /// Opens a segment and finds the start position. The file is null if the segment was removed during the read.
-    /// </summary>
-    private (SharedFile? File, SparseRow Start) Enter(in View view, Segment segment, Func<Segment, SparseRow> place)
+    /// <summary>Opens a segment, and visits its entries from the start position.</summary>
+    private WalkOutcome OpenAndWalk(
+        in View view,
+        Segment segment,
+        Func<Segment, SparseRow> place,
+        int bufferBytes,
+        Visit visit
+    )
     {
+        SparseRow start;
+        SharedFile file;
         try
         {
-            var start = place(segment);
-            return (files.Acquire(segment), start);
+            start = place(segment);
+            file = files.Acquire(segment);
         }
         catch (Exception exception) when (exception is DiskException or LogCorruptException)
         {
+            if (exception is DiskException failure)
+                return VisitUnopenable(view, segment, failure, visit);
             if (HasChanged(view))
-                return (null, default);
-            if (exception is LogCorruptException)
-                throw;
-            throw new StorageFailedException(files.LogPath(segment), "a segment cannot be opened", exception);
+                return WalkOutcome.Invalidated;
+            throw;
         }
+
+        using (file)
+            return WalkSegment(view, segment, file.File, start, bufferBytes, visit);
+    }
+
+    private WalkOutcome VisitUnopenable(in View view, Segment segment, DiskException failure, Visit visit)
+    {
+        SparseRow? end;
+        lock (state.Gate)
+            end = state.EndOf(segment);
+        if (end is not { } next || HasChanged(view))
+            return WalkOutcome.Invalidated;
+        var path = files.LogPath(segment);
+        if (failure.IsFileUnusable)
+        {
+            var range = new LogCorruption(CorruptionKind.Missing, path, 0, segment.FirstIndex, failure.Reason)
+            {
+                NextIndex = next.Index,
+                Offset = segment.BaseOffset,
+                EndOffset = next.Offset,
+                IsUnopenable = true,
+            };
+            if (ReadsCorruptLog)
+                return visit(null!, range) ? WalkOutcome.End : WalkOutcome.Stopped;
+            OnUnopenableSegment?.Invoke(range);
+        }
+
+        throw new StorageFailedException(path, "a segment cannot be opened", failure);
     }
 
     /// <summary>Visits one segment's entries and corrupt ranges, starting at the given position.</summary>

@@ -44,7 +44,7 @@ public sealed class LogRepairer
     /// that it meets.
     /// </summary>
     /// <returns>The index at which to continue; at least <paramref name="end"/> when there is no more.</returns>
-    /// <exception cref="StorageFailedException">A segment cannot be opened.</exception>
+    /// <exception cref="StorageFailedException">No file descriptor is available.</exception>
     /// <exception cref="LogCorruptException">An entry has a later format.</exception>
     public LogIndex FindCorruption(LogIndex from, LogIndex end, long bytesMax, ICollection<LogCorruption> ranges)
     {
@@ -186,8 +186,15 @@ public sealed class LogRepairer
 
     private SegmentHeader? ReadHeader(Segment segment)
     {
-        using var file = _files.Acquire(segment);
-        return SegmentHeader.TryRead(file.File, _log.Group, out _, out _);
+        try
+        {
+            using var file = _files.Acquire(segment);
+            return SegmentHeader.TryRead(file.File, _log.Group, out _, out _);
+        }
+        catch (DiskException e) when (e.IsFileUnusable)
+        {
+            return null;
+        }
     }
 
     private SegmentHeader RebuildHeader(Segment segment, Segment? previous) =>

@@ -58,7 +58,7 @@ public sealed class LogScrub
             using var file = _files.Disk.Open(_files.LogPath(view.Segment), DiskOpenMode.ReadDirect);
             step = Check(view, file, bytesMax);
         }
-        catch (DiskException e) when (e.Failure is DiskFailure.Io or DiskFailure.Access)
+        catch (DiskException e) when (e.IsFileUnusable)
         {
             // The file is missing or cannot be opened. A descriptor that is still open may have the content.
             var path = _files.LogPath(view.Segment);

@@ -84,6 +84,13 @@ public sealed class PartitionLog : IFlushable
     /// <summary>Finds and replaces corrupt ranges.</summary>
     public LogRepairer Repairer { get; }
 
+    /// <summary>Receives the range of each segment that a read cannot open, on the reading thread.</summary>
+    public Action<LogCorruption>? OnUnopenableSegment
+    {
+        get => _reader.OnUnopenableSegment;
+        set => _reader.OnUnopenableSegment = value;
+    }
+
     /// <summary>The log's folder.</summary>
     public string Directory => _files.Directory;
 

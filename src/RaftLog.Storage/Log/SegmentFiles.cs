@@ -56,7 +56,9 @@ internal sealed class SegmentFiles(IDisk disk, string directory, LogFolderCreato
         {
             if (_active?.Segment == segment)
                 return _active.Share();
-            if (_recent?.Segment == segment)
+
+            // An evicted file is opened anew, so that a failure to open it is thrown here and not by a later read.
+            if (_recent?.Segment == segment && _recent.File is not CachedSegmentFile { IsEvicted: true })
                 return _recent.Share();
             if (_swapping?.Segment == segment)
                 return _swapping.Share();

@@ -5,7 +5,8 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>
 /// Finds the position at which to start reading a segment. Uses the in-memory index for the active segment, and the
-/// index files for sealed segments. A missing or invalid index file is rebuilt with one scan of the segment.
+/// index files for sealed segments. A missing, invalid or inaccessible index file is rebuilt with one scan of the
+/// segment.
 /// </summary>
 internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
 {
@@ -29,7 +30,7 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         }
 
         var path = files.PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix);
-        var rows = TimeIndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed);
+        var rows = ReadHint(() => TimeIndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed));
         if (rows is null)
         {
             using var file = files.Acquire(segment);
@@ -50,7 +51,7 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         }
 
         var path = files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix);
-        return IndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed) is { } file
+        return ReadHint(() => IndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed)) is { } file
             ? SparseIndex.FirstAfter(file.Rows, index)
             : null;
     }
@@ -108,15 +109,18 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         }
 
         var path = files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix);
+        SparseRow? floor = null;
         if (
-            IndexFile.TryFindFloor(
-                files.Disk,
-                path,
-                segment.FirstIndex,
-                segment.ChainSeed,
-                value,
-                byOffset,
-                out var floor
+            ReadHint(() =>
+                IndexFile.TryFindFloor(
+                    files.Disk,
+                    path,
+                    segment.FirstIndex,
+                    segment.ChainSeed,
+                    value,
+                    byOffset,
+                    out floor
+                )
             )
         )
         {
@@ -130,6 +134,19 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
 
         using var file = files.Acquire(segment);
         return Floor(Rebuild(segment, file.File), segment, value, byOffset);
+    }
+
+    /// <summary>Reads an index file. Returns the default value if the file cannot be opened.</summary>
+    private static T? ReadHint<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (DiskException e) when (e.IsFileUnusable)
+        {
+            return default;
+        }
     }
 
     private static SparseRow Floor(SparseIndex index, Segment segment, long value, bool byOffset) =>

@@ -44,7 +44,7 @@ internal sealed class RepairAttempt(
     internal void Start()
     {
         FindBounds();
-        if (segment.ScannedIn == _generation)
+        if (segment.ScannedIn == _generation && !segment.MayHaveReturned)
             Probe(0);
         else
             Scan(_first, []);

@@ -75,6 +75,27 @@ public sealed class RangeRepairTests : IDisposable
         AllHeal();
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30)]
+    public void A_fetch_starts_the_repair_of_a_segment_file_that_was_deleted(int offset)
+    {
+        OpenAndFill();
+        var leader = _cluster[1];
+        leader.Partition().ReadFromDisk(new Offset(55), 1, atLeastOne: true, onlyStable: false).Batches!.Dispose();
+        leader.Disk.DeleteFile(Locate(leader.Disk, FolderOf(leader), offset).Path);
+
+        var read = leader.Partition().ReadFromDisk(new Offset(offset), 1, atLeastOne: true, onlyStable: false);
+
+        Assert.Equal(ReadStatus.StorageError, read.Status);
+        _cluster.Run(100);
+        AllHeal();
+        leader.Kill(mode: CrashMode.LosingAllUnsynced);
+        leader.Start();
+        Assert.Null(leader.Partition().Corruption);
+        AllHeal();
+    }
+
     /// <summary>Each replica holds the only intact copy of a record that the other needs.</summary>
     [Theory]
     [InlineData(10, 11)]

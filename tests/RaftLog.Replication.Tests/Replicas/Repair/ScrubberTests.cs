@@ -56,7 +56,7 @@ public sealed class ScrubberTests
     }
 
     [Fact]
-    public void A_segment_file_that_was_deleted_is_reported_as_corruption()
+    public void A_segment_file_that_was_deleted_is_reported_and_repaired()
     {
         using var cluster = Filled(Frequent);
         var node = cluster[3];
@@ -65,7 +65,9 @@ public sealed class ScrubberTests
         cluster.RunUntil(() => node.Host!.Scrubber.CorruptSegments == 1, 60_000, "the finding");
 
         cluster.Run(5000);
-        Assert.Equal(CorruptionKind.Missing, node.Partition().Corruption?.Kind);
+        Assert.True(IsWhole(node));
+        Assert.Empty(Find(node.Partition().Replica.Store));
+        AssertEqualLogs(cluster);
     }
 
     [Fact]
