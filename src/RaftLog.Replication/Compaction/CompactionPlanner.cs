@@ -37,7 +37,7 @@ internal readonly struct CompactionPlanner(
     /// </summary>
     internal bool WantsRoll(Offset logEndOffset, long segmentMs) =>
         logEndOffset > segments[^1].BaseOffset
-        && HasPassed(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
+        && IsOverdue(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
 
     /// <summary>
     /// Returns the next compaction order, with <c>RetainedBatchOffsets</c> copied from the last order, or null if none
@@ -87,14 +87,13 @@ internal readonly struct CompactionPlanner(
             var (segment, next) = (segments[i], segments[i + 1]);
             if (next.BaseOffset > cleanEnd && next.BaseOffset > segment.BaseOffset)
             {
-                var writtenMs = segment.LastAppendTimeMs > 0 ? segment.LastAppendTimeMs : next.CreatedTimeMs;
                 if (
                     next.BaseOffset > lastStableOffset
-                    || (settings.MinLagMs > 0 && !HasPassed(settings.MinLagMs, writtenMs))
+                    || (settings.MinLagMs > 0 && !HasPassed(settings.MinLagMs, WrittenMs(i)))
                 )
                     break;
                 end = next.BaseOffset;
-                isOverdue |= HasPassed(settings.MaxLagMs, segment.CreatedTimeMs);
+                isOverdue |= IsOverdue(settings.MaxLagMs, segment.CreatedTimeMs);
 
                 // Count only the uncompacted share of the segment's bytes. cleanEnd may fall inside this segment,
                 // because an earlier leader had different segment boundaries.
@@ -119,6 +118,23 @@ internal readonly struct CompactionPlanner(
         // Always keep the last record: some clients detect the log end only by reading a record there.
         return Offset.Min(horizon, lastStableOffset - 1);
     }
+
+    /// <summary>
+    /// Returns the time by which a closed segment was written. A time from a clock that ran ahead is replaced by the
+    /// creation time of a later segment.
+    /// </summary>
+    private long WrittenMs(int position)
+    {
+        var writtenMs = segments[position].LastAppendTimeMs;
+        while ((writtenMs <= 0 || IsInFuture(writtenMs)) && ++position < segments.Length)
+            writtenMs = segments[position].CreatedTimeMs;
+        return writtenMs;
+    }
+
+    /// <summary>A segment that a wrong clock has dated has an unknown age, so it counts as overdue.</summary>
+    private bool IsOverdue(long ageMaxMs, long createdMs) => HasPassed(ageMaxMs, createdMs) || IsInFuture(createdMs);
+
+    private bool IsInFuture(long timeMs) => timeMs - nowMs > ClockGuard.SkewMsMax;
 
     private bool HasPassed(long durationMs, long sinceMs) => nowMs - sinceMs >= durationMs;
 }

@@ -48,6 +48,25 @@ public sealed class PlannerTests
     public void Overdue_records_do_not_wait_for_the_ratio(long nowMs, long? end) =>
         Assert.Equal(end, Next(Settings with { MaxLagMs = 3000 }, Done(300), nowMs)?.End.Value);
 
+    [Theory]
+    [InlineData(5999, null)]
+    [InlineData(6000, 200L)]
+    public void Times_from_a_clock_that_ran_ahead_do_not_stop_compaction(long nowMs, long? end)
+    {
+        const long FutureMs = 1_000_000_000_000;
+        SegmentBoundary[] segments =
+        [
+            Segments[0] with { LastAppendTimeMs = FutureMs },
+            Segments[1] with { LastAppendTimeMs = FutureMs, CreatedTimeMs = FutureMs },
+            Segments[2] with { CreatedTimeMs = 3000 },
+            Segments[3] with { CreatedTimeMs = FutureMs },
+        ];
+        var planner = new CompactionPlanner(Settings with { MinLagMs = 3000 }, segments, new(500), nowMs);
+
+        Assert.Equal(end, planner.Next(Done(0), CompactionProgress.None, Offset.Zero)?.End.Value);
+        Assert.True(planner.WantsRoll(new(500), segmentMs: 60_000));
+    }
+
     [Fact]
     public void Tombstone_retention_starts_when_all_replicas_have_compacted()
     {
