@@ -42,6 +42,9 @@ internal sealed class ReplicationTestCluster : IDisposable
     /// <summary>Called on the sending thread before each message, with its sender, receiver and kind.</summary>
     internal Action<NodeId, NodeId, string>? Sending { get; set; }
 
+    /// <summary>A kind of message that arrives only after a delay.</summary>
+    internal (string Kind, TimeSpan Delay)? Delayed { get; set; }
+
     internal PayloadPool Payloads { get; } = new(poisonOnReturn: true);
 
     internal TestNode this[int id] => Nodes[id - 1];
@@ -185,6 +188,8 @@ internal sealed class ReplicationTestCluster : IDisposable
         Traffic[what] = Traffic.GetValueOrDefault(what) + 1;
         if (to.Value > Nodes.Count || _cuts.Contains((from, to)) || !this[to.Value].IsUp)
             drop?.Invoke();
+        else if (Delayed is var (kind, delay) && kind == what)
+            Time.CreateTimer(_ => _inFlight.Enqueue((to, deliver)), null, delay, Timeout.InfiniteTimeSpan);
         else if (_slow == (from, to))
             _late.Enqueue((to, deliver));
         else

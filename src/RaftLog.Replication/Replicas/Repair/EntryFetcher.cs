@@ -22,7 +22,8 @@ internal sealed class EntryFetcher(
     Func<NodeId, bool> isAlive
 )
 {
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeoutMin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeoutMax = TimeSpan.FromSeconds(128);
 
     /// <summary>
     /// The replicas from which this replica has received messages. They are also asked for entries, because a closed
@@ -32,6 +33,12 @@ internal sealed class EntryFetcher(
     private NodeId _lastSource = NodeId.None;
     private long _sequence;
     private Fetch? _fetch;
+
+    /// <summary>Grows with the delay of late responses, so that a slow link or disk cannot prevent a repair.</summary>
+    private TimeSpan _timeout = RequestTimeoutMin;
+
+    /// <summary>The last request to each source that has timed out.</summary>
+    private Dictionary<NodeId, (long Sequence, long RequestedAt)>? _overdue;
 
     /// <summary>
     /// Reads the start of a corrupt range from the object store. Returns null if the store lacks the range, or is not
@@ -79,6 +86,13 @@ internal sealed class EntryFetcher(
     /// <summary>Handles a <see cref="RaftMessageKind.RepairResponse"/>. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
+        if (_overdue?.GetValueOrDefault(message.From) is var (sequence, requestedAt) && sequence == message.Sequence)
+        {
+            _overdue.Remove(message.From);
+            var needed = 2 * scheduler.Time.GetElapsedTime(requestedAt);
+            _timeout = needed < RequestTimeoutMax ? needed : RequestTimeoutMax;
+        }
+
         if (
             _fetch is not { HasAskedStore: false } fetch
             || message.Sequence != _sequence
@@ -103,9 +117,10 @@ internal sealed class EntryFetcher(
     {
         if (
             _fetch is not { HasAskedStore: false } fetch
-            || scheduler.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout
+            || scheduler.Time.GetElapsedTime(fetch.RequestedAt) < (isAlive(fetch.Source) ? _timeout : RequestTimeoutMin)
         )
             return;
+        (_overdue ??= [])[fetch.Source] = (_sequence, fetch.RequestedAt);
         fetch.Awaited.Add(fetch.Source);
         RequestFromNext(fetch);
     }

@@ -431,6 +431,19 @@ public sealed class RangeRepairTests : IDisposable
     }
 
     [Fact]
+    public void A_repair_succeeds_although_each_response_takes_seconds()
+    {
+        OpenAndFill();
+        Corrupt(3, 10);
+        _cluster.Delayed = (nameof(RaftMessageKind.RepairResponse), TimeSpan.FromSeconds(3));
+
+        Scrub(_cluster[3]);
+        _cluster.Run(100);
+
+        AllHeal();
+    }
+
+    [Fact]
     public void A_full_disk_postpones_the_repair()
     {
         OpenAndFill();
