@@ -2,6 +2,7 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
+using RaftLog.Replication.Tests.Replicas.Repair;
 using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
@@ -112,22 +113,48 @@ public sealed class CorruptPartitionTests
         Assert.Equal(59, partition.FindMaxTimestamp(partition.Status.HighWatermark)!.Value.Offset.Value);
     }
 
-    [Fact]
-    public void A_segment_that_cannot_be_opened_is_reported_until_it_can_and_is_never_skipped()
+    [Theory]
+    [InlineData(DiskOperation.Open)]
+    [InlineData(DiskOperation.Read)]
+    public void An_unreadable_segment_is_reported_until_the_error_passes_and_is_never_skipped(DiskOperation operation)
     {
         var disk = new SimulatedDisk(1);
         using var broker = new Broker(disk);
         var partition = broker.Open(TinySegments);
         Fill(broker, 60);
-        disk.Inject(new SimulatedFault(DiskOperation.Open, "00000000000000000001.log", Times: int.MaxValue));
+        disk.Inject(new SimulatedFault(operation, "00000000000000000001.log", Times: int.MaxValue));
 
-        Assert.Throws<StorageFailedException>(() => partition.FindByTimestamp(1000));
+        Assert.True(
+            Xunit.Record.Exception(() => partition.FindByTimestamp(1000))
+                is StorageFailedException
+                    or LogCorruptException
+        );
         Assert.NotNull(partition.Corruption);
         Assert.Equal(ReadStatus.StorageError, partition.ReadFromDisk(Offset.Zero, 1, true, false).Status);
 
         disk.HealFaults();
         broker.Time.Advance(TimeSpan.FromSeconds(2));
         Assert.Null(partition.Corruption);
+        Assert.Empty(Unreadable(partition));
+    }
+
+    [Fact]
+    public void A_read_error_does_not_replace_the_index_files()
+    {
+        const string First = "00000000000000000001";
+        var disk = new SimulatedDisk(1);
+        using var broker = new Broker(disk);
+        var partition = broker.Open(TinySegments);
+        Fill(broker, 60);
+        var path = $"{FolderOf(disk)}/{First}.index";
+        var before = Corruption.ReadAll(disk, path);
+
+        disk.Inject(new SimulatedFault(DiskOperation.Read, First, Times: int.MaxValue));
+        partition.ReadFromDisk(Offset.Zero, 1, atLeastOne: true, onlyStable: false);
+        disk.HealFaults();
+        Fill(broker, 1);
+
+        Assert.Equal(before, Corruption.ReadAll(disk, path));
         Assert.Empty(Unreadable(partition));
     }
 

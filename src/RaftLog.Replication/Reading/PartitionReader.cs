@@ -82,13 +82,13 @@ internal sealed class PartitionReader(
     }
 
     /// <summary>
-    /// Starts the repair of a corrupt range. Returns true if no other source has the record at <paramref name="from"/>.
-    /// Otherwise the client's retry finds either a repaired log or a new leader.
+    /// Starts the repair of a corrupt range. Returns true if no other source has the record at <paramref name="from"/>,
+    /// and the cause is not a read error, which may pass. Otherwise the client retries.
     /// </summary>
     private bool ReportAndCheckLost(LogCorruption range, Offset from)
     {
         log.ReportCorruption(range);
-        return corruption.IsLost(range, state.IsUploaded(from)) && range.HidesRecords;
+        return corruption.IsLost(range, state.IsUploaded(from)) && range.HidesRecords && !range.IsUnreadable;
     }
 
     private PartitionRead ReadTail(in PartitionStatus status, Offset from, Offset end, int bytesMax, bool atLeastOne)

@@ -24,10 +24,11 @@ internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
     )
     {
         var bad = reader.HasEntry ? reader.Row : reader.Following;
+        var hasUnreadable = false;
         var nextIntact =
             reader.HasEntry ? reader.Following
             : bad.Position >= end.Position ? null
-            : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, end.Position, known ?? end);
+            : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, end.Position, known ?? end, out hasUnreadable);
         // Ignore an entry beyond the segment's end: such entries are about to be truncated.
         if (nextIntact?.Position >= end.Position || nextIntact?.Index > end.Index)
             nextIntact = null;
@@ -45,6 +46,7 @@ internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
             Offset = bad.Offset,
             EndOffset = Offset.Max(next.Offset, bad.Offset),
             MayHideConfiguration = MayHideConfiguration(reader, file, bad, next),
+            IsUnreadable = reader.HasUnreadable || hasUnreadable,
         };
         return (corruption, nextIntact);
     }

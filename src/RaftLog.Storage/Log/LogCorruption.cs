@@ -28,8 +28,8 @@ public sealed record LogCorruption(CorruptionKind Kind, string Path, long Positi
     /// <summary>True if a direct read found the corruption, so other reads may get an intact cached copy.</summary>
     public bool MayBeCachedIntact { get; init; }
 
-    /// <summary>True if the range is a whole segment whose file cannot be opened. The file may return intact.</summary>
-    public bool IsUnopenable { get; init; }
+    /// <summary>True if an I/O error hides the range, whose entries may therefore be intact.</summary>
+    public bool IsUnreadable { get; init; }
 
     /// <summary>True if the corrupt range contains records.</summary>
     public bool HidesRecords => EndOffset > Offset;

@@ -393,7 +393,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
                 NextIndex = next.Index,
                 Offset = segment.BaseOffset,
                 EndOffset = next.Offset,
-                IsUnopenable = true,
+                IsUnreadable = true,
             };
             if (ReadsCorruptLog)
                 return visit(null!, range) ? WalkOutcome.End : WalkOutcome.Stopped;
@@ -427,7 +427,8 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
                 return WalkOutcome.Invalidated;
             if (reader.Problem.Length == 0 && reader.NextIndex >= next.Index)
                 return WalkOutcome.End;
-            if (isHint && reader.Position == start.Position && _lookup.RebuildUnlessInMemory(segment, file))
+            var mayBeWrongHint = isHint && reader.Position == start.Position && !reader.HasUnreadable;
+            if (mayBeWrongHint && _lookup.RebuildUnlessInMemory(segment, file))
                 return WalkOutcome.Invalidated;
             var (corruption, nextIntact) = _rangeFinder.Examine(segment, file, reader, known, next);
             if (HasChanged(view))

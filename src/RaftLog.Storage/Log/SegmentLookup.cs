@@ -76,7 +76,10 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
     /// Rebuilds a sealed segment's index by scanning. The rows stay in memory until the flusher writes them. Only the
     /// flusher may write an index file, because the file also proves that the data was synced.
     /// </summary>
-    /// <remarks>Corrupt entries get no row, so a read can start after them.</remarks>
+    /// <remarks>
+    /// Corrupt entries get no row, so a read can start after them. After a read error, the scan may lack the timestamps
+    /// of intact entries. Its result then has no later time rows, and never replaces the index files.
+    /// </remarks>
     public SparseIndex Rebuild(Segment segment, IDiskFile file)
     {
         long rewrites;
@@ -88,13 +91,17 @@ internal sealed class SegmentLookup(LogState state, SegmentFiles files, LiveOpti
         // The segment was removed, and the file may belong to its replacement. The reader restarts.
         if (end is null)
             return new SparseIndex();
-        var content = SegmentScan.LoadWhole(files, pool, options.Current, segment, file, end, terms);
+        var skipped = new List<LogCorruption>();
+        var content = SegmentScan.LoadWhole(files, pool, options.Current, segment, file, end, terms, skipped);
+        var unreadable = skipped.Find(static range => range.IsUnreadable);
+        content.Index.TimeRows.RemoveAll(row => row.Index > unreadable?.Index);
         lock (state.Gate)
         {
             if (state.Rewrites != rewrites || segment.Index is not null)
                 return content.Index;
             segment.Index = content.Index;
-            state.Rebuilt.Add((segment, content));
+            if (unreadable is null)
+                state.Rebuilt.Add((segment, content));
         }
 
         return content.Index;

@@ -31,11 +31,6 @@ internal sealed class CorruptSegment
     /// </summary>
     internal long? ScannedIn { get; set; }
 
-    /// <summary>
-    /// True if each attempt must scan again, because the file could not be opened. A scan would cancel a discard.
-    /// </summary>
-    internal bool MayHaveReturned => Discarding is null && _ranges.Exists(static each => each.Corruption.IsUnopenable);
-
     /// <summary>The number of consecutive failed repair attempts.</summary>
     internal int Failures { get; set; }
 

@@ -44,8 +44,8 @@ internal sealed class RepairAttempt(
     internal void Start()
     {
         FindBounds();
-        if (segment.ScannedIn == _generation && !segment.MayHaveReturned)
-            Probe(0);
+        if (segment.ScannedIn == _generation)
+            Recheck();
         else
             Scan(_first, []);
     }
@@ -74,6 +74,31 @@ internal sealed class RepairAttempt(
         (_first, _end) = (
             segments[at].FirstIndex,
             at + 1 < segments.Length ? segments[at + 1].FirstIndex : _log.LastIndex + 1
+        );
+    }
+
+    /// <summary>Scans the segment again if a read error has passed since the last scan.</summary>
+    private void Recheck()
+    {
+        LogCorruption[] unreadable =
+        [
+            .. segment.Ranges.Select(static range => range.Corruption).Where(static range => range.IsUnreadable),
+        ];
+        if (unreadable.Length == 0)
+        {
+            Probe(0);
+            return;
+        }
+
+        RunOnIo(
+            () => unreadable.Any(range => _log.Repairer.FindIntact(range.Index, range.NextIndex) < range.NextIndex),
+            hasPassed =>
+            {
+                if (hasPassed)
+                    Scan(_first, []);
+                else
+                    Probe(0);
+            }
         );
     }
 
