@@ -18,6 +18,9 @@ internal sealed record Acknowledgement(
 
     internal static Acknowledgement Untried { get; } = new(ShareOutcome.Released, DelayMs: 0, IsUntried: true);
 
+    internal static Acknowledgement Threw(Exception exception) =>
+        Failed(ShareOutcome.Released, $"{exception.GetType()}: {exception.Message}");
+
     internal static Acknowledgement Failed(ShareOutcome outcome, string? reason, TimeSpan? delay = null) =>
         new(
             outcome,

@@ -25,7 +25,10 @@ internal sealed class HeldRecord(GroupPartition partition, long offset, int deli
 
     internal int DeliveryCount => deliveryCount;
 
-    /// <summary>Null for a gap. Kafka also locks transaction markers and compacted offsets.</summary>
+    /// <summary>
+    /// Null for a gap, because Kafka also locks transaction markers and compacted offsets. Also null for a record that
+    /// was released because it could not be decoded.
+    /// </summary>
     internal ConsumedRecord<byte[], byte[]>? Record { get; set; }
 
     internal Acknowledgement? Acknowledgement => Volatile.Read(ref _acknowledgement);

@@ -222,9 +222,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
                         partition,
                         _flow.GroupId
                     );
-                    held.TryAcknowledge(
-                        Acknowledgement.Failed(ShareOutcome.Released, $"{reason.GetType()}: {reason.Message}")
-                    );
+                    held.TryAcknowledge(Acknowledgement.Threw(reason));
                     return;
                 }
 

@@ -41,7 +41,8 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
                 };
         }
 
-        Decode(row.Records.Bytes, acquired);
+        if (Decode(row.Records.Bytes, acquired) is var (from, cause))
+            ReleaseUndecoded(acquired.Values.Where(record => record.Offset >= from).ToList(), cause);
         foreach (var record in acquired.Values)
         {
             // A record that returns has lost its earlier lock, unless this member is just releasing it.
@@ -170,27 +171,43 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
         return record;
     }
 
-    private void Decode(ReadOnlyMemory<byte> bytes, SortedList<long, HeldRecord> acquired)
+    /// <summary>Otherwise they would be acknowledged as gaps, and finish without a dead letter.</summary>
+    private void ReleaseUndecoded(List<HeldRecord> records, Exception cause)
+    {
+        if (records is not [var first, ..])
+            return;
+        ShareLog.DeliveryFailed(flow.Log, cause, first.DeliveryCount, first.Offset, partition.Name, flow.GroupId);
+        first.TryAcknowledge(Acknowledgement.Threw(cause));
+        records.ForEach(static record => record.TryAcknowledge(Acknowledgement.Untried));
+    }
+
+    /// <returns>Null, or the offset at which decoding has stopped and the cause, such as a lack of memory.</returns>
+    private (long From, Exception Cause)? Decode(ReadOnlyMemory<byte> bytes, SortedList<long, HeldRecord> acquired)
     {
         var decoder = new BatchDecoder<byte[], byte[]>(partition.Topic, Serdes.ByteArray, Serdes.ByteArray);
+        var next = 0L;
         for (var length = 0; !bytes.IsEmpty && acquired.Count > 0; bytes = bytes[length..])
         {
+            // Kafka may end a response with a part of a batch, which normally has no acquired records.
             var status = RecordBatch.ReadFrame(bytes.Span, out length);
             if (status == OperationStatus.NeedMoreData)
-                return;
+                return (next, new EndOfStreamException("The response ends within the record's batch."));
             if (status != OperationStatus.Done || !RecordBatch.HasValidCrc(bytes.Span[..length]))
                 throw flow.Health.FailureOf(
                     new Problem(ErrorCode.CorruptMessage, Detail: $"A batch of {partition.Name} is corrupt.")
                 );
-            if (new RecordBatchHeader(bytes.Span).IsControl)
+            var header = new RecordBatchHeader(bytes.Span);
+            next = header.LastOffset.Value + 1;
+            if (header.IsControl)
                 continue;
-            foreach (
-                var record in decoder.Decode(
-                    new FetchedBatch(partition.Partition, acquired.Keys[0], acquired.Keys[^1] + 1, bytes[..length]),
-                    out _
-                )
-            )
+            var batch = new FetchedBatch(partition.Partition, acquired.Keys[0], acquired.Keys[^1] + 1, bytes[..length]);
+            var records = decoder.Decode(batch, out var failure);
+            foreach (var record in records)
                 acquired.GetValueOrDefault(record.Offset)?.Record = record;
+            if (failure is not null)
+                return (failure.Offset, failure.InnerException ?? failure);
         }
+
+        return null;
     }
 }

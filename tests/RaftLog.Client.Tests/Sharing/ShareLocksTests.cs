@@ -33,6 +33,30 @@ public sealed class ShareLocksTests
     }
 
     [Fact]
+    public async Task Records_that_cannot_be_decoded_are_released_and_not_acknowledged_as_gaps()
+    {
+        await using var client = new RaftLogClient("unused.invalid:9092");
+        await using var flow = new ShareFlow(client.Core, "g", ["t"])
+        {
+            Capacity = 1,
+            ProcessingTimeMax = TimeSpan.Zero,
+        };
+        var locks = new ShareLocks(flow, new(Guid.NewGuid(), "t", 0));
+        var batch = new RecordBatchBuilder().Append(0, NullableBytes.Null, NullableBytes.Null).ToArray();
+        byte[] truncated = [.. batch, .. batch[..^1]];
+
+        var records = locks.Acquired(new() { Records = new(truncated), AcquiredRecords = [new() { LastOffset = 3 }] });
+
+        Assert.Equal(0, Assert.Single(records).Offset);
+        Assert.Equal(
+            [(1, ShareOutcome.Released, false), (3, ShareOutcome.Released, true)],
+            locks
+                .TakeBatches(TimeSpan.MaxValue)
+                .Select(static b => ((int)b.LastOffset, (ShareOutcome)b.AcknowledgeTypes[0], b.IsUntried))
+        );
+    }
+
+    [Fact]
     public async Task Only_equal_acknowledgements_share_a_batch()
     {
         await using var client = new RaftLogClient("unused.invalid:9092");
