@@ -22,6 +22,12 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     /// </summary>
     private static readonly TimeSpan RequestThrottleTimeMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// The maximum throttle time of a ShareFetch, half of the shortest lock duration. A muted member can neither
+    /// acknowledge nor renew. The quota still holds, because its fetches return no records until the debt is paid.
+    /// </summary>
+    private static readonly TimeSpan ShareThrottleTimeMax = TimeSpan.FromMilliseconds(500);
+
     private readonly QuotaBuckets _buckets = new();
     private readonly ThrottleTimeTracker _throttleTimes = new();
     private readonly long _startTimestamp = time.GetTimestamp();
@@ -199,6 +205,8 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         var throttleTime = ThrottleTimeOf(debt / rate);
         if (quota == ClientQuota.RequestTime && throttleTime > RequestThrottleTimeMax)
             throttleTime = RequestThrottleTimeMax;
+        if (request.Api == ApiKey.ShareFetch && throttleTime > ShareThrottleTimeMax)
+            throttleTime = ShareThrottleTimeMax;
         _throttleTimes.Add(new(quota, request.Client.Principal, ClientName.Of(request)), rate, throttleTime, Now);
         Throttle(request, quota, throttleTime);
     }

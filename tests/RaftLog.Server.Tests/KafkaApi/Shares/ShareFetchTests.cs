@@ -89,23 +89,25 @@ public sealed class ShareFetchTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var member = await RawShareMember.StartAsync(await broker.ConnectAsync(), "jobs", records: 2000);
-        var quota = new AlterClientQuotasRequest
-        {
-            Entries =
-            [
-                new()
-                {
-                    Entity = [new() { EntityType = "client-id", EntityName = "raw" }],
-                    Ops = [new() { Key = "consumer_byte_rate", Value = 100 }],
-                },
-            ],
-        };
-        Assert.Empty(await member.SendAsync(quota, 1));
-        broker.Handlers.Quotas.ApplyMetadata(broker.Cluster.Image);
+        await LimitToHundredBytesPerSecondAsync(broker, member);
 
         var response = await member.Client.RoundTripAsync<ShareFetchRequest, ShareFetchResponse>(member.Fetch(2000), 2);
 
         Assert.True(response.ThrottleTimeMs > 0);
+    }
+
+    [Fact]
+    public async Task A_member_over_its_quota_can_acknowledge_in_time_and_gets_no_further_records()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var member = await RawShareMember.StartAsync(await broker.ConnectAsync(), "jobs", records: 4000);
+        await LimitToHundredBytesPerSecondAsync(broker, member);
+
+        var response = await member.Client.RoundTripAsync<ShareFetchRequest, ShareFetchResponse>(member.Fetch(2000), 2);
+
+        Assert.InRange(response.ThrottleTimeMs, 0, 500);
+        Assert.Equal("", await member.AcknowledgeAsync(0, 1999, 1));
+        Assert.Equal("", await member.FetchAsync(2000));
     }
 
     [Fact]
@@ -129,5 +131,22 @@ public sealed class ShareFetchTests
             await readers.Client.RoundTripAsync(ApiKey.ConsumerGroupHeartbeat, join, 1)
                 is ConsumerGroupHeartbeatResponse { HeartbeatIntervalMs: 7000 }
         );
+    }
+
+    private static async Task LimitToHundredBytesPerSecondAsync(TestBroker broker, RawShareMember member)
+    {
+        var quota = new AlterClientQuotasRequest
+        {
+            Entries =
+            [
+                new()
+                {
+                    Entity = [new() { EntityType = "client-id", EntityName = "raw" }],
+                    Ops = [new() { Key = "consumer_byte_rate", Value = 100 }],
+                },
+            ],
+        };
+        Assert.Empty(await member.SendAsync(quota, 1));
+        broker.Handlers.Quotas.ApplyMetadata(broker.Cluster.Image);
     }
 }
