@@ -46,6 +46,25 @@ public class RedriveTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Progress_beyond_the_last_letter_is_reported_with_the_command_that_resets_it()
+    {
+        await WriteHostedLettersAsync(2);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            _scene.Own("billing.redrive"),
+            new Dictionary<TopicPartition, long> { [new(_scene.Payments, 0)] = 3 },
+            Ct
+        );
+        const string Redrive = "queue redrive billing --dead-letters payments --yes";
+        const string Reset = "group seek billing.redrive -t payments -p 0 --to start";
+
+        (await _scene.RunAsync(Redrive)).Fails(ExitCode.Conflict, "has lost letters", _scene.Own(Reset));
+
+        await _scene.DoAsync($"{Reset} --yes");
+        await _scene.DoAsync(Redrive);
+        Assert.Equal(["0", "1"], await ValuesAsync());
+    }
+
+    [Fact]
     public async Task A_selected_letter_is_sent_once_although_the_others_alternate_with_foreign_records()
     {
         await WriteHostedLettersAsync(1);

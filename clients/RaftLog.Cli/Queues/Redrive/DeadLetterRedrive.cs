@@ -79,8 +79,10 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             ProgressGroup,
             run.Token
         );
+        var starts = await client.Admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
+        var ends = await client.Admin.ListOffsetsAsync(topic, Position.End, run.Token);
         Dictionary<int, FinishedLetters> progress = [];
-        foreach (var (partition, start) in await client.Admin.ListOffsetsAsync(topic, Position.Earliest, run.Token))
+        foreach (var (partition, start) in starts)
         {
             var (offset, metadata) = commits.GetValueOrDefault(new(topic, partition));
             try
@@ -97,6 +99,13 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                 );
             }
 
+            if (progress[partition].End > ends.GetValueOrDefault(partition, long.MaxValue))
+                throw new CliException(
+                    ExitCode.Conflict,
+                    "Nothing was sent.",
+                    $"Group {ProgressGroup} has finished letters up to offset {progress[partition].End - 1}, but {topic}-{partition} ends at offset {ends[partition]}. The partition has lost letters, as in a restore, and new letters would count as finished.",
+                    $"Make its letters unfinished again, and then select them with --since: raftlog group seek {Phrases.ShellArgument(ProgressGroup)} -t {topic} -p {partition} --to start"
+                );
             if (progress[partition].UnfinishedBelow(start) is > 0 and var deleted && _reportedDeletions.Add(partition))
                 run.Terminal.WriteInfo(
                     $"Up to {DisplayFormat.Count(deleted, "dead letter")} below offset {start} of {topic}-{partition} cannot be sent: retention or DeleteRecords removed them before a redrive. To keep letters, run: raftlog topic config set {topic} retention.ms=-1 retention.bytes=-1"

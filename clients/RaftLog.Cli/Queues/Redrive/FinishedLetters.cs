@@ -22,6 +22,9 @@ internal sealed class FinishedLetters
 
     internal long FirstUnfinished => _ranges[0].End;
 
+    /// <summary>The offset after the last finished letter.</summary>
+    internal long End => _ranges[^1].End;
+
     /// <summary>Ignores the metadata of other tools, such as after a reset of the group.</summary>
     /// <exception cref="FormatException">The metadata is corrupt.</exception>
     internal static FinishedLetters FromCommit(long offset, string? metadata)
