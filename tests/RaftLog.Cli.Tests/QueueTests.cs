@@ -146,6 +146,41 @@ public class QueueTests(LiveCluster live)
         Assert.Contains(report, outcome.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("topic config set orders share.retention.policy=delete", "retention.ms=1h")]
+    [InlineData("topic config unset orders share.retention.policy", "retention.bytes=1")]
+    [InlineData("queue create mailers orders --retention-policy delete", "retention.ms=1h")]
+    [InlineData("queue create mailers orders --retention-policy delete --scheduling", "retention.ms=7d")]
+    public async Task A_retention_that_stops_waiting_for_a_backlog_needs_confirmation(string change, string limit)
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+        await scene.DoAsync($"topic config set orders {limit} --yes");
+
+        (await scene.RunAsync(change)).Fails(ExitCode.UsageError, "may delete records", "--yes");
+
+        Assert.Equal("wait", await PolicyAsync());
+        await scene.DoAsync($"{change} --yes");
+        Assert.Equal("delete", await PolicyAsync());
+
+        async Task<string?> PolicyAsync() =>
+            (await live.Client.Admin.DescribeTopicConfigAsync(scene.Orders, Ct))["share.retention.policy"].Value;
+    }
+
+    [Theory]
+    [InlineData("delete", "retention.ms=7d")]
+    [InlineData("delete", "retention.ms=-1")]
+    [InlineData("delete", "retention.ms=1h cleanup.policy=compact")]
+    [InlineData("dead-letter", "retention.ms=1h")]
+    public async Task A_retention_policy_that_deletes_nothing_needs_no_confirmation(string policy, string configs)
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+        await scene.DoAsync($"topic config set orders {configs} --yes");
+
+        await scene.DoAsync($"topic config set orders share.retention.policy={policy}");
+    }
+
     [Fact]
     public async Task Create_reports_that_a_group_with_an_earlier_position_may_have_skipped_records()
     {

@@ -125,6 +125,19 @@ public class TopicTests(LiveCluster live)
         );
     }
 
+    [Theory]
+    [InlineData("min.compaction.lag.ms")]
+    [InlineData("delete.retention.ms")]
+    public async Task Only_shortening_a_delay_of_compaction_needs_confirmation(string config)
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders -c cleanup.policy=compact");
+
+        await scene.DoAsync($"topic config set orders {config}=30d");
+
+        (await scene.RunAsync($"topic config set orders {config}=1d")).Fails(ExitCode.UsageError, "may delete records");
+    }
+
     [Fact]
     public async Task Partitions_only_grow()
     {

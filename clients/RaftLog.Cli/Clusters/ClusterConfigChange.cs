@@ -1,3 +1,5 @@
+using RaftLog.Cli.Topics;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary>Base class of <c>cluster config set</c> and <c>unset</c>. The configs change atomically.</summary>
@@ -5,15 +7,6 @@ internal abstract class ClusterConfigChange(string name, string description, par
     : ClusterConfigVerb(name, description, examples)
 {
     private const string Kind = "BrokerConfigChange";
-
-    /// <summary>The topic defaults that can cause records to be deleted.</summary>
-    private static readonly string[] DestructiveConfigs =
-    [
-        "log.retention.ms",
-        "log.retention.bytes",
-        "log.cleanup.policy",
-        "log.remote.storage.enable",
-    ];
 
     internal sealed override async Task RunAsync(Invocation run)
     {
@@ -63,7 +56,7 @@ internal abstract class ClusterConfigChange(string name, string description, par
         );
         var what =
             $"{DisplayFormat.Count(changes.Count, "config")} of {(broker is null ? "all brokers" : $"broker {broker}")}";
-        var mayDelete = DestructiveConfigs.Any(changes.ContainsKey);
+        var mayDelete = changes.Keys.Any(RetentionChange.IsDefault);
         var all = new Change(
             mayDelete
                 ? $"change {what}, which may permanently delete records of every topic that uses the default"

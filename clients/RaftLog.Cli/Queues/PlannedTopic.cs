@@ -1,3 +1,5 @@
+using RaftLog.Cli.Topics;
+
 namespace RaftLog.Cli.Queues;
 
 /// <summary>A topic that may not exist yet, and configs for it that the cluster has validated.</summary>
@@ -68,6 +70,11 @@ internal sealed class PlannedTopic
         );
         _changes[config] = value;
     }
+
+    /// <summary>True if the planned configs can delete records that the topic has.</summary>
+    internal async Task<bool> MayDeleteAsync(Invocation run) =>
+        Exists
+        && await new RetentionChange(name => _current.GetValueOrDefault(name).Value, Changes).MayDeleteInAsync(run, Name);
 
     internal Task ApplyAsync()
     {

@@ -11,6 +11,8 @@ namespace RaftLog.Cli.Queues;
 /// </summary>
 internal sealed class QueueCreate : Verb
 {
+    private const string Kind = "QueueCreate";
+
     private readonly Argument<string> _group = Values.NameArgument("group", "The share group.");
     private readonly Argument<string> _topic = Values.NameArgument(
         "topic",
@@ -110,21 +112,18 @@ internal sealed class QueueCreate : Verb
         };
         var summary =
             $"queue {group} on topic {topic.Name}, {(deadLetters is null ? "without dead letters" : $"with dead letters in {deadLetters.Name}")}";
-        await run.ApplyAsync("QueueCreate", new Change($"set up {summary}", $"Set up {summary}.", row, async () =>
-            {
-                await topic.ApplyAsync();
-                if (deadLetters is not null)
-                    await deadLetters.ApplyAsync();
-                await admin.AlterGroupConfigAsync(group, configs, run.Token);
-                if (hasPosition)
-                    return;
-                if (described?.Members.Count > 0)
-                    run.Terminal.WriteInfo(
-                        $"Group {group} has members, so its config {GroupConfigs.ShareAutoOffsetReset} decides where it starts."
-                    );
-                else
-                    await SetStartAsync(run, admin, group, topic.Name);
-            }));
+        var mayDelete = await topic.MayDeleteAsync(run);
+        var plan = mayDelete ? $"set up {summary}, which may delete records permanently" : $"set up {summary}";
+        var change = new Change(plan, $"Set up {summary}.", row, async () =>
+        {
+            await topic.ApplyAsync();
+            if (deadLetters is not null)
+                await deadLetters.ApplyAsync();
+            await admin.AlterGroupConfigAsync(group, configs, run.Token);
+            if (!hasPosition)
+                await SetStartAsync(run, admin, topic.Name, hasMembers: described?.Members.Count > 0);
+        });
+        await (mayDelete ? run.ConfirmAndApplyAsync(Kind, change) : run.ApplyAsync(Kind, change));
 
         string? GroupConfig(string config) =>
             configs.GetValueOrDefault(config) ?? current.GetValueOrDefault(config).Value;
@@ -234,8 +233,17 @@ internal sealed class QueueCreate : Verb
         return topic;
     }
 
-    private async Task SetStartAsync(Invocation run, AdminClient admin, string group, string topic)
+    private async Task SetStartAsync(Invocation run, AdminClient admin, string topic, bool hasMembers)
     {
+        var group = run.Get(_group);
+        if (hasMembers)
+        {
+            run.Terminal.WriteInfo(
+                $"Group {group} has members, so its config {GroupConfigs.ShareAutoOffsetReset} decides where it starts."
+            );
+            return;
+        }
+
         var starts = await (run.Get(_from) ?? PositionSpec.Start).ResolveOffsetsAsync(admin, topic, run.Token);
         await admin.AlterShareOffsetsAsync(
             group,

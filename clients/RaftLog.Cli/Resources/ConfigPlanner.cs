@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Resources;
 
@@ -105,8 +106,11 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
     private static decimal? NumberOf(string text) =>
         decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    private static string SubjectOf(Dictionary<string, string?> changes, string owner) =>
-        $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(changes.Keys.Any(RetentionOrder.MayDelete) ? ", which may delete records permanently" : "")}";
+    private static string SubjectOf(Dictionary<string, string?> changes, string owner, Func<string, string?> current)
+    {
+        var mayDelete = changes.Keys.Any(RetentionChange.IsDefault) || new RetentionChange(current, changes).MayDelete;
+        return $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(mayDelete ? ", which may delete records permanently" : "")}";
+    }
 
     private static IEnumerable<Row> RowsOf(Dictionary<string, string?> changes, Dictionary<string, string> current) =>
         changes.Select(each => new Row
@@ -199,24 +203,21 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             changes = all.Except(removed).ToDictionary();
         }
 
-        if (
-            owner.Kind == ResourceKind.Topics
-            && !Order.IsSafe(changes.Keys, plan.Prunes ? removed.Keys : [], current.Keys)
-        )
+        if (owner.Kind == ResourceKind.Topics && !Order.IsSafe(changes, plan.Prunes ? removed.Keys : [], current))
             plan.Errors.Add(
-                $"{owner.Subject}: Its cleanup.policy and its retention would change in different requests, and could delete records in between. Change the topic and the broker defaults in separate runs."
+                $"{owner.Subject}: Its retention and its cleanup.policy or share.retention.policy would change in different requests, and could delete records in between. Change the topic and the broker defaults in separate runs."
             );
-        Add(ResourceAction.Change, changes);
-        Add(ResourceAction.Delete, removed);
+        Add(ResourceAction.Change, changes, name => current.GetValueOrDefault(name));
+        Add(ResourceAction.Delete, removed, name => changes.GetValueOrDefault(name, current.GetValueOrDefault(name)));
 
-        void Add(ResourceAction action, Dictionary<string, string?> configs)
+        void Add(ResourceAction action, Dictionary<string, string?> configs, Func<string, string?> before)
         {
             if (configs.Count > 0)
                 plan.Add(
                     owner.Kind,
                     owner.Name,
                     action,
-                    SubjectOf(configs, owner.Subject),
+                    SubjectOf(configs, owner.Subject, before),
                     RowsOf(configs, current),
                     () => alter(configs)
                 );

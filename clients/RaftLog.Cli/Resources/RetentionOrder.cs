@@ -10,40 +10,35 @@ namespace RaftLog.Cli.Resources;
 /// <param name="changedDefaults">The broker defaults that the plan sets or deletes.</param>
 internal sealed class RetentionOrder(IEnumerable<string> changedDefaults)
 {
-    private static readonly string[] Configs =
+    private readonly string[] _changedDefaults =
     [
-        .. TopicConfigChange.DestructiveConfigs,
-        Kafka.MinCompactionLagMs,
-        Kafka.DeleteRetentionMs,
-        "remote.storage.enable",
-        "remote.log.delete.on.disable",
+        .. RetentionChange.Configs.IntersectBy(changedDefaults, RetentionChange.DefaultOf),
     ];
-
-    private readonly string[] _changedDefaults = [.. Configs.IntersectBy(changedDefaults, DefaultOf)];
-
-    /// <summary>True for a topic config or broker default that decides which records are kept.</summary>
-    internal static bool MayDelete(string name) =>
-        Array.Exists(Configs, each => name == each || name == DefaultOf(each));
 
     /// <summary>True if an override must stay until its default has changed.</summary>
     internal bool AwaitsDefault(string name) => _changedDefaults.Contains(name);
 
     /// <summary>
-    /// Each limit acts on its own, but the cleanup policy decides whether the limits apply. So the policy and a limit
-    /// must change in one request.
+    /// Each limit acts on its own, but the cleanup policy and the share retention policy decide whether the limits
+    /// apply. So a policy and a limit must change in one request. Only a share retention policy that stops waiting
+    /// before the limits have changed is unsafe.
     /// </summary>
-    /// <param name="before">The configs that change before the defaults.</param>
+    /// <param name="before">The configs that change before the defaults, with their new values.</param>
     /// <param name="after">The configs that change after the defaults.</param>
     /// <param name="overrides">The configs that the topic has before the plan.</param>
-    internal bool IsSafe(ICollection<string> before, ICollection<string> after, IEnumerable<string> overrides)
+    internal bool IsSafe(
+        Dictionary<string, string?> before,
+        ICollection<string> after,
+        Dictionary<string, string> overrides
+    )
     {
-        var requests = ((IEnumerable<string>[])[before, _changedDefaults.Except(overrides).Except(before), after])
-            .Where(static names => names.Any(MayDelete))
+        var stopsWaiting = new RetentionChange(name => overrides.GetValueOrDefault(name), before).StopsWaiting;
+        var relevant = RetentionChange.Configs.Where(name => stopsWaiting || name != Kafka.ShareRetentionPolicy);
+        var defaults = _changedDefaults.Except(overrides.Keys).Except(before.Keys);
+        var requests = ((IEnumerable<string>[])[before.Keys, defaults, after])
+            .Where(names => names.Intersect(relevant).Any())
             .ToList();
-        return requests.Count < 2 || !requests.Exists(static names => names.Contains(Kafka.CleanupPolicy));
+        return requests.Count < 2
+            || !(stopsWaiting || requests.Exists(static names => names.Contains(Kafka.CleanupPolicy)));
     }
-
-    /// <summary>Returns the dynamic broker config that supplies a topic config's default, or null.</summary>
-    private static string? DefaultOf(string name) =>
-        Kafka.Registry.Find(name)?.Synonyms is [var first, ..] ? first.BrokerName : null;
 }

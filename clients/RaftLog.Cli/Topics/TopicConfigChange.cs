@@ -3,9 +3,6 @@ namespace RaftLog.Cli.Topics;
 /// <summary>Base class of <c>topic config set</c> and <c>unset</c>. The configs change atomically.</summary>
 internal abstract class TopicConfigChange : Verb
 {
-    /// <summary>The configs that can cause records to be deleted.</summary>
-    internal static readonly string[] DestructiveConfigs = ["retention.ms", "retention.bytes", "cleanup.policy"];
-
     private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
 
     protected TopicConfigChange(string name, string description, string example)
@@ -26,7 +23,8 @@ internal abstract class TopicConfigChange : Verb
         });
         var what = $"{DisplayFormat.Count(changes.Count, "config")} of topic {topic}";
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
-        var mayDelete = DestructiveConfigs.Any(changes.ContainsKey) || DeletesTieredRecords(configs, changes);
+        var retention = new RetentionChange(name => configs.GetValueOrDefault(name).Value, changes);
+        var mayDelete = await retention.MayDeleteInAsync(run, topic);
         var plan = mayDelete ? $"change {what}, which may delete records permanently" : $"change {what}";
         var all = new Change(plan, $"Changed {what}.", row, () =>
             admin.AlterTopicConfigAsync(topic, changes, run.Token)
@@ -38,21 +36,4 @@ internal abstract class TopicConfigChange : Verb
 
     /// <summary>Returns the new values by name. Null restores the cluster default.</summary>
     protected abstract Dictionary<string, string?> ChangesOf(Invocation run);
-
-    /// <summary>True if the change may disable tiered storage with deletion, which loses the evicted records.</summary>
-    private static bool DeletesTieredRecords(
-        IReadOnlyDictionary<string, ConfigValue> configs,
-        Dictionary<string, string?> changes
-    )
-    {
-        const string Enable = "remote.storage.enable";
-        const string Delete = "remote.log.delete.on.disable";
-        return (changes.ContainsKey(Enable) || changes.ContainsKey(Delete))
-            && WillBeTrue(Delete)
-            && !WillBeTrue(Enable);
-
-        bool WillBeTrue(string name) =>
-            bool.TryParse(changes.GetValueOrDefault(name, configs.GetValueOrDefault(name).Value), out var value)
-            && value;
-    }
 }

@@ -282,6 +282,26 @@ public class ResourceFileTests(LiveCluster shared)
     }
 
     [Fact]
+    public async Task Retention_does_not_stop_waiting_before_its_default_limit_has_changed()
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = live.Administrator();
+        await shell.DoAsync("topic create orders -c share.retention.policy=wait");
+        const string Defaults = "brokerDefaults: { log.retention.ms: 2592000000 }\n";
+        shell.Write("policy.yaml", TopicWith("delete"));
+        shell.Write("both.yaml", Defaults + TopicWith("delete"));
+        shell.Write("safe.yaml", Defaults + TopicWith("dead-letter"));
+
+        (await shell.RunAsync("cluster apply both.yaml --yes")).Fails(ExitCode.Conflict, "separate runs");
+
+        (await shell.RunAsync("cluster apply policy.yaml")).Fails(ExitCode.UsageError, "may delete records");
+        await shell.DoAsync("cluster apply safe.yaml --yes");
+
+        static string TopicWith(string policy) =>
+            $"topics:\n  orders: {{ configs: {{ share.retention.policy: {policy} }} }}\n";
+    }
+
+    [Fact]
     public async Task No_state_between_topic_configs_and_broker_defaults_deletes_records()
     {
         await using var live = await LiveCluster.StartAsync(1);

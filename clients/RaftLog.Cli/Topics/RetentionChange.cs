@@ -1,0 +1,109 @@
+using System.Globalization;
+using Kafka = RaftLog.Configs.TopicConfigs;
+
+namespace RaftLog.Cli.Topics;
+
+/// <summary>Decides, for all commands, whether a change of a topic's configs can delete records.</summary>
+/// <param name="current">Returns a config's value before the change, or null if it is not known.</param>
+/// <param name="changes">The new values by name. Null restores the default.</param>
+internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDictionary<string, string?> changes)
+{
+    private static readonly Dictionary<string, Func<RetentionChange, bool>> Rules = new()
+    {
+        [Kafka.RetentionMs] = static _ => true,
+        [Kafka.RetentionBytes] = static _ => true,
+        [Kafka.CleanupPolicy] = static _ => true,
+        [Kafka.MinCompactionLagMs] = static change => change.CompactsEarlier(Kafka.MinCompactionLagMs),
+        [Kafka.DeleteRetentionMs] = static change => change.CompactsEarlier(Kafka.DeleteRetentionMs),
+        [Kafka.RemoteStorageEnable] = static change => change.DeletesTieredRecords,
+        [Kafka.RemoteLogDeleteOnDisable] = static change => change.DeletesTieredRecords,
+        [Kafka.ShareRetentionPolicy] = static change => change.StopsWaiting,
+    };
+
+    /// <summary>The topic configs that decide which records are kept.</summary>
+    internal static IEnumerable<string> Configs => Rules.Keys;
+
+    /// <summary>True if the new values can delete records, whatever the topic contains.</summary>
+    internal bool MayDelete => DeletingConfigs.Any();
+
+    /// <summary>True if the topic has a retention limit, which will no longer wait for share groups.</summary>
+    internal bool StopsWaiting =>
+        Before(Kafka.ShareRetentionPolicy) != Kafka.ShareRetentionDelete
+        && After(Kafka.ShareRetentionPolicy) == Kafka.ShareRetentionDelete
+        && MayHavePolicy("delete")
+        && !(NumberOf(After(Kafka.RetentionMs)) < 0 && NumberOf(After(Kafka.RetentionBytes)) < 0);
+
+    private IEnumerable<string> DeletingConfigs =>
+        changes.Keys.Where(name => Rules.TryGetValue(name, out var rule) && rule(this));
+
+    private bool DeletesTieredRecords =>
+        WillBeTrue(Kafka.RemoteLogDeleteOnDisable) && !WillBeTrue(Kafka.RemoteStorageEnable);
+
+    /// <summary>Returns the dynamic broker config that supplies a topic config's default, or null.</summary>
+    internal static string? DefaultOf(string name) =>
+        Kafka.Registry.Find(name)?.Synonyms is [var first, ..] ? first.BrokerName : null;
+
+    /// <summary>True for a broker default that can delete records in the topics that use it.</summary>
+    internal static bool IsDefault(string brokerConfig) => Configs.Any(name => DefaultOf(name) == brokerConfig);
+
+    /// <summary>
+    /// Like <see cref="MayDelete"/>, but a retention that stops waiting counts only if the topic has records that it
+    /// would delete.
+    /// </summary>
+    internal async Task<bool> MayDeleteInAsync(Invocation run, string topic)
+    {
+        if (!MayDelete)
+            return false;
+
+        // A confirmed change must not wait for an offline partition.
+        return DeletingConfigs.Any(static name => name != Kafka.ShareRetentionPolicy)
+            || (run.Get(run.Root.Globals.Yes) && !run.IsDryRun)
+            || await MayHaveExpiredRecordsAsync(await run.ConnectAdminAsync(), topic, run.Token);
+    }
+
+    /// <summary>Returns null if a broker config supplies the default, which is then unknown.</summary>
+    private static string? FixedDefaultOf(string name) =>
+        DefaultOf(name) is null ? Kafka.Registry.Find(name)?.Default : null;
+
+    private static long? NumberOf(string? text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private string? Before(string name) => current(name) ?? FixedDefaultOf(name);
+
+    private string? After(string name) =>
+        changes.TryGetValue(name, out var value) ? value?.Trim() ?? FixedDefaultOf(name) : Before(name);
+
+    private bool WillBeTrue(string name) => bool.TryParse(After(name), out var value) && value;
+
+    private bool MayHavePolicy(string policy) =>
+        After(Kafka.CleanupPolicy)?.Contains(policy, StringComparison.Ordinal) != false;
+
+    private bool CompactsEarlier(string delay) =>
+        MayHavePolicy("compact") && !(NumberOf(After(delay)) >= NumberOf(Before(delay)));
+
+    /// <summary>Offsets show only the age of records. With a size limit or scheduling, every record counts.</summary>
+    private async Task<bool> MayHaveExpiredRecordsAsync(AdminClient admin, string topic, CancellationToken ct)
+    {
+        var firstKept = Position.End;
+        if (
+            NumberOf(After(Kafka.RetentionBytes)) < 0
+            && NumberOf(After(Kafka.RetentionMs)) is >= 0 and var retentionMs
+            && !WillBeTrue(Kafka.ShareSchedulingEnable)
+        )
+        {
+            var oldestMs = Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - retentionMs);
+            firstKept = Position.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(oldestMs));
+        }
+
+        try
+        {
+            var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
+            var kept = await admin.ListOffsetsAsync(topic, firstKept, ct);
+            return kept.Any(partition => partition.Value > starts.GetValueOrDefault(partition.Key));
+        }
+        catch (RaftLogException)
+        {
+            return true;
+        }
+    }
+}
