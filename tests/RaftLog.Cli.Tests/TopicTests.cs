@@ -128,14 +128,17 @@ public class TopicTests(LiveCluster live)
     [Theory]
     [InlineData("min.compaction.lag.ms")]
     [InlineData("delete.retention.ms")]
-    public async Task Only_shortening_a_delay_of_compaction_needs_confirmation(string config)
+    public async Task Only_shortening_a_delay_of_compaction_asks_and_only_at_a_terminal(string config)
     {
         var scene = new CliScenario(live);
         await scene.DoAsync("topic create orders -c cleanup.policy=compact");
+        scene.Shell.IsTerminal = true;
 
-        await scene.DoAsync($"topic config set orders {config}=30d");
+        await scene.DoAsync($"topic config set orders {config}=30d", "n\n");
 
-        (await scene.RunAsync($"topic config set orders {config}=1d")).Fails(ExitCode.UsageError, "may delete records");
+        (await scene.RunAsync($"topic config set orders {config}=1d", "n\n")).Fails(ExitCode.Failed, "may delete records");
+        scene.Shell.IsTerminal = false;
+        await scene.DoAsync($"topic config set orders {config}=1d");
     }
 
     [Fact]

@@ -56,16 +56,16 @@ internal abstract class ClusterConfigChange(string name, string description, par
         );
         var what =
             $"{DisplayFormat.Count(changes.Count, "config")} of {(broker is null ? "all brokers" : $"broker {broker}")}";
-        var mayDelete = changes.Keys.Any(RetentionChange.IsDefault);
+        var confirmation = RetentionChange.ConfirmationOfDefaults(changes.Keys);
         var all = new Change(
-            mayDelete
+            confirmation != Confirmation.Never
                 ? $"change {what}, which may permanently delete records of every topic that uses the default"
                 : $"change {what}",
             $"Changed {what}.",
             new Row { { "broker", broker }, { "configs", Cell.Table(rows) } },
             () => AlterAsync(run, broker, changes)
         );
-        await (mayDelete ? run.ConfirmAndApplyAsync(Kind, all) : run.ApplyAsync(Kind, all));
+        await run.ConfirmIfNeededAndApplyAsync(Kind, all, confirmation);
     }
 
     /// <summary>Returns the new values by name. Null removes the dynamic value.</summary>

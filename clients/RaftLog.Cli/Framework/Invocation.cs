@@ -109,6 +109,17 @@ internal sealed class Invocation : IAsyncDisposable
     internal Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<Change> changes) =>
         ConfirmAndApplyAtAsync(_connection?.Settings.BootstrapServers, kind, changes);
 
+    /// <summary>Applies a change that may or may not be irreversible.</summary>
+    internal Task ConfirmIfNeededAndApplyAsync(string kind, Change change, Confirmation confirmation)
+    {
+        if (confirmation == Confirmation.Never)
+            return ApplyAsync(kind, change);
+        if (confirmation == Confirmation.Always || CliEnvironment.IsStdinTerminal || IsDryRun || Get(Root.Globals.Yes))
+            return ConfirmAndApplyAsync(kind, change);
+        Terminal.WriteLines($"Warning: this will {change.Plan}.");
+        return ApplyAsync(kind, change);
+    }
+
     /// <summary>Like <see cref="ConfirmAndApplyAsync"/>, but the prompt shows the given address.</summary>
     internal async Task ConfirmAndApplyAtAsync(string? address, string kind, params IReadOnlyList<Change> changes)
     {

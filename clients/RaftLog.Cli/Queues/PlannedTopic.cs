@@ -71,10 +71,11 @@ internal sealed class PlannedTopic
         _changes[config] = value;
     }
 
-    /// <summary>True if the planned configs can delete records that the topic has.</summary>
-    internal async Task<bool> MayDeleteAsync(Invocation run) =>
+    /// <summary>Returns the confirmation that the planned configs need, because they can delete records.</summary>
+    internal Task<Confirmation> FindConfirmationAsync(Invocation run) =>
         Exists
-        && await new RetentionChange(name => _current.GetValueOrDefault(name).Value, Changes).MayDeleteInAsync(run, Name);
+            ? new RetentionChange(name => _current.GetValueOrDefault(name).Value, Changes).FindConfirmationAsync(run, Name)
+            : Task.FromResult(Confirmation.Never);
 
     internal Task ApplyAsync()
     {

@@ -11,8 +11,6 @@ namespace RaftLog.Cli.Queues;
 /// </summary>
 internal sealed class QueueCreate : Verb
 {
-    private const string Kind = "QueueCreate";
-
     private readonly Argument<string> _group = Values.NameArgument("group", "The share group.");
     private readonly Argument<string> _topic = Values.NameArgument(
         "topic",
@@ -112,8 +110,8 @@ internal sealed class QueueCreate : Verb
         };
         var summary =
             $"queue {group} on topic {topic.Name}, {(deadLetters is null ? "without dead letters" : $"with dead letters in {deadLetters.Name}")}";
-        var mayDelete = await topic.MayDeleteAsync(run);
-        var plan = mayDelete ? $"set up {summary}, which may delete records permanently" : $"set up {summary}";
+        var confirmation = await topic.FindConfirmationAsync(run);
+        var plan = confirmation != Confirmation.Never ? $"set up {summary}, which may delete records permanently" : $"set up {summary}";
         var change = new Change(plan, $"Set up {summary}.", row, async () =>
         {
             await topic.ApplyAsync();
@@ -123,7 +121,7 @@ internal sealed class QueueCreate : Verb
             if (!hasPosition)
                 await SetStartAsync(run, admin, topic.Name, hasMembers: described?.Members.Count > 0);
         });
-        await (mayDelete ? run.ConfirmAndApplyAsync(Kind, change) : run.ApplyAsync(Kind, change));
+        await run.ConfirmIfNeededAndApplyAsync("QueueCreate", change, confirmation);
 
         string? GroupConfig(string config) =>
             configs.GetValueOrDefault(config) ?? current.GetValueOrDefault(config).Value;

@@ -43,23 +43,33 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
     internal static string? DefaultOf(string name) =>
         Kafka.Registry.Find(name)?.Synonyms is [var first, ..] ? first.BrokerName : null;
 
-    /// <summary>True for a broker default that can delete records in the topics that use it.</summary>
-    internal static bool IsDefault(string brokerConfig) => Configs.Any(name => DefaultOf(name) == brokerConfig);
+    /// <summary>Returns the confirmation for a change of broker defaults, which can affect every topic.</summary>
+    internal static Confirmation ConfirmationOfDefaults(IEnumerable<string> brokerConfigs) =>
+        ConfirmationOf(Configs.IntersectBy(brokerConfigs, DefaultOf));
 
     /// <summary>
-    /// Like <see cref="MayDelete"/>, but a retention that stops waiting counts only if the topic has records that it
-    /// would delete.
+    /// Returns the confirmation for a topic. Unlike in <see cref="MayDelete"/>, a retention that stops waiting counts
+    /// only if the topic has records that it would delete.
     /// </summary>
-    internal async Task<bool> MayDeleteInAsync(Invocation run, string topic)
+    internal async Task<Confirmation> FindConfirmationAsync(Invocation run, string topic)
     {
-        if (!MayDelete)
-            return false;
-
         // A confirmed change must not wait for an offline partition.
-        return DeletingConfigs.Any(static name => name != Kafka.ShareRetentionPolicy)
-            || (run.Get(run.Root.Globals.Yes) && !run.IsDryRun)
-            || await MayHaveExpiredRecordsAsync(await run.ConnectAdminAsync(), topic, run.Token);
+        var isHarmless =
+            DeletingConfigs.SequenceEqual<string>([Kafka.ShareRetentionPolicy])
+            && (run.IsDryRun || !run.Get(run.Root.Globals.Yes))
+            && !await MayHaveExpiredRecordsAsync(await run.ConnectAdminAsync(), topic, run.Token);
+        return isHarmless ? Confirmation.Never : ConfirmationOf(DeletingConfigs);
     }
+
+    private static Confirmation ConfirmationOf(IEnumerable<string> configs) =>
+        configs
+            .Select(static name =>
+                name == Kafka.MinCompactionLagMs || name == Kafka.DeleteRetentionMs || name == Kafka.ShareRetentionPolicy
+                    ? Confirmation.AtTerminal
+                    : Confirmation.Always
+            )
+            .Append(Confirmation.Never)
+            .Max();
 
     /// <summary>Returns null if a broker config supplies the default, which is then unknown.</summary>
     private static string? FixedDefaultOf(string name) =>

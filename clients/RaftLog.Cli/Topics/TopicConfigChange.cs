@@ -24,14 +24,12 @@ internal abstract class TopicConfigChange : Verb
         var what = $"{DisplayFormat.Count(changes.Count, "config")} of topic {topic}";
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
         var retention = new RetentionChange(name => configs.GetValueOrDefault(name).Value, changes);
-        var mayDelete = await retention.MayDeleteInAsync(run, topic);
-        var plan = mayDelete ? $"change {what}, which may delete records permanently" : $"change {what}";
+        var confirmation = await retention.FindConfirmationAsync(run, topic);
+        var plan = confirmation != Confirmation.Never ? $"change {what}, which may delete records permanently" : $"change {what}";
         var all = new Change(plan, $"Changed {what}.", row, () =>
             admin.AlterTopicConfigAsync(topic, changes, run.Token)
         );
-        await (
-            mayDelete ? run.ConfirmAndApplyAsync("TopicConfigChange", all) : run.ApplyAsync("TopicConfigChange", all)
-        );
+        await run.ConfirmIfNeededAndApplyAsync("TopicConfigChange", all, confirmation);
     }
 
     /// <summary>Returns the new values by name. Null restores the cluster default.</summary>
