@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Reading;
@@ -39,7 +39,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
                 RetentionInterval = TimeSpan.FromSeconds(1),
             },
             time =>
-                Storage = new RemoteStorage(Store, options ?? Small, new NodeId(1), time, NullLogger.Instance)
+                Storage = new RemoteStorage(Store, options ?? Small, new NodeId(1), time, new Logger(Events))
                 {
                     BackupId = backupId,
                     Folder = Folder,
@@ -69,6 +69,9 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
     internal MemoryObjectStore Store { get; }
 
     internal TestFolder Folder { get; }
+
+    /// <summary>The names of the events that tiered storage has logged.</summary>
+    internal List<string?> Events { get; } = [];
 
     internal SimulatedDisk Disk { get; }
 
@@ -207,4 +210,20 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             effect();
             return Task.CompletedTask;
         };
+
+    private sealed class Logger(List<string?> events) : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => events.Add(eventId.Name);
+    }
 }

@@ -125,6 +125,40 @@ public class TieringFaultTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_unreadable_object_counts_as_lost_records_unless_the_previous_leader_has_deleted_it(bool isDeleted)
+    {
+        var store = new MemoryObjectStore();
+        SimulatedDisk disk;
+        string expired;
+        using (var first = new TieredBroker(store).Open(Whole))
+        {
+            first.Produce(5);
+            first.Pass(10);
+            expired = first.DataKeys.Single();
+            first.Finish(first.Partition.TrimAsync(new Offset(5)));
+            first.Pass(2);
+            disk = first.Disk.Copy();
+        }
+
+        store.Objects[expired][^1] ^= 1;
+        var isListed = false;
+        store.Intercept = (operation, effect, token) =>
+        {
+            isListed |= operation == ObjectOperation.List;
+            if (isDeleted && isListed && operation == ObjectOperation.Get)
+                store.Objects.TryRemove(expired, out _);
+            effect();
+            return Task.CompletedTask;
+        };
+        using var broker = new TieredBroker(store, disk: disk).Open(Whole);
+        broker.Pass(5);
+
+        Assert.Equal(!isDeleted, broker.Events.Contains("UnlistedObjectsKept"));
+    }
+
+    [Theory]
     [InlineData(1000)]
     [InlineData(100_000)]
     public void Readers_that_outnumber_the_cached_blocks_download_each_block_about_once(int fetchBytes)

@@ -51,13 +51,20 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
                 var end = await ReadEndAsync(stored, TailBytes) ?? await ReadEndAsync(stored, TailBytesMax);
 
                 // An unreadable object is kept until its term has expired.
-                if ((end ?? termEnd + 1) > Offset.Max(termEnd, leader.LogStart))
+                if (
+                    (end ?? termEnd + 1) > Offset.Max(termEnd, leader.LogStart)
+                    && (end is not null || await IsStoredAsync(stored))
+                )
                     return term.Key;
             }
         }
 
         return null;
     }
+
+    /// <summary>The previous leader may have deleted the object since the listing.</summary>
+    private async Task<bool> IsStoredAsync(StoredObject stored) =>
+        (await leader.Storage.Client.ListAsync(leader.Folder)).Contains(stored);
 
     /// <summary>Returns an object's end offset; null if its last bytes contain no intact footer.</summary>
     private async Task<Offset?> ReadEndAsync(StoredObject stored, int tailBytes)
