@@ -39,7 +39,13 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
                 RetentionInterval = TimeSpan.FromSeconds(1),
             },
             time =>
-                Storage = new RemoteStorage(Store, options ?? Small, new NodeId(1), time, new Logger(Events))
+                Storage = new RemoteStorage(
+                    new ArchivingStore(Store, Archived),
+                    options ?? Small,
+                    new NodeId(1),
+                    time,
+                    new Logger(Events)
+                )
                 {
                     BackupId = backupId,
                     Folder = Folder,
@@ -67,6 +73,9 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
         };
 
     internal MemoryObjectStore Store { get; }
+
+    /// <summary>The keys that the store refuses to return.</summary>
+    internal HashSet<string> Archived { get; } = [];
 
     internal TestFolder Folder { get; }
 
@@ -210,6 +219,28 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             effect();
             return Task.CompletedTask;
         };
+
+    private sealed class ArchivingStore(MemoryObjectStore inner, HashSet<string> archived) : IObjectStore
+    {
+        public Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+            inner.PutAsync(key, content, cancellationToken);
+
+        public Task ReadAsync(
+            string key,
+            long position,
+            Memory<byte> destination,
+            CancellationToken cancellationToken
+        ) =>
+            archived.Contains(key)
+                ? Task.FromException(new ObjectStoreException("Archived.") { IsPermanent = true })
+                : inner.ReadAsync(key, position, destination, cancellationToken);
+
+        public Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellationToken) =>
+            inner.ListAsync(folder, cancellationToken);
+
+        public Task DeleteAsync(string key, CancellationToken cancellationToken) =>
+            inner.DeleteAsync(key, cancellationToken);
+    }
 
     private sealed class Logger(List<string?> events) : ILogger
     {

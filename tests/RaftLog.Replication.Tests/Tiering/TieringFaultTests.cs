@@ -70,6 +70,26 @@ public class TieringFaultTests
         Assert.InRange(broker.Partition.Tiering.Status.LocalStartOffset.Value, 60, 120);
     }
 
+    [Theory]
+    [InlineData(".manifest", false)]
+    [InlineData(".page", true)]
+    [InlineData(".log", true)]
+    public void An_archived_object_does_not_keep_new_records_out_of_the_backup(string suffix, bool isReported)
+    {
+        using var source = new TieredBroker().Open();
+        source.Produce(100);
+        source.Pass(40);
+        using var broker = new TieredBroker(source.Store, "b").Restore(TieredBroker.Evicting);
+        broker.Archived.UnionWith(broker.Store.Objects.Keys.Where(key => Path.GetExtension(key) == suffix));
+        broker.Folder.IsDetaching = true;
+
+        broker.Produce(5);
+        broker.Pass(40);
+
+        Assert.Equal(new Offset(105), broker.Partition.Tiering.Progress?.End);
+        Assert.Equal(isReported, broker.Partition.Tiering.Status.Problem is not null);
+    }
+
     [Fact]
     public void A_replica_with_another_store_keeps_its_segments_and_does_not_replace_evicted_objects()
     {

@@ -47,10 +47,10 @@ internal sealed class ManifestWriter(LeaderTerm leader)
         if (string.CompareOrdinal(newest.Name, _lastName) > 0)
             throw await DescribeLaterManifestAsync(newest.Name);
 
-        var stored = newest == default ? null : await TryReadAsync(newest);
+        var (isIntact, end) = newest == default ? default : await TryReadAsync(newest);
         if (_count == 0)
-            InheritedEnd = stored?.EndOffset ?? Offset.Zero;
-        if (_last?.Name is { } name && (stored is null || name != newest.Name))
+            InheritedEnd = end;
+        if (_last?.Name is { } name && (!isIntact || name != newest.Name))
             Invalidate();
     }
 
@@ -81,15 +81,21 @@ internal sealed class ManifestWriter(LeaderTerm leader)
         );
     }
 
-    private async Task<PartitionManifest?> TryReadAsync(StoredObject stored)
+    private async Task<(bool IsIntact, Offset End)> TryReadAsync(StoredObject stored)
     {
         try
         {
-            return PartitionManifest.Read(await leader.Storage.Client.ReadEnvelopeAsync(leader.Folder, stored));
+            var bytes = await leader.Storage.Client.ReadEnvelopeAsync(leader.Folder, stored);
+            return (true, PartitionManifest.Read(bytes).EndOffset);
         }
         catch (ObjectStoreException e) when (e.IsBadObject)
         {
-            return null;
+            return (false, Offset.Zero);
+        }
+        catch (ObjectStoreException e) when (e.IsPermanent && leader.Settings.Uploads)
+        {
+            // A refused manifest, such as an archived one, may have every record. Only a complete upload replaces it.
+            return (false, leader.Partition.Status.LastStableOffset);
         }
     }
 

@@ -1,5 +1,7 @@
+using System.Runtime.ExceptionServices;
 using RaftLog.Primitives;
 using RaftLog.Replication.Reading;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering.Uploads;
 
@@ -66,19 +68,42 @@ internal sealed class UploadCycle
         var histories = await _leader.Storage.Folder.ConfirmAsync(BackupId);
         var state = await CaptureAsync(withSections: isBackup);
         await DropUnwantedAsync();
-        await _editor.ExpireAsync();
-        if (sweeps)
-            await Sweeper.SweepAsync(await AuditAsync(), histories, _manifests.Key, Audit.Lost.Count > 0);
-        else if (isBackup && Audit.IsDue)
-            await AuditAsync();
+        ExceptionDispatchInfo? refusal = null;
+        await DeferRefusalAsync(_editor.ExpireAsync);
+        if (sweeps || (isBackup && Audit.IsDue))
+        {
+            var inventory = await CheckManifestAsync();
+            await DeferRefusalAsync(async () =>
+            {
+                await AuditAsync(inventory);
+                if (sweeps)
+                    await Sweeper.SweepAsync(inventory, histories, _manifests.Key, Audit.Lost.Count > 0);
+            });
+        }
 
         var isUploaded = await (_leader.Settings.Uploads ? UploadAsync(isBackup, isDiskLow) : UploadInheritedAsync());
-        if (!isBackup)
-            return false;
-        var isDetached = await _detacher.CopySomeAsync(ObjectsMax);
-        return (await TryWriteManifestAsync(state, isUploaded) || !_leader.Settings.Uploads)
-            && isUploaded
-            && isDetached;
+        var (isDetached, isWritten) = (false, false);
+        if (isBackup)
+        {
+            await DeferRefusalAsync(async () => isDetached = await _detacher.CopySomeAsync(ObjectsMax));
+            isWritten = await TryWriteManifestAsync(state, isUploaded) || !_leader.Settings.Uploads;
+        }
+
+        refusal?.Throw();
+        return isWritten && isUploaded && isDetached;
+
+        // An old object that the store refuses, such as an archived one, must not keep new records out of the backup.
+        async Task DeferRefusalAsync(Func<Task> step)
+        {
+            try
+            {
+                await step();
+            }
+            catch (ObjectStoreException e) when (e is { IsPermanent: true, IsBadObject: false })
+            {
+                refusal ??= ExceptionDispatchInfo.Capture(e);
+            }
+        }
     }
 
     /// <summary>
@@ -88,7 +113,9 @@ internal sealed class UploadCycle
     internal async Task<bool> CheckAsync(Func<RemoteObject, bool> skips)
     {
         await CaptureAsync(withSections: false);
-        await _manifests.CheckObjectsAsync(await AuditAsync(), Audit.Lost);
+        var inventory = await CheckManifestAsync();
+        await AuditAsync(inventory);
+        await _manifests.CheckObjectsAsync(inventory, Audit.Lost);
         foreach (var lost in Audit.Lost.Where(each => skips(each.Row)))
         {
             _manifests.Invalidate();
@@ -98,15 +125,19 @@ internal sealed class UploadCycle
         return BackupEnd is not null || !_editor.Current.IsRestorable(_leader.LogStart);
     }
 
-    private async Task<ObjectInventory> AuditAsync()
+    private async Task<ObjectInventory> CheckManifestAsync()
     {
         var inventory = new ObjectInventory(_leader.Storage, _leader.Partition.Id);
         await _manifests.CheckAsync(inventory);
+        return inventory;
+    }
+
+    private async Task AuditAsync(ObjectInventory inventory)
+    {
         if (await Audit.RunAsync(inventory))
             _manifests.Invalidate();
         if (Audit.Lost.Count > 0)
             Sweeper.ExpectGarbage();
-        return inventory;
     }
 
     /// <summary>Reads the state on the pump, and waits until that state is committed.</summary>
