@@ -70,10 +70,12 @@ internal sealed class MetadataBackups(ObjectStoreClient store, ConfigLookup conf
         var old = copies.SkipLast(CopiesKept).TakeWhile(copy => AgeOf(copy) > delay).ToList();
         if (old.Count == 0)
             return;
-        var later = await ReadTopicsAsync(copies[old.Count]);
+        var later = await ReadTopicsAsync(copies[old.Count]) ?? [];
         foreach (var copy in Enumerable.Reverse(old))
         {
-            var topics = AgeOf(copy) > deletedTopicDelay ? [] : await ReadTopicsAsync(copy);
+            // A copy that is unreadable now may be the last with a deleted topic.
+            if ((AgeOf(copy) > deletedTopicDelay ? [] : await ReadTopicsAsync(copy)) is not { } topics)
+                continue;
             if (later.IsSupersetOf(topics))
                 await store.DeleteAsync(FolderOf(id) + copy.Name);
             later.UnionWith(topics);
@@ -81,8 +83,8 @@ internal sealed class MetadataBackups(ObjectStoreClient store, ConfigLookup conf
 
         TimeSpan AgeOf(StoredObject copy) => TimeSpan.FromMilliseconds(NowMs - TimeOf(copy).GetValueOrDefault());
 
-        async Task<HashSet<Guid>> ReadTopicsAsync(StoredObject copy) =>
-            [.. (await TryReadAsync(id, copy, []))?.Image.TopicsById.Keys ?? []];
+        async Task<HashSet<Guid>?> ReadTopicsAsync(StoredObject copy) =>
+            (await TryReadAsync(id, copy, []))?.Image.TopicsById.Keys.ToHashSet();
     }
 
     private static string FolderOf(string id) => $"{id}/metadata/";

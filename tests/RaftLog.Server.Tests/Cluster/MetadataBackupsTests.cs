@@ -16,11 +16,18 @@ public sealed class MetadataBackupsTests
     [Theory]
     [InlineData(5, "kept | kept | deleted kept")]
     [InlineData(25, "kept | kept")]
-    public async Task The_last_copy_with_a_deleted_topic_stays_as_long_as_its_objects(int hoursLater, string remaining)
+    [InlineData(5, "kept | kept | kept | deleted kept | deleted kept", true)]
+    [InlineData(25, "kept | kept", true)]
+    public async Task The_last_copy_with_a_deleted_topic_stays_as_long_as_its_objects(
+        int hoursLater,
+        string remaining,
+        bool readsFail = false
+    )
     {
         var (time, cancel) = (new FakeTimeProvider(), TestContext.Current.CancellationToken);
         var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
-        var store = new ObjectStoreClient(new MemoryObjectStore(), Hour, time, NullLogger.Instance, cancel);
+        var bucket = new MemoryObjectStore();
+        var store = new ObjectStoreClient(bucket, Hour, time, NullLogger.Instance, cancel);
         var backups = new MetadataBackups(store, cluster.Configs, time);
         cluster.CreateOn("kept", [1]);
         var without = cluster.Image;
@@ -33,7 +40,9 @@ public sealed class MetadataBackupsTests
         }
 
         time.Advance(hoursLater * Hour);
+        bucket.CorruptsRead = () => readsFail;
         await backups.DeleteOldAsync("backup", delay: Hour, deletedTopicDelay: 24 * Hour);
+        bucket.CorruptsRead = null;
 
         var newestFirst = await backups.ReadAllAsync("backup", []).ToListAsync(cancel);
         var topics = newestFirst.Select(static copy => string.Join(' ', copy.Image.TopicsByName.Keys.Order()));
