@@ -3,7 +3,6 @@ using RaftLog.Protocol;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tiering;
-using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Cluster.Backup;
 
@@ -19,6 +18,9 @@ internal sealed class LeaderBackups(
 {
     /// <summary>The time for which a call waits for its uploads. They continue afterwards.</summary>
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>The store's outage, or the failure of a replica's restore; null if there is none.</summary>
+    internal string? Failure => storage.Client.Failure ?? restoring.Failures.FirstOrDefault()?.Problem;
 
     /// <summary>
     /// Uploads and checks the partitions. One that is not uploaded is listed only if it has a problem.
@@ -62,22 +64,6 @@ internal sealed class LeaderBackups(
             ],
             [.. restoring.Failures]
         );
-
-    /// <summary>
-    /// Reports the store's outage, or one partition's problem. Readiness does not depend on the result.
-    /// </summary>
-    internal HealthCheck CheckHealth()
-    {
-        var ofPartitions =
-            from partition in host.Partitions
-            let status = partition.Tiering.Status
-            where status.Problem is not null || status.IsOverdue
-            select $"{partition.Name}: {status.Problem ?? "Uploads are overdue."}";
-        var problem = storage.Client.Failure
-            ?? restoring.Failures.FirstOrDefault()?.Problem
-            ?? ofPartitions.FirstOrDefault();
-        return new HealthCheck("tiering", problem is null, problem ?? "uploads are on time", IsRequired: false);
-    }
 
     private async Task<PartitionUpload?> UploadPartitionAsync(Partition partition, UploadOrder order)
     {

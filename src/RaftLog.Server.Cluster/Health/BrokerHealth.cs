@@ -58,7 +58,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             ),
             IsolationCheck.Run(node, member),
             DiskLatency(node.Host.Disk.Report),
-            .. member.Backup is { } backup ? (HealthCheck[])[backup.Leaders.CheckHealth()] : [],
+            .. Tiering(node, member),
             // These checks do not affect readiness: one failed partition must not take the others out of service, or
             // block an orchestrator forever.
             .. OptionalChecks(replicaHealth),
@@ -86,6 +86,20 @@ internal sealed class BrokerHealth : IBrokerHealth
     }
 
     /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
+    /// <summary>A broker without an object store has this check only while its partitions need a store.</summary>
+    private static HealthCheck[] Tiering(BrokerNode node, ClusterMember member)
+    {
+        var ofPartitions =
+            from partition in node.Host.Partitions
+            let status = partition.Tiering.Status
+            where status.Problem is not null || status.IsOverdue
+            select $"{partition.Name}: {status.Problem ?? "Uploads are overdue."}";
+        var problem = member.Backup?.Leaders.Failure ?? ofPartitions.FirstOrDefault();
+        return problem is null && member.Backup is null
+            ? []
+            : [new HealthCheck("tiering", problem is null, problem ?? "uploads are on time", IsRequired: false)];
+    }
+
     private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth)
     {
         var problems = replicaHealth.StorageProblems();

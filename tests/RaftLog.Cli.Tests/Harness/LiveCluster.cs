@@ -53,6 +53,9 @@ public sealed class LiveCluster : IAsyncLifetime
     /// </summary>
     internal LiveCluster? MirrorSource { get; private init; }
 
+    /// <summary>The brokers' options. A change takes effect at a restart.</summary>
+    internal List<BrokerOptions> Options { get; } = [];
+
     internal string AdminUrl { get; private set; } = "";
 
     private string PasswordFile => Path.Combine(_folder.FullName, "password");
@@ -115,6 +118,7 @@ public sealed class LiveCluster : IAsyncLifetime
                 Alter = options =>
                 {
                     Alter(options, token);
+                    Options.Add(options);
                     options.Tiering.UploadInterval = _uploadInterval ?? options.Tiering.UploadInterval;
                     options.Cluster.PreferredLeaderDelay = _stableAfter ?? options.Cluster.PreferredLeaderDelay;
                 },

@@ -60,6 +60,22 @@ public class BackupTests(LiveCluster shared)
     }
 
     [Fact]
+    public async Task Health_reports_evicted_records_on_a_broker_without_an_object_store()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("topic restore orders --as payments");
+
+        await live.Cluster[1].StopAsync();
+        live.Options[0].Tiering = new();
+        await live.Cluster[1].StartAgainAsync(Ct);
+
+        await scene.Shell.UntilAsync("cluster health", static outcome =>
+            outcome.Out.Contains("no tiering.url", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task Contradictory_topic_configs_are_rejected()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
