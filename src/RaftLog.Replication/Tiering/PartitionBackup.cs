@@ -54,6 +54,9 @@ public sealed record PartitionBackup
     /// <summary>The time by which retention judges the first object, in Unix ms; null without objects.</summary>
     public long? OldestTimeMs => Manifest.Catalog.Rows is [var first, ..] ? first.NewestTimeMs : null;
 
+    /// <summary>The size that remains if retention deletes the first object; null without objects.</summary>
+    public long? BytesAfterOldest => Manifest.Catalog.Rows is [var first, ..] ? Bytes - first.Bytes : null;
+
     /// <summary>A sentence about the lost objects that a check has found; null if there are none.</summary>
     public string? Loss => LostObject.Describe(Lost);
 

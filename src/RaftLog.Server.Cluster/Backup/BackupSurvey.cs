@@ -87,7 +87,10 @@ internal sealed record BackupSurvey(
             && nowMs - backup.OldestTimeMs > settings.Get(TopicConfigs.RetentionMs)
         )
             yield return TopicConfigs.RetentionMs;
-        if (settings.Get(TopicConfigs.RetentionBytes) >= 0 && backup.Bytes > settings.Get(TopicConfigs.RetentionBytes))
+
+        // Objects expire whole. Downloaded records expire in segments, whose sizes are not known yet.
+        var limit = settings.Get(TopicConfigs.RetentionBytes);
+        if (limit >= 0 && (point.Downloads ? backup.Bytes > limit : backup.BytesAfterOldest >= limit))
             yield return TopicConfigs.RetentionBytes;
     }
 

@@ -64,6 +64,19 @@ public class RestoreTests
     }
 
     [Fact]
+    public async Task A_size_limit_rejects_a_restore_only_if_it_deletes_an_object()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new(), uploadInterval: TimeSpan.FromDays(1));
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic config set orders retention.bytes=1 --yes");
+
+        await scene.DoAsync("topic restore orders --as payments --dry-run");
+
+        await scene.DoAsync("produce orders --partition 0", "second object\n");
+        (await scene.RunAsync("topic restore orders --as payments")).Fails(ExitCode.Conflict, "retention.bytes");
+    }
+
+    [Fact]
     public async Task A_replacement_that_went_back_too_far_is_corrected_with_a_later_time()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
