@@ -71,7 +71,7 @@ internal sealed class GroupOffsetRewind
                 new GroupRewind(group, topic, index, committed.Position, position, reason),
                 record with
                 {
-                    Committed = committed with { Position = position, LeaderEpoch = -1 },
+                    Committed = committed with { Position = position, LeaderEpoch = -1, Metadata = "" },
                 }
             );
         }

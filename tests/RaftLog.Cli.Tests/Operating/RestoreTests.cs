@@ -1,3 +1,4 @@
+using RaftLog.Cli.Backups;
 using RaftLog.Primitives;
 using RaftLog.Testing;
 
@@ -337,6 +338,21 @@ public class RestoreTests
     }
 
     [Fact]
+    public async Task A_rewound_offset_loses_its_metadata()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await CommitAsync(scene, (1, "kept"), (5, "beyond the end"));
+            await BackupTests.BackUpAsync(scene);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Equal([(1, "kept"), (2, ""), (1, "")], await ListCommitsAsync(live, lost));
+    }
+
+    [Fact]
     public async Task A_new_topic_without_an_upload_counts_as_complete_until_the_previous_metadata()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
@@ -441,6 +457,23 @@ public class RestoreTests
 
         Assert.Equal(6, keys.Count);
     }
+
+    /// <summary>Commits for the group billing in the first partitions of the topic orders.</summary>
+    private static Task CommitAsync(CliScenario scene, params (long Offset, string Metadata)[] commits) =>
+        new GroupCommits(scene.Live.Client, scene.Billing).AlterAsync(
+            commits.Index().ToDictionary(each => new TopicPartition(scene.Orders, each.Index), each => each.Item),
+            Ct
+        );
+
+    private static async Task<List<(long Offset, string? Metadata)>> ListCommitsAsync(
+        LiveCluster live,
+        CliScenario scene
+    ) =>
+        [
+            .. from commit in await new GroupCommits(live.Client, scene.Billing).ListAsync(Ct)
+            orderby commit.Key.Partition
+            select commit.Value,
+        ];
 
     private static string TimeAfter(TimeSpan span) =>
         (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
