@@ -1,61 +1,146 @@
 using RaftLog.Admin.Models;
+using RaftLog.Cli.Queues.Redrive;
+using RaftLog.Client.Reading;
 
 namespace RaftLog.Cli.Backups;
 
 /// <summary>
-/// Carries the consumer groups' offsets over to a restored topic. Deleting the old topic deletes them.
+/// Carries the groups over to a restored topic. Deleting the old topic deletes the consumer groups' offsets, and makes
+/// the coordinator forget that share groups read the topic.
 /// </summary>
-internal sealed class ReplacedOffsets(Invocation run, Dictionary<string, Dictionary<TopicPartition, long>> byGroup)
+internal sealed class ReplacedOffsets
 {
+    private readonly Invocation _run;
+    private readonly RaftLogClient _client;
+    private readonly string _topic;
+    private readonly List<(string Group, TopicPartition Partition, long Offset, string Metadata)> _commits = [];
+    private readonly List<string> _shareGroups = [];
+    private HashSet<int> _recreated = [];
+
+    private ReplacedOffsets(Invocation run, RaftLogClient client, string topic) =>
+        (_run, _client, _topic) = (run, client, topic);
+
+    /// <param name="run">The invocation.</param>
+    /// <param name="topic">The existing topic.</param>
+    /// <param name="planned">The partitions that will replace it.</param>
     /// <exception cref="CliException">
     /// A group that has offsets in the topic is active, so they could not be set.
     /// </exception>
-    internal static async Task<ReplacedOffsets> ReadAsync(Invocation run, string topic)
+    internal static async Task<ReplacedOffsets> ReadAsync(
+        Invocation run,
+        string topic,
+        IReadOnlyList<BackupPartition> planned
+    )
     {
-        var admin = await run.ConnectAdminAsync();
-        Dictionary<string, Dictionary<TopicPartition, long>> byGroup = [];
-        await foreach (var group in admin.ListGroupsAsync(run.Token))
-        {
-            if (group.Type == "share")
-                continue;
-            var offsets = (await admin.ListGroupOffsetsAsync(group.GroupId, run.Token))
-                .Where(each => each.Key.Topic == topic)
-                .ToDictionary();
-            if (offsets.Count == 0)
-                continue;
-            if (group.State != "Empty")
-                throw new CliException(
-                    ExitCode.Conflict,
-                    "Nothing was restored.",
-                    $"Group {group.GroupId} has offsets in {topic}, and is active.",
-                    "Stop its consumers, so that its offsets can be kept."
-                );
-            byGroup[group.GroupId] = offsets;
-
-            // If the command fails after the replacement, this line is the only copy.
+        var offsets = new ReplacedOffsets(run, await run.ConnectAsync(), topic);
+        await foreach (var group in offsets._client.Admin.ListGroupsAsync(run.Token))
+            await (group.Type == "share" ? offsets.ReadShareGroupAsync(group) : offsets.ReadCommitsAsync(group));
+        if (offsets._commits.Count > 0)
+            offsets._recreated = await offsets.FindRecreatedAsync(planned);
+        if (offsets._recreated.Count > 0)
             run.Terminal.WriteLines(
-                $"Offsets of group {group.GroupId} to keep: {string.Join(", ", offsets.Select(static each => $"{each.Key} @{each.Value}"))}"
+                $"Warning: topic {topic} was created again, so in {DisplayFormat.Count(offsets._recreated.Count, "partition")} its groups start at the first restored record. Some records may be processed twice."
             );
-        }
-
-        return new ReplacedOffsets(run, byGroup);
+        return offsets;
     }
 
-    /// <summary>Commits the offsets again, at most at the restored ends.</summary>
+    /// <summary>Commits the offsets again, within the restored offsets.</summary>
     internal async Task CommitAsync(IReadOnlyList<BackupPartition> restored)
     {
-        var (admin, ends) = (
-            await run.ConnectAdminAsync(),
-            restored.ToDictionary(static each => each.Partition, static each => each.EndOffset.Value)
+        var kept =
+            from commit in _commits
+            join partition in restored on commit.Partition.Partition equals partition.Partition
+            let start = partition.StartOffset.Value
+            let end = partition.EndOffset.Value
+            let isRecreated = _recreated.Contains(partition.Partition)
+            let offset = isRecreated ? start : Math.Max(start, Math.Min(commit.Offset, end))
+            let keepsMetadata = !isRecreated
+                && offset == commit.Offset
+                && !FinishedLetters.ListsOffsetsFrom(end, offset, commit.Metadata)
+            group (commit.Partition, (offset, keepsMetadata ? commit.Metadata : "")) by commit.Group;
+        foreach (var group in kept)
+            await new GroupCommits(_client, group.Key).AlterAsync(group.ToDictionary(), _run.Token);
+    }
+
+    /// <summary>Subscribes the share groups to the restored topic, and backs up the groups' new records.</summary>
+    internal async Task FinishAsync(BackupApi api)
+    {
+        foreach (var group in _shareGroups)
+            await _client.Admin.Shares.AddTopicAsync(group, _topic, _run.Token);
+        if (_commits.Count + _shareGroups.Count == 0)
+            return;
+
+        // The backup's offsets name the old topic id, so a restored cluster would ignore them.
+        var request = new BackupRequest(Topics: [Coordination.Metadata.TopicNames.ConsumerOffsets]);
+        if ((await api.BackUpAsync(request)).Incomplete is [var first, ..])
+            _run.Terminal.WriteLines($"Warning: the groups' offsets are not backed up yet. {first.Problem}");
+    }
+
+    private async Task ReadShareGroupAsync(GroupListing group)
+    {
+        var offsets = await _client.Admin.Shares.ListAvailableOffsetsAsync(group.GroupId, _run.Token);
+        if (offsets.Keys.Any(partition => partition.Topic == _topic))
+            _shareGroups.Add(group.GroupId);
+    }
+
+    private async Task ReadCommitsAsync(GroupListing group)
+    {
+        var commits = (await new GroupCommits(_client, group.GroupId).ListAsync(_run.Token))
+            .Where(each => each.Key.Topic == _topic)
+            .ToList();
+        if (commits.Count == 0)
+            return;
+        if (group.State != "Empty")
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was restored.",
+                $"Group {group.GroupId} has offsets in {_topic}, and is active.",
+                "Stop its consumers, so that its offsets can be kept."
+            );
+        _commits.AddRange(
+            commits.Select(each => (group.GroupId, each.Key, each.Value.Offset, each.Value.Metadata ?? ""))
         );
-        var kept = byGroup.ToDictionary(
-            static group => group.Key,
-            group =>
-                group
-                    .Value.Where(each => ends.ContainsKey(each.Key.Partition))
-                    .ToDictionary(static each => each.Key, each => Math.Min(each.Value, ends[each.Key.Partition]))
+
+        // If the command fails after the replacement, this line is the only copy.
+        _run.Terminal.WriteLines(
+            $"Offsets of group {group.GroupId} to keep: {string.Join(", ", commits.Select(static each => $"{each.Key} @{each.Value.Offset}"))}"
         );
-        foreach (var (group, offsets) in kept.Where(static group => group.Value.Count > 0))
-            await admin.AlterGroupOffsetsAsync(group, offsets, run.Token);
+    }
+
+    /// <summary>
+    /// Finds the existing partitions that have only newer records at the backup's offsets. Another topic id alone
+    /// proves nothing, because an earlier restore changes the id too.
+    /// </summary>
+    private async Task<HashSet<int>> FindRecreatedAsync(IReadOnlyList<BackupPartition> planned)
+    {
+        if (
+            BackupApi.TimeOf(planned.Max(static each => each.Time)) is not { } time
+            || await FindExistingAsync() is not { } existing
+            || planned[0].TopicId == existing.Id.ToKafkaString()
+        )
+            return [];
+
+        // A partition without a leader keeps its offsets, and the restore has warned of the other id.
+        var ends = planned
+            .Where(each => existing.Partitions.ElementAtOrDefault(each.Partition)?.Leader >= 0)
+            .ToDictionary(static each => each.Partition, static each => each.EndOffset.Value);
+        var (starts, newer) = (await FindAsync(Position.Earliest), await FindAsync(Position.AtTime(time)));
+        return [.. ends.Keys.Where(partition => starts[partition] < ends[partition] && newer[partition] == starts[partition])];
+
+        Task<Dictionary<int, long>> FindAsync(Position position) =>
+            OffsetLookup.FindAsync(_client.Core, _topic, position, _run.Token, [.. ends.Keys]);
+    }
+
+    /// <summary>Groups also have offsets in a topic that a cluster's restore has left out.</summary>
+    private async Task<TopicDescription?> FindExistingAsync()
+    {
+        try
+        {
+            return await _client.Admin.DescribeTopicAsync(_topic, _run.Token);
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition)
+        {
+            return null;
+        }
     }
 }

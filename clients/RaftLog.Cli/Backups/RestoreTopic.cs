@@ -86,7 +86,9 @@ internal sealed class RestoreTopic : RestoreVerb
 
         async Task RestoreAsync()
         {
-            var offsets = replaces ? await ReplacedOffsets.ReadAsync(run, name) : null;
+            var offsets = replaces
+                ? await ReplacedOffsets.ReadAsync(run, name, planned?.Contents?.Partitions ?? [])
+                : null;
             var receipt = await SendAsync(request, describes: planned is null);
             if (offsets is null)
                 run.Terminal.WriteInfo(
@@ -95,6 +97,7 @@ internal sealed class RestoreTopic : RestoreVerb
             else
                 await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
             await api.WaitForRestoreAsync(name);
+            await (offsets?.FinishAsync(api) ?? Task.CompletedTask);
             await CheckAsync(api, name);
         }
 

@@ -5,6 +5,9 @@ namespace RaftLog.Client.Admin;
 /// <summary>Describes share groups, and reads and changes their offsets.</summary>
 internal sealed class ShareAdmin(ClientCore client, AdminCalls calls)
 {
+    private const int JoinEpoch = 0;
+    private const int LeaveEpoch = -1;
+
     /// <summary>Returns null if there is no such share group, or if the cluster has no share groups.</summary>
     internal async Task<GroupDescription?> DescribeAsync(string groupId, CancellationToken ct)
     {
@@ -85,6 +88,34 @@ internal sealed class ShareAdmin(ClientCore client, AdminCalls calls)
                     .Prepend((r.ErrorCode, r.ErrorMessage)),
             ct
         );
+    }
+
+    /// <summary>
+    /// Makes the coordinator record that a group reads a topic, by joining and leaving without a fetch. Unlike a reset,
+    /// this keeps the partitions' delivery state.
+    /// </summary>
+    internal async Task AddTopicAsync(string groupId, string topic, CancellationToken ct)
+    {
+        var memberId = Guid.NewGuid().ToKafkaString();
+        foreach (var epoch in (int[])[JoinEpoch, LeaveEpoch])
+        {
+            await RequestAsync(
+                    "Subscribing",
+                    groupId,
+                    new ShareGroupHeartbeatRequest
+                    {
+                        GroupId = groupId,
+                        MemberId = memberId,
+                        MemberEpoch = epoch,
+                        SubscribedTopicNames = epoch == JoinEpoch ? [topic] : null,
+                    },
+                    // A repeated leave finds no member.
+                    static (ShareGroupHeartbeatResponse r) =>
+                        r.ErrorCode == ErrorCode.UnknownMemberId ? [] : [(r.ErrorCode, r.ErrorMessage)],
+                    ct
+                )
+                .ConfigureAwait(false);
+        }
     }
 
     internal Task DeleteOffsetsAsync(string groupId, string topic, CancellationToken ct) =>

@@ -78,7 +78,8 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         );
         if (isLive && order.BeforeMs is null)
             points = await WithLiveProblemsAsync(points, uploads, isReplaced: existing?.Id == topic.Id);
-        var survey = Survey(order, metadata, WithOwnQueues(order, points));
+        points = WithOwnQueues(order, points);
+        var survey = Survey(order, metadata, points);
         var report = await start.RunAsync(
             survey,
             new() { [topic.Id] = NewTopicOf(order, topic) },
@@ -101,6 +102,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             yield return $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.";
         if (existing is not null && existing.Id != points[0].Topic.Id)
             yield return $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.";
+        var queues = points.SelectMany(static each => each.Backup is { } stored ? ShareRewind.GroupsOf(stored) : []);
+        if (existing?.Id != points[0].Topic.Id && queues.Distinct().ToList() is [_, ..] groups)
+            yield return $"These share groups continue from their state in the backup: {string.Join(", ", groups)}. Until a worker has joined, 'raftlog queue describe' may not show that state, and 'raftlog queue create' may reset it.";
     }
 
     /// <summary>

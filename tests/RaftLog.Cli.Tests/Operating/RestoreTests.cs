@@ -91,6 +91,66 @@ public class RestoreTests
         await scene.DoAsync($"topic restore orders --replace --before {late} --yes");
 
         Assert.Equal(FirstPartition + "later\n", (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+        Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values);
+    }
+
+    [Fact]
+    public async Task The_offsets_of_a_topic_that_was_created_again_skip_no_restored_record()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.DoAsync("topic create orders");
+        await scene.DoAsync("produce orders", "new\nnew\n");
+        await CommitAsync(scene, (2, "of the new topic"));
+
+        await scene.DoAsync($"topic restore orders --id={topicId} --replace --yes");
+
+        Assert.Equal([(0, "")], await ListCommitsAsync(live, scene));
+    }
+
+    [Fact]
+    public async Task A_replacement_keeps_the_metadata_that_describes_restored_records()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var redriven = new Cli.Queues.Redrive.FinishedLetters();
+        redriven.Add(1, 3);
+        await CommitAsync(scene, (1, "kept"), (5, "beyond the end"), redriven.ToCommit());
+
+        await scene.DoAsync("topic restore orders --replace --yes");
+
+        Assert.Equal([(1, "kept"), (2, ""), (0, "")], await ListCommitsAsync(live, scene));
+    }
+
+    [Fact]
+    public async Task The_offsets_that_a_replacement_has_kept_survive_the_loss_of_the_cluster()
+    {
+        var (store, lost) = await LoseAsync(static scene => scene.DoAsync("topic restore orders --replace --yes"));
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
+    }
+
+    [Fact]
+    public async Task A_replaced_queue_keeps_its_position_and_a_deleted_queue_gets_a_warning()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders --from end");
+
+        await scene.DoAsync("topic restore orders --replace --yes");
+        await scene.DoAsync("queue create mailers orders");
+
+        var offsets = await live.Client.Admin.ListShareOffsetsAsync(scene.Own("mailers"), Ct);
+        Assert.Equal([2, 2, 2], offsets.Values.Select(static each => each.StartOffset));
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        await scene.DoAsync("topic delete orders --yes");
+        var preview = await scene.DoAsync($"topic restore orders --id={topicId} --dry-run");
+        Assert.Contains(scene.Own("in the backup: mailers"), preview.Error, StringComparison.Ordinal);
     }
 
     [Fact]

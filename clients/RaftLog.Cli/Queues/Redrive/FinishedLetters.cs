@@ -51,6 +51,19 @@ internal sealed class FinishedLetters
         return finished;
     }
 
+    /// <summary>True if a commit may mark offsets at or above <paramref name="end"/> as finished.</summary>
+    internal static bool ListsOffsetsFrom(long end, long offset, string metadata)
+    {
+        try
+        {
+            return FromCommit(offset, metadata)._ranges[^1].End > end;
+        }
+        catch (FormatException)
+        {
+            return true;
+        }
+    }
+
     internal (long Offset, string Metadata) ToCommit()
     {
         var stored = _ranges.FindAll(static range => range.IsStored);
