@@ -85,7 +85,6 @@ internal sealed class BrokerHealth : IBrokerHealth
             _watched = (node, member);
     }
 
-    /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
     /// <summary>A broker without an object store has this check only while its partitions need a store.</summary>
     private static HealthCheck[] Tiering(BrokerNode node, ClusterMember member)
     {
@@ -100,6 +99,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             : [new HealthCheck("tiering", problem is null, problem ?? "uploads are on time", IsRequired: false)];
     }
 
+    /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
     private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth)
     {
         var problems = replicaHealth.StorageProblems();

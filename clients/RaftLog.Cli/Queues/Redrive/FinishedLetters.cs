@@ -56,7 +56,7 @@ internal sealed class FinishedLetters
     {
         try
         {
-            return FromCommit(offset, metadata)._ranges[^1].End > end;
+            return FromCommit(offset, metadata).End > end;
         }
         catch (FormatException)
         {
