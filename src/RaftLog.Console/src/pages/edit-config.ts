@@ -7,7 +7,16 @@ import { ConfirmDialog } from '../parts/confirm';
 import { field, FormDialog } from '../parts/dialog';
 import { meaningOf, unitHint, withoutUnit } from '../text/config';
 
-const retentionConfigs = ['retention.ms', 'retention.bytes', 'cleanup.policy', 'remote.storage.enable', 'remote.log.delete.on.disable'];
+const retentionConfigs = [
+    'retention.ms',
+    'retention.bytes',
+    'cleanup.policy',
+    'min.compaction.lag.ms',
+    'delete.retention.ms',
+    'remote.storage.enable',
+    'remote.log.delete.on.disable',
+    'share.retention.policy',
+];
 const retentionWarning = 'Existing records that the new value does not retain are deleted permanently.';
 
 @customElement('rl-edit-config')
