@@ -1,3 +1,4 @@
+using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Protocol;
 using RaftLog.Records;
@@ -16,8 +17,8 @@ internal sealed record GroupRewind(string Group, string Topic, int Partition, lo
 
 /// <summary>
 /// Moves back the committed offsets that would make a group skip records after a restore: those beyond the restored end
-/// of their partition, and those of transactions whose output may be missing. Deterministic, because each replica of
-/// the offsets topic runs it.
+/// of their partition, and those of transactions and redrives whose output may be missing. Deterministic, because each
+/// replica of the offsets topic runs it.
 /// </summary>
 internal sealed class GroupOffsetRewind
 {
@@ -57,7 +58,10 @@ internal sealed class GroupOffsetRewind
             var processed = safe?.Record.Committed?.Position ?? partition?.StartOffset ?? 0;
             var (start, end) = (partition?.StartOffset ?? 0, partition?.EndOffset ?? 0);
             var wanted = Math.Min(processed, end);
-            if (wanted >= committed.Position)
+
+            // A redrive's metadata lists more finished letters above its offset.
+            var listsUnsafeLetters = IsRedrive(group) && last != safe && committed.Metadata.Length > 0;
+            if (wanted >= committed.Position && !listsUnsafeLetters)
                 continue;
 
             // An offset below the log start would leave the position to auto.offset.reset too.
@@ -65,6 +69,7 @@ internal sealed class GroupOffsetRewind
             var reason =
                 position > wanted
                     ? $"The output of offsets {wanted} to {position - 1} may be missing, but they were trimmed, and cannot be processed again."
+                : IsRedrive(group) ? "The records of its last redrive may be missing."
                 : position == processed ? "The output of its last transactions may be missing."
                 : "The later records are not in the backup.";
             yield return (
@@ -89,6 +94,9 @@ internal sealed class GroupOffsetRewind
         }
     }
 
+    private static bool IsRedrive(string group) =>
+        group.EndsWith(ShareConfigs.RedriveGroupSuffix, StringComparison.Ordinal);
+
     private static OffsetRecord? ReadOffset(in RecordView record)
     {
         try
@@ -102,7 +110,7 @@ internal sealed class GroupOffsetRewind
         }
     }
 
-    /// <summary>A transaction's marker is written after all its output, so the marker's time decides.</summary>
+    /// <summary>A transaction's marker and a redrive's commit follow all their output, so their time decides.</summary>
     private void Observe(ReadOnlySpan<byte> batch, long appendTimeMs)
     {
         var header = new RecordBatchHeader(batch);
@@ -123,11 +131,17 @@ internal sealed class GroupOffsetRewind
                 commits = _offsets[key] = new Commits();
             HasTransactions |= header.IsTransactional;
             var commit = commits.Last = new Commit(_order++, record);
-            if (!header.IsTransactional || _plan.SafeMs == long.MaxValue)
+            if (header.IsTransactional && _plan.SafeMs != long.MaxValue)
+                AwaitMarker(header.ProducerId, commits, commit);
+            else if (appendTimeMs <= _plan.SafeMs || !IsRedrive(record.GroupId))
                 commits.Confirm(commit);
-            else if (!_openByProducer.TryAdd(header.ProducerId, [(commits, commit)]))
-                _openByProducer[header.ProducerId].Add((commits, commit));
         }
+    }
+
+    private void AwaitMarker(long producerId, Commits commits, Commit commit)
+    {
+        if (!_openByProducer.TryAdd(producerId, [(commits, commit)]))
+            _openByProducer[producerId].Add((commits, commit));
     }
 
     private sealed record Commit(long Order, OffsetRecord Record);

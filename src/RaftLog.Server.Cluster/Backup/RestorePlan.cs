@@ -7,7 +7,7 @@ namespace RaftLog.Server.Cluster.Backup;
 /// <summary>Fixes the manifest of each restored partition, so that all its replicas start with the same log.</summary>
 /// <param name="Partitions">The partitions that have a manifest.</param>
 /// <param name="BackupId">The folder that has the manifests.</param>
-/// <param name="SafeMs">Offsets that transactions committed after this time are rewound, in Unix ms.</param>
+/// <param name="SafeMs">The time after which the commits of transactions and redrives are rewound, in Unix ms.</param>
 internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, string BackupId, long SafeMs)
 {
     internal static string NewKey(string backupId, Guid random) => $"{backupId}/restore/{random:N}.plan";

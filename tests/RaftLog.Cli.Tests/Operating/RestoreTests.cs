@@ -495,6 +495,30 @@ public class RestoreTests
         Assert.Equal("idempotent\ncommitted\n", (await scene.DoAsync("consume payments --until end")).Out);
     }
 
+    [Theory]
+    [InlineData("", false, 6)]
+    [InlineData("--offset 3", false, 6)]
+    [InlineData("--offset 3", true, 5)]
+    public async Task A_redrive_is_undone_unless_its_records_were_uploaded(string selection, bool uploads, int unsent)
+    {
+        var (store, lost) = await LoseAsync(async scene =>
+        {
+            await scene.DoAsync("topic create dlq.mailers --partitions 1");
+            await scene.DoAsync("queue create mailers orders");
+            await TakeAsync(scene.Live, scene, static job => job.RejectAsync());
+            await scene.DoAsync("consume dlq.mailers -n 6");
+            await BackupTests.BackUpAsync(scene);
+            await scene.DoAsync($"queue redrive mailers {selection} --yes");
+            await (uploads ? BackupTests.BackUpAsync(scene) : UploadAsync(scene, "__consumer_offsets"));
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        await live.Administrator().DoAsync("cluster restore");
+
+        var outcome = await live.Administrator().DoAsync(lost.Own("queue redrive mailers --yes"));
+
+        Assert.Contains($"{unsent} dead letters", outcome.Out, StringComparison.Ordinal);
+    }
+
     private static async Task TakeAsync(
         LiveCluster live,
         CliScenario scene,
