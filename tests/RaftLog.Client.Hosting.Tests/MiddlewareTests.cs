@@ -121,6 +121,37 @@ public sealed class MiddlewareTests
         Assert.Equal(["translated:1", "cancelled:2"], await broker.DeadLettersAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_call_that_middleware_has_abandoned_does_not_change_the_output(bool fails)
+    {
+        await using var broker = await Records.StartBrokerAsync("one");
+        var (finishFirst, calls) = (new TaskCompletionSource(), 0);
+        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work = async (r, output, _) =>
+        {
+            var call = ++calls;
+            output.Add("invoices", r.Key, $"call {call}");
+            if (call > 1)
+                return;
+            await finishFirst.Task;
+            if (fails)
+                throw new IOException();
+        };
+
+        await using var application = await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog =>
+            raftLog
+                .AddMiddleware<AbandonsFirstCall>()
+                .AddMiddleware<LinksToken>()
+                .AddExactlyOnceHandler<Application.Transform, string, string>(static o => Application.Configure(o, null))
+                .Services.AddSingleton(work)
+                .AddSingleton(finishFirst)
+        );
+
+        await Waiting.UntilAsync(async () => (await broker.ReadAsync("invoices")).Count > 0);
+        Assert.Equal(["call 2"], await broker.ReadAsync("invoices"));
+    }
+
     [Fact]
     public async Task Middleware_without_a_required_service_or_its_handler_fails_startup()
     {
@@ -215,6 +246,21 @@ public sealed class MiddlewareTests
             {
                 // The record counts as done.
             }
+        }
+    }
+
+    internal sealed class AbandonsFirstCall(TaskCompletionSource finishFirst) : IHandlerMiddleware
+    {
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
+        {
+            var first = next(ct).AsTask();
+            await next(ct);
+            finishFirst.SetResult();
+            await first.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -89,32 +89,33 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
             GroupId = group,
             Attempt = attempt,
         };
-        IReadOnlyList<OutputRecord> output = [];
-        await InvokeAsync(0, ct).ConfigureAwait(false);
-        return output;
+        return await InvokeAsync(0, ct).ConfigureAwait(false);
 
-        async ValueTask InvokeAsync(int index, CancellationToken given)
+        async Task<IReadOnlyList<OutputRecord>> InvokeAsync(int index, CancellationToken given)
         {
             // A token that middleware passes on may be shared with other attempts, so it cannot identify this attempt.
             using var alias = given == ct ? null : new HandlerAttempt(given, HandlerAttempt.Of(ct));
             var token = alias?.Token ?? ct;
-            output = [];
             if (index == middleware.Length)
-            {
-                output = await call(scope, input, token).ConfigureAwait(false);
-                return;
-            }
+                return await call(scope, input, token).ConfigureAwait(false);
 
-            try
+            // The last call of next, and the calls that were still running when it began, such as one that timed out.
+            List<Task<IReadOnlyList<OutputRecord>>> calls = [];
+            var current = (IHandlerMiddleware)scope.GetRequiredService(middleware[index]);
+            await current.InvokeAsync(context, NextAsync, token).ConfigureAwait(false);
+            Task<IReadOnlyList<OutputRecord>>? succeeded;
+            lock (calls)
+                succeeded = calls.FindLast(static each => each.IsCompletedSuccessfully);
+            return succeeded is null ? [] : await succeeded.ConfigureAwait(false);
+
+            ValueTask NextAsync(CancellationToken next)
             {
-                var current = (IHandlerMiddleware)scope.GetRequiredService(middleware[index]);
-                await current.InvokeAsync(context, next => InvokeAsync(index + 1, next), token).ConfigureAwait(false);
-            }
-            catch
-            {
-                // An outer middleware may swallow the exception. The output of a failed call must not be written then.
-                output = [];
-                throw;
+                lock (calls)
+                    calls.RemoveAll(static each => each.IsCompleted);
+                var running = InvokeAsync(index + 1, next);
+                lock (calls)
+                    calls.Add(running);
+                return new ValueTask(running);
             }
         }
     }
