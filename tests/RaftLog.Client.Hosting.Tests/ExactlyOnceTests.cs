@@ -212,6 +212,26 @@ public sealed class ExactlyOnceTests
         Assert.InRange(await broker.CommittedAsync(), -1, 0);
     }
 
+    [Fact]
+    public async Task A_replay_that_ends_at_the_committed_offset_writes_its_output()
+    {
+        await using var broker = await StartBrokerAsync("one");
+
+        foreach (var run in (string[])["first", "second"])
+        {
+            await using var application = await Application.StartExactlyOnceAsync(
+                broker.BootstrapServers,
+                (record, output, ct) => Copy(record with { Value = run }, output, ct),
+                static o =>
+                    o.OnPartitionsAssigned = static (change, ct) => new(change.SeekAsync("orders", Position.Earliest, ct))
+            );
+            await ReadUpToAsync(broker, run);
+        }
+
+        Assert.Equal(["first", "second"], await broker.ReadAsync("invoices"));
+        await Waiting.UntilAsync(async () => await broker.CommittedAsync() == 1);
+    }
+
     private static ValueTask Copy(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
     {
         output.Add("invoices", record.Key, record.Value);

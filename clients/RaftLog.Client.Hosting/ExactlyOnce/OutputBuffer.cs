@@ -18,8 +18,14 @@ internal sealed class OutputBuffer
 
     internal bool IsFull => Volatile.Read(ref _bytes) >= BytesMax;
 
-    internal static bool IsDue(OwnedPartition partition) =>
-        !partition.IsUnassigned && partition.FetchState.ProcessedOffset != partition.Committed;
+    internal bool IsDue(OwnedPartition partition)
+    {
+        lock (_gate)
+        {
+            return !partition.IsUnassigned
+                && (partition.FetchState.ProcessedOffset != partition.Committed || FindReplay(partition) is not null);
+        }
+    }
 
     /// <summary>
     /// Stores a record's output, replacing any earlier output. Call before marking the record as processed.
@@ -94,6 +100,10 @@ internal sealed class OutputBuffer
         var processed = partition.FetchState.ProcessedOffset;
         if (!_partitions.TryGetValue(partition, out var records))
             return processed;
+
+        // Commit the seek first. Each transaction must change the offset, which is how an unknown outcome is resolved.
+        if (FindReplay(partition) is { } replayed)
+            return Math.Min(replayed, processed);
         foreach (var (offset, record) in records)
         {
             if (offset >= processed)
@@ -106,6 +116,14 @@ internal sealed class OutputBuffer
 
         return processed;
     }
+
+    /// <summary>Returns the first buffered offset if a seek has put it below the committed offset.</summary>
+    private long? FindReplay(OwnedPartition partition) =>
+        _partitions.GetValueOrDefault(partition) is { Count: > 0 } records
+        && records.Keys.First() is var first
+        && first < partition.Committed
+            ? first
+            : null;
 
     private void Remove(HandledRecord record)
     {

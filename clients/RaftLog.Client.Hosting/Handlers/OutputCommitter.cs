@@ -50,7 +50,7 @@ internal sealed class OutputCommitter(
     /// True while handlers must wait because the output buffer is full. False if none of the output can be committed
     /// yet: an unfinished record then blocks all output, and its handler must be allowed to run.
     /// </summary>
-    internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(OutputBuffer.IsDue);
+    internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(_backlog.IsDue);
 
     private TimeProvider Time => client.Options.TimeProvider;
 
@@ -79,7 +79,7 @@ internal sealed class OutputCommitter(
         using var limit = new CancellationTokenSource(client.Options.WithinCall(DrainTimeMax), Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         await WaitWhileAsync(
-                () => _failures < FailuresMax && change.Partitions.Any(p => OutputBuffer.IsDue(flow.Owned[p])),
+                () => _failures < FailuresMax && change.Partitions.Any(p => _backlog.IsDue(flow.Owned[p])),
                 either.Token
             )
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
