@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RaftLog.Testing;
 
@@ -210,6 +211,35 @@ public sealed class ExactlyOnceTests
 
         Assert.Equal(1, commits);
         Assert.InRange(await broker.CommittedAsync(), -1, 0);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failure_of_the_custom_partitioner_rejects_only_its_record(bool isOutOfRange)
+    {
+        await using var broker = await StartBrokerAsync("one", "bad", "two");
+        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work = static (r, output, _) =>
+        {
+            output.Add("invoices", r.Value, r.Value);
+            return ValueTask.CompletedTask;
+        };
+        int? PartitionOf(string topic, ReadOnlySpan<byte> key, bool hasKey, int partitionCount) =>
+            !key.SequenceEqual("bad"u8) ? 0
+            : isOutOfRange ? partitionCount
+            : throw new FormatException();
+
+        await using var application = await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog =>
+            raftLog
+                .AddProducer<string, string>(o => o.CustomPartitioner = PartitionOf)
+                .AddExactlyOnceHandler<Application.Transform, string, string>(static o =>
+                    Application.Configure(o, static o => o.DeadLetterTopic = "orders.dlq")
+                )
+                .Services.AddSingleton(work)
+        );
+
+        Assert.Equal(["one", "two"], await ReadUpToAsync(broker, "two"));
+        Assert.Equal(["bad"], await ReadUpToAsync(broker, "bad", "orders.dlq"));
     }
 
     [Fact]

@@ -122,12 +122,8 @@ internal sealed class OutputCommitter(
     /// <summary>
     /// Returns true if the record itself is invalid, so that retrying in another transaction cannot succeed.
     /// </summary>
-    private static bool IsRejection(Exception e) =>
-        e is ArgumentException
-        || (
-            e is RaftLogException { ErrorCode: var code }
-            && (ProduceErrorClassifier.IsRecordError(code) || code == ErrorCode.InvalidTopicException)
-        );
+    private static bool IsRejection(RaftLogException e) =>
+        ProduceErrorClassifier.IsRecordError(e.ErrorCode) || e.ErrorCode == ErrorCode.InvalidTopicException;
 
     private async Task WaitWhileAsync(Func<bool> condition, CancellationToken ct)
     {
@@ -192,7 +188,7 @@ internal sealed class OutputCommitter(
             await transaction.Work.SendOffsetsAsync(flow.Offsets, batch.Offsets, ct).ConfigureAwait(false);
             await transaction.CommitAsync(ct).ConfigureAwait(false);
         }
-        catch (Exception e) when (IsRejection(e))
+        catch (Exception e) when (e is RaftLogException failure ? IsRejection(failure) : IsInvalidCall())
         {
             await transaction.DisposeAsync().ConfigureAwait(false);
             var (record, reason) = await FindRejectedAsync(deliveries, ct).ConfigureAwait(false) ?? (current, e);
@@ -204,6 +200,10 @@ internal sealed class OutputCommitter(
             // many rejected records would delay every commit.
             _backlog.Shrink();
         }
+
+        // An open transaction throws other exceptions only for a record's options, or from its custom partitioner.
+        bool IsInvalidCall() =>
+            current is not null && transaction.Outcome == TransactionOutcome.Open && !ct.IsCancellationRequested;
     }
 
     private static async Task<(HandledRecord?, Exception)?> FindRejectedAsync(
