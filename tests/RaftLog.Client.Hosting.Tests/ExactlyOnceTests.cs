@@ -262,6 +262,30 @@ public sealed class ExactlyOnceTests
         await Waiting.UntilAsync(async () => await broker.CommittedAsync() == 1);
     }
 
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task The_commits_of_a_retry_topic_do_not_hide_failing_commits()
+    {
+        await using var broker = await StartBrokerAsync("large");
+        await broker.CreateTopicAsync("retry", cancellationToken: Cancel);
+        await using var application = await Application.StartExactlyOnceAsync(
+            broker.BootstrapServers,
+            static (record, output, ct) =>
+                Copy(record.Value == "large" ? record with { Value = TooLarge } : record, output, ct),
+            static o =>
+            {
+                o.RetryTopics = [new("retry", TimeSpan.FromMilliseconds(1))];
+                o.RetryBackoffMax = TimeSpan.FromMinutes(1);
+            }
+        );
+        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy);
+
+        await broker.SendAsync("retry", "retried");
+        await ReadUpToAsync(broker, "retried");
+
+        Assert.Equal(HealthStatus.Unhealthy, (await application.CheckHealthAsync()).Status);
+    }
+
     private static ValueTask Copy(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
     {
         output.Add("invoices", record.Key, record.Value);

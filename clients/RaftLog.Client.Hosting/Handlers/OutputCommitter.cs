@@ -96,7 +96,7 @@ internal sealed class OutputCommitter(
             {
                 var isIdle = !await TryCommitAsync(ct).ConfigureAwait(false);
                 (_failures, backoff) = (0, null);
-                status.SetCommitFailure(null);
+                status.ClearCommitFailure(this);
                 _progress.Set();
                 if (isIdle)
                     await AsyncSignal.WaitAsync(due, PollInterval, Time).ConfigureAwait(false);
@@ -108,7 +108,7 @@ internal sealed class OutputCommitter(
                     break;
                 _backlog.Shrink();
                 if (++_failures >= FailuresMax)
-                    status.SetCommitFailure(e.Message);
+                    status.SetCommitFailure(this, e.Message);
                 HandlerLog.CommitsAgain(log, e, status.Handler);
                 _progress.Set();
                 backoff ??= new Backoff(client.Options.RetryBackoff, BackoffMax);

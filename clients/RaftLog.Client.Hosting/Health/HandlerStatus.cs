@@ -11,9 +11,9 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), string> _stalled = new();
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), long> _begun = new();
     private readonly ConcurrentDictionary<string, bool> _missing = new();
+    private readonly ConcurrentDictionary<object, string> _commitFailures = new();
     private volatile ConsumeFailure? _consumeFailure;
     private volatile ConsumeFailure? _partialFailure;
-    private volatile string? _commitFailure;
 
     internal string Handler => handler;
 
@@ -36,8 +36,10 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     internal void SetPartialFailure(string reason) =>
         _partialFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
 
-    /// <summary>Records why transactions keep failing; null clears the failure.</summary>
-    internal void SetCommitFailure(string? reason) => _commitFailure = reason;
+    /// <summary>Records why a committer's transactions keep failing. Each retry topic has its own committer.</summary>
+    internal void SetCommitFailure(object committer, string reason) => _commitFailures[committer] = reason;
+
+    internal void ClearCommitFailure(object committer) => _commitFailures.TryRemove(committer, out _);
 
     internal void SetTopicMissing(string topic) => _missing[topic] = true;
 
@@ -58,7 +60,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
             return $"{handler}: {partition} is stalled at offset {offset}{others}, which {reason}";
         }
 
-        if (_commitFailure is { } failure)
+        if (_commitFailures.Values.FirstOrDefault() is { } failure)
             return $"{handler}: commits are failing. {failure}";
 
         return ReasonIfRecent(_consumeFailure) is { } cause ? $"{handler}: consuming failed. {cause}" : null;
