@@ -244,14 +244,41 @@ public sealed class HandlerKindTests
     }
 
     [Fact]
-    public async Task The_shutdown_timeout_ends_the_wait_for_a_partition_callback()
+    public async Task A_partition_callback_that_fails_at_shutdown_is_logged()
+    {
+        await using var broker = await StartBrokerAsync("one");
+        var journal = new Journal();
+        using var log = new RecordingLogs();
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            journal.Write,
+            static o => o.OnPartitionsRevoked = static (_, _) => throw new IOException(),
+            log: log
+        );
+        await journal.HasAsync("one");
+
+        await application.StopAsync();
+
+        Assert.True(log.Has("Error: Work: partition callback failed during shutdown. It is not retried"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_shutdown_timeout_ends_the_wait_for_a_partition_callback(bool blocksThread)
     {
         await using var broker = await StartBrokerAsync("one");
         var (journal, finish) = (new Journal(), new TaskCompletionSource());
         await using var application = await Application.StartAsync(
             broker.BootstrapServers,
             journal.Write,
-            o => o.OnPartitionsRevoked = (_, _) => new ValueTask(finish.Task),
+            o =>
+                o.OnPartitionsRevoked = (_, _) =>
+                {
+                    if (blocksThread)
+                        finish.Task.Wait(CancellationToken.None);
+                    return new ValueTask(finish.Task);
+                },
             shutdownTime: TimeSpan.FromMilliseconds(1)
         );
         await journal.HasAsync("one");

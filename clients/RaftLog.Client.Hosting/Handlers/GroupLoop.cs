@@ -9,6 +9,9 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
 {
     private static readonly TimeSpan DeliveryTimeMax = TimeSpan.FromSeconds(30);
 
+    /// <summary>The time that a partition callback still gets after the shutdown timeout.</summary>
+    private static readonly TimeSpan CallbackGracePeriod = HandlerService.FinalCleanupTimeout / 2;
+
     private readonly RaftLogClient _client;
     private readonly GroupHandler<TKey, TValue> _handler;
     private readonly Consumer<byte[], byte[]> _consumer;
@@ -93,7 +96,16 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
 
     public async ValueTask DisposeAsync()
     {
-        await _consumer.DisposeAsync().ConfigureAwait(false);
+        try
+        {
+            await _consumer.DisposeAsync().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            // Error boundary: a partition callback has thrown, and the application is stopping.
+            HandlerLog.CallbackFailedAtShutdown(_handler.Log, e, _handler.Status.Handler);
+        }
+
         await _left.CancelAsync().ConfigureAwait(false);
         await (_committing ?? Task.CompletedTask).ConfigureAwait(false);
         _left.Dispose();
@@ -167,14 +179,18 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
             change = new PartitionsChange(change.Partitions, commit: null, change.SeekAsync);
         var shutdownTimeout = _worker.ShutdownTimeout;
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, shutdownTimeout);
-        try
-        {
-            await callback(change, linked.Token).AsTask().WaitAsync(shutdownTimeout).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (shutdownTimeout.IsCancellationRequested)
-        {
+        var token = linked.Token;
+
+        // The callback may block its thread.
+        var running = Task.Run(() => callback(change, token).AsTask(), CancellationToken.None);
+        await running.WaitAsync(shutdownTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running
+            .WaitAsync(CallbackGracePeriod, _client.Options.TimeProvider, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (shutdownTimeout.IsCancellationRequested && running is { IsCompleted: false } or { IsCanceled: true })
             HandlerLog.CallbackTimedOut(_handler.Log, _handler.Status.Handler);
-        }
+        else
+            await running.ConfigureAwait(false);
     }
 
     private OutputCommitter CreateCommitter(ExactlyOnceOptions transactions, FailedRecords failedRecords)

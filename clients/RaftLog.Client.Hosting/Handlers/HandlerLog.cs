@@ -149,4 +149,7 @@ internal static partial class HandlerLog
         "{Handler}: shutdown timeout expired during a partition callback. The handler stops without waiting for it"
     )]
     internal static partial void CallbackTimedOut(ILogger logger, string handler);
+
+    [LoggerMessage(214, LogLevel.Error, "{Handler}: partition callback failed during shutdown. It is not retried")]
+    internal static partial void CallbackFailedAtShutdown(ILogger logger, Exception reason, string handler);
 }
