@@ -189,6 +189,21 @@ public sealed class HandlerTests
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_topic_with_an_invalid_name_is_reported_as_missing()
+    {
+        await using var broker = await StartBrokerAsync();
+
+        await using var application = await Application.StartAsync(broker.BootstrapServers, new Journal().Write, static o =>
+            o.Topics = ["orders,invoices"]
+        );
+
+        await Waiting.UntilAsync(async () =>
+            (await application.CheckHealthAsync()).Description == "Work: missing topic orders,invoices"
+        );
+    }
+
+    [Fact]
     public async Task A_dead_letter_topic_that_does_not_exist_is_reported_before_a_record_needs_it()
     {
         await using var broker = await StartBrokerAsync();

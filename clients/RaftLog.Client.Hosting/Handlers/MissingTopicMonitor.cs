@@ -85,7 +85,7 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
         {
             return (
                     await client.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
-                ).Code == ErrorCode.UnknownTopicOrPartition;
+                ).Code is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException;
         }
         catch (CallFailedException)
         {
