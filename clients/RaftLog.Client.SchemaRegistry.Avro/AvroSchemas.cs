@@ -100,7 +100,7 @@ internal static class AvroSchemas
             : Dropped(own, selected, []).FirstOrDefault() is { } dropped ? $"has no {dropped}"
             : null;
         return problem is null
-            ? new(own, selected)
+            ? new ConversionReader(own, selected)
             : throw new InvalidOperationException(
                 $"Cannot write {own.Fullname} with schema {id}, which {problem}. Register a version that fits, or select one with UseSchemaId."
             );

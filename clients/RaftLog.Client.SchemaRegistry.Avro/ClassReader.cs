@@ -11,6 +11,18 @@ namespace RaftLog.Client.SchemaRegistry;
 /// </summary>
 internal sealed class ClassReader(Schema written, Schema own) : SpecificDefaultReader(written, own)
 {
+    protected override object ReadRecord(object reuse, RecordSchema writerSchema, Schema readerSchema, Decoder dec)
+    {
+        var schema = (RecordSchema)readerSchema;
+        if (!FieldResolution.IsNeeded(writerSchema, schema))
+            return base.ReadRecord(reuse, writerSchema, schema, dec);
+        var values = FieldResolution.Read(this, writerSchema, schema, dec, Skip);
+        var record = (ISpecificRecord)(reuse ?? ObjectCreator.Instance.New(schema.Fullname, Schema.Type.Record));
+        for (var position = 0; position < values.Length; position++)
+            record.Put(position, values[position]);
+        return record;
+    }
+
     protected override object ReadLogical(object reuse, LogicalSchema writerSchema, Schema readerSchema, Decoder d)
     {
         if (writerSchema.LogicalTypeName != "decimal")

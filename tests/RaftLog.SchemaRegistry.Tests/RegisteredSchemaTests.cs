@@ -82,6 +82,52 @@ public class RegisteredSchemaTests : BrokerTest
     }
 
     [Theory]
+    [InlineData("'double'", "0.1", "9A9999999999B93F")]
+    [InlineData("'double'", "4294967296", "000000000000F041")]
+    [InlineData("'float'", "1", "0000803F")]
+    [InlineData("'boolean'", "true", "01")]
+    [InlineData("'string'", "'1970-01-01T00:00:00Z'", "28313937302D30312D30315430303A30303A30305A")]
+    [InlineData("'bytes'", "'\u00ff'", "02FF")]
+    [InlineData("['null','int']", "null", "00")]
+    [InlineData("['long','null']", "-1", "0001")]
+    [InlineData("{'type':'int','logicalType':'date'}", "1", "02")]
+    [InlineData("{'type':'fixed','name':'F','size':1}", "'a'", "61")]
+    [InlineData("{'type':'enum','name':'E','symbols':['A','B']}", "'B'", "02")]
+    [InlineData("{'type':'array','items':'int'}", "[]", "00")]
+    [InlineData("{'type':'map','values':{'type':'array','items':'int'}}", "{'a':[2]}", "02026102040000")]
+    [InlineData("{'type':'record','name':'R','fields':[{'name':'x','type':'int','default':3}]}", "{}", "06")]
+    public async Task Avro_writes_the_default_of_a_new_field_unchanged(string type, string value, string bytes)
+    {
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf($"{Item},{{'name':'b','type':{type},'default':{value}}}"));
+
+        await ProduceAsync("t", new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }), ValueOf(Item, ""));
+
+        Assert.Equal(bytes, Convert.ToHexString((await LastAsync("t", Serdes.ByteArray)).AsSpan(6)));
+    }
+
+    [Fact]
+    public async Task Avro_writes_the_value_of_a_renamed_field()
+    {
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf(Renamed.Name));
+
+        await ProduceAsync("t", new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }), ValueOf(Item, "tea"));
+
+        Assert.Equal("tea", (await LastAsync("t", new AvroSerde<GenericRecord>(Registry)))["name"]);
+    }
+
+    [Fact]
+    public async Task Avro_reads_an_old_record_into_a_class_with_a_renamed_and_a_new_field()
+    {
+        var old = new GenericRecord((RecordSchema)Renamed.SchemaOf("{'name':'removed','type':'int'}," + Item));
+        old.Add("removed", 1);
+        old.Add("item", "tea");
+
+        await ProduceAsync("t", new AvroSerde<GenericRecord>(Registry), old);
+
+        Assert.Equal<object?>(["tea", 0.1], (await LastAsync("t", new AvroSerde<Renamed>(Registry))).Values);
+    }
+
+    [Theory]
     [InlineData("", "has no field Order.item")]
     [InlineData("{'name':'item','type':'long'}", "is incompatible")]
     [InlineData(Item + ",{'name':'count','type':'int'}", "is incompatible")]
@@ -227,6 +273,22 @@ public class RegisteredSchemaTests : BrokerTest
         record.Add("item", item);
         return record;
     }
+}
+
+internal sealed class Renamed : ISpecificRecord
+{
+    internal const string Name = "{'name':'name','aliases':['item'],'type':'string','default':'none'}";
+
+    public Schema Schema => SchemaOf(Name + ",{'name':'rate','type':'double','default':0.1}");
+
+    internal object[] Values { get; } = new object[2];
+
+    public object Get(int fieldPos) => Values[fieldPos];
+
+    public void Put(int fieldPos, object fieldValue) => Values[fieldPos] = fieldValue;
+
+    internal static Schema SchemaOf(string fields) =>
+        Schema.Parse(Quoted($"{{'type':'record','name':'{typeof(Renamed)}','fields':[{fields}]}}"));
 }
 
 internal abstract record DecimalRecord : ISpecificRecord
