@@ -1,0 +1,26 @@
+namespace RaftLog.SchemaRegistry.Tests;
+
+/// <summary>The config <c>compatibilityGroup</c>.</summary>
+public sealed class CompatibilityGroupTests : BrokerTest
+{
+    [Fact]
+    public async Task A_schema_without_metadata_continues_the_group_of_the_version_before_it()
+    {
+        await Api.SendAsync("PUT /config/s", new { compatibilityGroup = "major" });
+        await RegisterInGroupAsync("1", "string", "id 1 v1");
+        await RegisterInGroupAsync("2", "int", "id 2 v2");
+
+        await Api.RegisterAsync("s", "\"bytes\"", "error 409");
+        await Api.RegisterAsync("s", "\"double\"", "id 3 v3");
+
+        await RegisterInGroupAsync("2", "long", "error 409");
+        await RegisterInGroupAsync("1", "bytes", "id 4 v4");
+    }
+
+    private Task RegisterInGroupAsync(string major, string type, string expected) =>
+        Api.ExpectAsync(
+            "POST /subjects/s/versions",
+            expected,
+            new { schema = $"\"{type}\"", metadata = new { properties = new { major } } }
+        );
+}
