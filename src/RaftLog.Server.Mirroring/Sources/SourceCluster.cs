@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Client;
 using RaftLog.Client.Admin;
+using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
 using RaftLog.Configs;
 using RaftLog.Protocol.Messages;
@@ -30,6 +31,9 @@ internal sealed class SourceCluster : IAsyncDisposable
 
     internal SourceLeaders Leaders { get; }
 
+    /// <summary>
+    /// Skips a frozen broker after a short timeout. If all brokers are that slow, tries again until the call timeout.
+    /// </summary>
     /// <param name="topics">The topics; null for all.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <param name="withOperations">True to learn what the user may do with each topic.</param>
@@ -40,22 +44,23 @@ internal sealed class SourceCluster : IAsyncDisposable
     ) =>
         SourceException.TranslateAsync(async () =>
         {
-            // This teaches the client the brokers beyond the bootstrap servers.
-            await _client.Metadata.RequestAsync([], mayCreate: false, ct);
-            var request = topics is null
-                ? new MetadataRequest { Topics = null }
-                : ClusterMetadata.RequestFor(topics, mayCreate: false);
-            (request.AllowAutoTopicCreation, request.IncludeTopicAuthorizedOperations) = (false, withOperations);
-            using var response = await _client.Probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(
-                _client.Metadata.View,
-                request,
-                ct
-            );
-
-            // Such a response lists no topics either, which must not look like their deletion.
-            return response.Body.Brokers.Count > 0
-                ? new SourceMetadata(response.Body)
-                : throw new SourceException(Problems.Unreachable("The source lists no brokers. It may be starting."));
+            var deadline = _calls.NewDeadline("Reading the metadata");
+            while (true)
+            {
+                var started = deadline.Elapsed;
+                try
+                {
+                    return await ProbeMetadataAsync(topics, withOperations, ct);
+                }
+                catch (CallFailedException e)
+                    when (e.Problem is { IsRetriable: true, AuthenticationFailure: null }
+                        && deadline.HasTime
+                        && deadline.Elapsed - started > _client.Calls.ProbeTimeout / 2
+                    )
+                {
+                    // The handshake continues, and the timeout has grown. A refused connection fails at once instead.
+                }
+            }
         });
 
     internal async Task<Dictionary<string, (ErrorCode Error, ImmutableArray<SourceConfig> Configs)>> ReadConfigsAsync(
@@ -167,6 +172,30 @@ internal sealed class SourceCluster : IAsyncDisposable
         _passwordWatch?.Dispose();
         Leaders.Dispose();
         return _client.DisposeAsync();
+    }
+
+    private async Task<SourceMetadata> ProbeMetadataAsync(
+        IEnumerable<string>? topics,
+        bool withOperations,
+        CancellationToken ct
+    )
+    {
+        // This teaches the client the brokers beyond the bootstrap servers.
+        await _client.Metadata.RequestAsync([], mayCreate: false, ct);
+        var request = topics is null
+            ? new MetadataRequest { Topics = null }
+            : ClusterMetadata.RequestFor(topics, mayCreate: false);
+        (request.AllowAutoTopicCreation, request.IncludeTopicAuthorizedOperations) = (false, withOperations);
+        using var response = await _client.Probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(
+            _client.Metadata.View,
+            request,
+            ct
+        );
+
+        // Such a response lists no topics either, which must not look like their deletion.
+        return response.Body.Brokers.Count > 0
+            ? new SourceMetadata(response.Body)
+            : throw new SourceException(Problems.Unreachable("The source lists no brokers. It may be starting."));
     }
 
     private Task<TResponse> ReadAnyAsync<TRequest, TResponse>(

@@ -1,0 +1,51 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Server.Mirroring.Sources;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Mirroring;
+
+/// <summary>Requests to a source that is slow or down.</summary>
+public sealed class SourceClusterTests
+{
+    private readonly FakeTimeProvider _clock = new();
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_metadata_is_read_although_the_first_handshake_takes_three_seconds()
+    {
+        await using var cluster = await TestCluster.FormedAsync(1, isSteady: true);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        await using var source = SourceAt(listener.LocalEndpoint);
+
+        var reading = source.ReadMetadataAsync([], Ct);
+        using var client = await listener.AcceptTcpClientAsync(Ct);
+        _clock.Advance(TimeSpan.FromSeconds(3));
+        using var broker = new TcpClient();
+        await broker.ConnectAsync(IPEndPoint.Parse($"{cluster[1].KafkaEndpoints[0]}"), Ct);
+        _ = client.GetStream().CopyToAsync(broker.GetStream(), Ct);
+        _ = broker.GetStream().CopyToAsync(client.GetStream(), Ct);
+
+        Assert.NotEmpty((await reading.WaitAsync(TestCluster.WaitTimeout, Ct)).ClusterId);
+    }
+
+    [Fact]
+    public async Task A_refused_connection_is_reported_without_a_wait()
+    {
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var source = SourceAt(closed.LocalEndPoint);
+
+        var failure = await Assert.ThrowsAsync<SourceException>(() =>
+            source.ReadMetadataAsync([], Ct).WaitAsync(TestCluster.WaitTimeout, Ct)
+        );
+
+        Assert.Equal("unreachable", failure.Problem.Code);
+    }
+
+    private SourceCluster SourceAt(EndPoint? address) =>
+        new("source", new() { BootstrapServers = $"{address}", TimeProvider = _clock }, passwordWatch: null);
+}
