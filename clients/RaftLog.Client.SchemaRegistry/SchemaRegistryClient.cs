@@ -66,22 +66,7 @@ public sealed class SchemaRegistryClient(SchemaRegistryClientOptions options) : 
         string subject,
         SchemaDefinition schema,
         CancellationToken ct = default
-    ) =>
-        Transport.SendAsync<IReadOnlyList<string>>(
-            HttpMethod.Post,
-            $"compatibility/{PathOf(subject)}/versions?verbose=true",
-            ToJson(schema),
-            static json =>
-                json.GetProperty("is_compatible").GetBoolean()
-                    ? []
-                    :
-                    [
-                        .. Items(json, "messages")
-                            .Select(static each => each.ToString())
-                            .DefaultIfEmpty("The schema is incompatible."),
-                    ],
-            ct
-        );
+    ) => FindIncompatibilitiesAsync(subject, schema, normalize: false, ct);
 
     /// <inheritdoc/>
     public void Dispose() => Transport.Dispose();
@@ -94,6 +79,29 @@ public sealed class SchemaRegistryClient(SchemaRegistryClientOptions options) : 
 
     internal static RegisteredSchema ReadVersion(JsonElement json) =>
         new(json.GetProperty("id").GetInt32(), json.GetProperty("version").GetInt32(), ReadSchema(json));
+
+    /// <inheritdoc cref="CheckCompatibilityAsync"/>
+    internal Task<IReadOnlyList<string>> FindIncompatibilitiesAsync(
+        string subject,
+        SchemaDefinition schema,
+        bool normalize,
+        CancellationToken ct
+    ) =>
+        Transport.SendAsync<IReadOnlyList<string>>(
+            HttpMethod.Post,
+            $"compatibility/{PathOf(subject)}/versions?verbose=true{(normalize ? "&normalize=true" : "")}",
+            ToJson(schema),
+            static json =>
+                json.GetProperty("is_compatible").GetBoolean()
+                    ? []
+                    :
+                    [
+                        .. Items(json, "messages")
+                            .Select(static each => each.ToString())
+                            .DefaultIfEmpty("The schema is incompatible."),
+                    ],
+            ct
+        );
 
     /// <summary>Returns the schema that a record names. A Protobuf schema is a serialized file descriptor.</summary>
     /// <exception cref="InvalidDataException">The schema has another format.</exception>

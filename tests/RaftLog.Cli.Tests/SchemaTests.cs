@@ -61,6 +61,35 @@ public class SchemaTests(LiveCluster live)
         (await scene.RunAsync("schema check orders-value broken.proto")).Fails(ExitCode.Failed, "line 1, column 9");
     }
 
+    [Fact]
+    public async Task The_dry_run_of_a_registration_accepts_an_old_version_and_applies_normalize()
+    {
+        var scene = new CliScenario(live);
+        await RegisterOrderAsync(scene);
+        scene.Shell.Write("wide.avsc", Order.Replace("long", "double", StringComparison.Ordinal));
+        scene.Shell.Write("bad.avsc", Order.Replace("long\"", "double\",\"default\":[]", StringComparison.Ordinal));
+        await scene.DoAsync("schema register orders-value wide.avsc");
+
+        Assert.Contains(
+            "version 1",
+            (await scene.DoAsync("schema register orders-value order.avsc --dry-run")).Out,
+            StringComparison.Ordinal
+        );
+        (await scene.RunAsync("schema register payments-value bad.avsc --normalize --dry-run")).Fails(
+            ExitCode.Failed,
+            "the default of field 'id'"
+        );
+    }
+
+    [Fact]
+    public async Task One_command_sets_the_level_and_enters_or_leaves_read_only_mode()
+    {
+        var scene = new CliScenario(live);
+
+        await scene.DoAsync("schema config orders-value --compatibility full --mode readonly");
+        await scene.DoAsync("schema config orders-value --compatibility none --mode readwrite");
+    }
+
     [Theory]
     [InlineData(true, "plain", "\"long\"", false)]
     [InlineData(false, "plain", "\"long\"", false)]

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using RaftLog.Coordination.Schemas;
 
 namespace RaftLog.Cli.Schemas;
 
@@ -40,10 +41,10 @@ internal sealed class SchemaConfig : Verb
         var subjects = run.Get(_subjects).DefaultIfEmpty().ToList();
         if (run.Has(_compatibility) || run.Has(_mode))
         {
-            await run.ApplyAsync(
-                "SchemaConfigChange",
-                [.. Changes("config", _compatibility), .. Changes("mode", _mode)]
-            );
+            // A read-only mode rejects a change of the level.
+            var (levels, modes) = (Changes("config", _compatibility), Changes("mode", _mode));
+            var locks = run.Get(_mode)?.StartsWith(SubjectSettings.ReadOnly, StringComparison.OrdinalIgnoreCase);
+            await run.ApplyAsync("SchemaConfigChange", [.. locks == true ? levels.Concat(modes) : modes.Concat(levels)]);
             return;
         }
 

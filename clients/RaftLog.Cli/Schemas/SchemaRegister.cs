@@ -26,12 +26,19 @@ internal sealed class SchemaRegister : SchemaFileVerb
     {
         if (run.IsDryRun)
         {
-            if (await registry.CheckCompatibilityAsync(subject, schema, run.Token) is [_, ..] reasons)
+            var existing = await FindAsync(run, registry, subject, schema);
+            if (
+                existing is null
+                && await registry.FindIncompatibilitiesAsync(subject, schema, run.Get(_normalize), run.Token)
+                    is [_, ..] reasons
+            )
                 throw Incompatible(subject, string.Join(' ', reasons));
             run.Output.ItemWithMessage(
                 "SchemaRegister",
                 new Row { { "subject", subject }, { "status", "planned" } },
-                $"Would register the schema in subject {subject}."
+                existing is null
+                    ? $"Would register the schema in subject {subject}."
+                    : $"Would change nothing: the schema is version {existing.Version} of subject {subject}."
             );
             return;
         }
@@ -45,5 +52,22 @@ internal sealed class SchemaRegister : SchemaFileVerb
             row,
             $"The schema is version {found.Version} of subject {subject}, with id {found.Id}."
         );
+    }
+
+    private async Task<RegisteredSchema?> FindAsync(
+        Invocation run,
+        SchemaRegistryClient registry,
+        string subject,
+        SchemaDefinition schema
+    )
+    {
+        try
+        {
+            return await registry.LookUpAsync(subject, schema, run.Get(_normalize), run.Token);
+        }
+        catch (SchemaRegistryException e) when (e.Status == 404)
+        {
+            return null;
+        }
     }
 }
