@@ -50,9 +50,7 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
     [Fact]
     public async Task Import_keeps_ids_versions_references_deletions_levels_modes_and_aliases()
     {
-        (
-            await Http.PutAsJsonAsync($"{_source.SchemaRegistryUrl}/config/other", new { alias = "z" }, Cancel)
-        ).EnsureSuccessStatusCode();
+        await ConfigureAsync(_source, "other", new { alias = "z" });
 
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
@@ -69,14 +67,102 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
     [Fact]
     public async Task A_subject_that_has_become_an_alias_keeps_its_versions()
     {
-        (
-            await Http.PutAsJsonAsync($"{_source.SchemaRegistryUrl}/config/z", new { alias = "a" }, Cancel)
-        ).EnsureSuccessStatusCode();
+        await ConfigureAsync(_source, "z", new { alias = "a" });
 
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
 
         Assert.Equal(await StateOfAsync(_source), await StateOfAsync(_target));
+    }
+
+    [Fact]
+    public async Task Clients_see_no_deleted_version_and_no_missing_alias_during_a_repeated_import()
+    {
+        await ConfigureAsync(_source, "other", new { alias = "z" });
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        await OnAsync(_source, "register later new.json");
+        HashSet<string> seen = [];
+        await using var target = await StartProxyAsync(
+            _target,
+            beforeRequest: async () =>
+            {
+                using var response = await Http.GetAsync($"{_target.SchemaRegistryUrl}/subjects/other/versions", Cancel);
+                seen.Add(await response.Content.ReadAsStringAsync(Cancel));
+            }
+        );
+
+        await _shell.DoAsync($"schema import {_source.SchemaRegistryUrl} --schema-registry-url {target.Urls.Single()}");
+
+        Assert.Equal("[2]", Assert.Single(seen));
+        Assert.Equal(await StateOfAsync(_source), await StateOfAsync(_target));
+    }
+
+    [Fact]
+    public async Task A_repeated_import_follows_deletions_and_removed_config_keys()
+    {
+        await ConfigureAsync(_source, "other", new { alias = "z" });
+        await OnAsync(_source, "register later new.json");
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        (await Http.DeleteAsync($"{_source.SchemaRegistryUrl}/config/other", Cancel)).EnsureSuccessStatusCode();
+        await ConfigureAsync(_source, "other", new { compatibility = "FULL" });
+        await OnAsync(_source, "register other any.json");
+        await OnAsync(_source, "delete later --yes");
+        await ConfigureAsync(_target, "z", new { normalize = true });
+        await ConfigureAsync(_source, "z", new { compatibility = "FULL" });
+
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+
+        Assert.Equal(await StateOfAsync(_source), await StateOfAsync(_target));
+        Assert.Equal(
+            await Http.GetStringAsync($"{_source.SchemaRegistryUrl}/config/z", Cancel),
+            await Http.GetStringAsync($"{_target.SchemaRegistryUrl}/config/z", Cancel)
+        );
+    }
+
+    [Theory]
+    [InlineData("READONLY")]
+    [InlineData("READONLY_OVERRIDE")]
+    public async Task A_read_only_target_stays_read_only(string mode)
+    {
+        await OnAsync(_target, $"config --mode {mode}");
+
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+
+        Assert.Equal(
+            $$"""{"mode":"{{mode}}"}""",
+            await Http.GetStringAsync($"{_target.SchemaRegistryUrl}/mode", Cancel)
+        );
+    }
+
+    [Fact]
+    public async Task A_subject_whose_route_a_gateway_breaks_fails_the_import()
+    {
+        await OnAsync(_source, "register shop/money new.json");
+        await using var source = await StartProxyAsync(_source, decodesSlashes: true);
+
+        (await RunOnAsync(_target.SchemaRegistryUrl, $"import {source.Urls.Single()}")).Fails(
+            ExitCode.NotFound,
+            "shop/money"
+        );
+    }
+
+    [Fact]
+    public async Task A_failed_repeated_import_restores_the_versions_that_it_has_deleted()
+    {
+        await OnAsync(_source, "register later new.json");
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        await OnAsync(_source, "delete later --yes");
+        await OnAsync(_source, "register last new.json");
+        await OnAsync(_source, "config last --mode readonly");
+        var before = await StateOfAsync(_target);
+        await using var target = await StartProxyAsync(_target, rejected: "PUT /mode/last");
+
+        (await RunOnAsync(target.Urls.Single(), $"import {_source.SchemaRegistryUrl}")).Fails(
+            ExitCode.Failed,
+            "The import was undone"
+        );
+
+        Assert.Equal(before, await StateOfAsync(_target));
     }
 
     [Fact]
@@ -161,12 +247,15 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
     }
 
     /// <summary>
-    /// Forwards requests to a registry. It can give subject <c>a</c> a rule set, or reject one request.
+    /// Forwards requests to a registry. It can give subject <c>a</c> a rule set, reject one request, or decode the
+    /// slashes in a path as some gateways do.
     /// </summary>
     private static async Task<WebApplication> StartProxyAsync(
         EmbeddedBroker broker,
         bool addsRuleSet = false,
-        string? rejected = null
+        string? rejected = null,
+        bool decodesSlashes = false,
+        Func<Task>? beforeRequest = null
     )
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
@@ -174,7 +263,10 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         var proxy = builder.Build();
         proxy.Run(async context =>
         {
-            var (method, path) = (context.Request.Method, context.Request.Path);
+            await (beforeRequest?.Invoke() ?? Task.CompletedTask);
+            var (method, path) = (context.Request.Method, $"{context.Request.Path}");
+            if (decodesSlashes)
+                path = Uri.UnescapeDataString(path);
             using var request = new HttpRequestMessage(
                 new(method),
                 $"{broker.SchemaRegistryUrl}{path}{context.Request.QueryString}"
@@ -198,6 +290,12 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         });
         await proxy.StartAsync(Cancel);
         return proxy;
+    }
+
+    private static async Task ConfigureAsync(EmbeddedBroker broker, string subject, object config)
+    {
+        using var response = await Http.PutAsJsonAsync($"{broker.SchemaRegistryUrl}/config/{subject}", config, Cancel);
+        response.EnsureSuccessStatusCode();
     }
 
     private async Task<string> StateOfAsync(EmbeddedBroker broker) =>

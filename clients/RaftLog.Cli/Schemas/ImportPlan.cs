@@ -17,15 +17,13 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
     internal RegistryContents Source => source;
 
     /// <summary>
-    /// The target's mode after the import. IMPORT mode in the target is left from an interrupted import.
+    /// The target's mode after the import. A read-only target, such as a standby, stays read-only. IMPORT mode in the
+    /// target is left from an interrupted import.
     /// </summary>
     internal string Mode =>
-        source.Modes.GetValueOrDefault("")
-        ?? (
-            target.Modes.GetValueOrDefault("") is { } own and not SubjectSettings.Import
-                ? own
-                : SubjectSettings.ReadWrite
-        );
+        target.Modes.GetValueOrDefault("") is (SubjectSettings.ReadOnly or SubjectSettings.ReadOnlyOverride) and var own
+            ? own
+            : source.Modes.GetValueOrDefault("") ?? SubjectSettings.ReadWrite;
 
     /// <summary>The target's settings and versions that the source lacks, as when it has removed them since.</summary>
     internal IEnumerable<string> Leftovers
@@ -68,13 +66,14 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
             .Sum(static owner => RuleSetKeys.Count(key => owner[key] is not null && owner.Remove(key)));
 
     /// <summary>
-    /// Runs the import on a copy of the target in memory. Returns a sentence for each rejected request.
+    /// Runs the import on a copy of the target in memory. Returns a sentence for each rejected request. It also
+    /// registers the versions that the target has, which proves that their ids have the same meaning in both.
     /// </summary>
     internal async Task<List<string>> CheckAsync(CancellationToken token)
     {
         var copy = new InMemoryRegistry();
-        await RunAsync(Steps(target, existing: null, SubjectSettings.ReadWrite));
-        return await RunAsync(Steps());
+        await RunAsync(Steps(target, existing: null, SubjectSettings.ReadWrite, present: []));
+        return await RunAsync(Steps(source, target, Mode, present: []));
 
         async Task<List<string>> RunAsync(IEnumerable<ImportStep> steps)
         {
@@ -101,15 +100,16 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
         }
     }
 
-    internal IEnumerable<ImportStep> Steps() => Steps(source, target, Mode);
+    /// <summary>Leaves alone the versions and aliases that are up to date, because clients may be using them.</summary>
+    internal IEnumerable<ImportStep> Steps() => Steps(source, target, Mode, target.Versions);
 
     /// <summary>Lists the requests that restore the target after some steps. Reserved ids stay reserved.</summary>
     internal IEnumerable<ImportStep> UndoSteps(List<ImportStep> done)
     {
         var subjects = done.Select(static step => step.Subject).Distinct().ToList();
         var existing = target.Versions.ToDictionary(static each => (each.Subject, each.Version));
-        var registered = done.Select(static step => step.Registered).OfType<CopiedVersion>().ToList();
-        var added = registered.Where(each => !existing.ContainsKey((each.Subject, each.Version))).Reverse().ToList();
+        var changed = done.Select(static step => step.Version).OfType<CopiedVersion>().Distinct().ToList();
+        var added = changed.Where(each => !existing.ContainsKey((each.Subject, each.Version))).Reverse().ToList();
         return
         [
             ImportStep.SetMode("", SubjectSettings.Import),
@@ -117,20 +117,30 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
             .. subjects.Select(static each => ImportStep.Set("config", each, null)),
             .. added.Select(static each => ImportStep.Delete(each)),
             .. added.Select(static each => ImportStep.Delete(each, isPermanent: true)),
-            .. Versions([
-                .. registered
-                    .Select(each => existing.GetValueOrDefault((each.Subject, each.Version)))
-                    .OfType<CopiedVersion>(),
-            ]),
+            .. Versions(
+                [
+                    .. changed
+                        .Select(each => existing.GetValueOrDefault((each.Subject, each.Version)))
+                        .OfType<CopiedVersion>(),
+                ],
+                present: []
+            ),
             .. Settings(subjects, target, fallback: null),
             ImportStep.SetMode("", target.Modes.GetValueOrDefault("") ?? SubjectSettings.ReadWrite),
         ];
     }
 
-    private static IEnumerable<ImportStep> Steps(RegistryContents contents, RegistryContents? existing, string mode)
+    private static IEnumerable<ImportStep> Steps(
+        RegistryContents contents,
+        RegistryContents? existing,
+        string mode,
+        List<CopiedVersion> present
+    )
     {
         var subjects = contents.Subjects;
         var named = subjects.FindAll(static each => each.Length > 0);
+        var versions = Versions(contents.Versions, present);
+        var changed = versions.Select(static step => step.Subject).ToHashSet();
         return
         [
             ImportStep.SetMode("", SubjectSettings.Import),
@@ -140,20 +150,45 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
                 .Select(static each => ImportStep.SetMode(each, null)),
             .. named
                 .Intersect(existing?.Configs.Keys.AsEnumerable() ?? [])
+                .Where(each => changed.Contains(each) || HasOutdatedKey(each))
                 .Select(static each => ImportStep.Set("config", each, null)),
-            .. Versions(contents.Versions),
+            .. versions,
             .. Settings(subjects, contents, existing),
             ImportStep.SetMode("", mode),
         ];
+
+        // A new config is merged into the old config, so it cannot remove a key. A response includes inherited keys.
+        bool HasOutdatedKey(string subject) =>
+            contents.Configs.ContainsKey(subject)
+            && ConfigOf(existing, subject)
+                .Any(old =>
+                    !ConfigOf(contents, subject).ContainsKey(old.Key)
+                    && !JsonNode.DeepEquals(
+                        old.Value,
+                        ConfigOf(contents, "")[old.Key] ?? ConfigOf(existing, "")[old.Key]
+                    )
+                );
+
+        static JsonObject ConfigOf(RegistryContents? registry, string subject) =>
+            ConfigRequestOf(registry?.Configs.GetValueOrDefault(subject));
     }
 
-    /// <summary>A version can be deleted only after the versions that reference it.</summary>
-    private static IEnumerable<ImportStep> Versions(List<CopiedVersion> versions) =>
-        versions
-            .Select(ImportStep.Register)
-            .Concat(
-                versions.Where(static each => each.IsDeleted).Reverse().Select(static each => ImportStep.Delete(each))
-            );
+    /// <summary>
+    /// A registration makes a version live, and a version can be deleted only after the versions that reference it.
+    /// </summary>
+    private static List<ImportStep> Versions(List<CopiedVersion> wanted, List<CopiedVersion> present)
+    {
+        var live = present.Where(static each => !each.IsDeleted).Select(KeyOf).ToHashSet();
+        var deleted = present.Where(static each => each.IsDeleted).Select(KeyOf).ToHashSet();
+        var outdated = wanted.FindAll(each => !(each.IsDeleted ? deleted : live).Contains(KeyOf(each)));
+        return
+        [
+            .. outdated.Where(each => !live.Contains(KeyOf(each))).Select(ImportStep.Register),
+            .. outdated.Where(static each => each.IsDeleted).Reverse().Select(static each => ImportStep.Delete(each)),
+        ];
+
+        static (string, int, int) KeyOf(CopiedVersion each) => (each.Subject, each.Version, each.Schema.Id);
+    }
 
     /// <summary>A read-only subject accepts no config, so the modes come last.</summary>
     private static IEnumerable<ImportStep> Settings(

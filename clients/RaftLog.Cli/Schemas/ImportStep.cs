@@ -11,8 +11,8 @@ namespace RaftLog.Cli.Schemas;
 /// <param name="Body">The request body.</param>
 internal sealed record ImportStep(string Subject, string Item, HttpMethod Method, string Path, JsonObject? Body = null)
 {
-    /// <summary>The version that the step registers; null for other steps.</summary>
-    internal CopiedVersion? Registered { get; private init; }
+    /// <summary>The version that the step registers or deletes; null for other steps.</summary>
+    internal CopiedVersion? Version { get; private init; }
 
     internal static ImportStep SetMode(string subject, string? mode) =>
         Set("mode", subject, mode is null ? null : new() { ["mode"] = mode });
@@ -28,7 +28,7 @@ internal sealed record ImportStep(string Subject, string Item, HttpMethod Method
         );
 
     internal static ImportStep Register(CopiedVersion version) =>
-        new(version.Subject, $"{version}", HttpMethod.Post, PathOf(version), version.Body) { Registered = version };
+        new(version.Subject, $"{version}", HttpMethod.Post, PathOf(version), version.Body) { Version = version };
 
     internal static ImportStep Delete(CopiedVersion version, bool isPermanent = false) =>
         new(
@@ -36,7 +36,10 @@ internal sealed record ImportStep(string Subject, string Item, HttpMethod Method
             $"{version}",
             HttpMethod.Delete,
             $"{PathOf(version)}/{version.Version}{(isPermanent ? "?permanent=true" : "")}"
-        );
+        )
+        {
+            Version = version,
+        };
 
     internal static string NameOf(string subject) => subject.Length == 0 ? "the registry" : $"subject {subject}";
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using RaftLog.Admin;
@@ -111,12 +112,24 @@ internal sealed class Registry : IDisposable
             json.EnumerateArray().Select(static each => each.ToString()).ToList()
         );
 
-    internal async Task<List<int>> VersionsAsync(string subject, bool withDeleted) =>
-        (await TryGetAsync($"{SchemaRegistryClient.PathOf(subject)}/versions{(withDeleted ? "?deleted=true" : "")}"))
-            ?.EnumerateArray()
-            .Select(static each => each.GetInt32())
-            .ToList()
-        ?? [];
+    /// <summary>
+    /// Returns no versions if the subject is missing. Any other HTTP 404 is a failure, as when a gateway has decoded a
+    /// slash in the subject's name.
+    /// </summary>
+    internal async Task<List<int>> VersionsAsync(string subject, bool withDeleted)
+    {
+        try
+        {
+            return await GetAsync(
+                $"{SchemaRegistryClient.PathOf(subject)}/versions{(withDeleted ? "?deleted=true" : "")}",
+                static json => json.EnumerateArray().Select(static each => each.GetInt32()).ToList()
+            );
+        }
+        catch (SchemaRegistryException e) when (e.StatusCode == HttpStatusCode.NotFound)
+        {
+            return [];
+        }
+    }
 
     internal Task<string> CompatibilityAsync(string? subject) =>
         GetAsync(SettingPath("config", subject) + "?defaultToGlobal=true", static json =>
