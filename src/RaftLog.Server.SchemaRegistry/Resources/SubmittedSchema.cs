@@ -127,10 +127,13 @@ internal sealed record SubmittedSchema(SchemaBody Body, ParsedSchema Parsed, Sto
         Invariant.Check(LayoutOf(parsed) == layout);
         var suffix = string.Concat(sorted.Select(static each => $"\0{each.Name}\0{each.Subject}\0{each.Version}"));
         var fingerprint = Hash($"{type}\0{parsed.Print(SchemaForm.Identity)}{suffix}");
+
+        // After a permanent deletion, a reference's subject and version can name another schema.
+        var referenced = string.Concat(sorted.Select(each => call.Image.SchemaOf(new(each.Subject, each.Version)).Uuid));
         var uuid =
             isImport && Guid.TryParse(body.Guid, out var imported) && imported != Guid.Empty
                 ? imported
-                : Hash($"{fingerprint}{metadata}{layout}");
+                : Hash($"{fingerprint}{metadata}{layout}{referenced}");
         return new(
             body,
             parsed,
