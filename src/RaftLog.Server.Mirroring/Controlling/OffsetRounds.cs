@@ -57,7 +57,7 @@ internal sealed class OffsetRounds(
     internal async Task RunAsync(MirrorImage mirror, SourceMetadata metadata, CancellationToken ct)
     {
         await TryWriteAsync(ct);
-        if (_held is not null)
+        if (_held is { } held && !await IsTruncatedAsync(held, metadata, ct))
             return;
         _held = await ReadAsync(mirror, metadata, ct);
         await TryWriteAsync(ct);
@@ -86,14 +86,29 @@ internal sealed class OffsetRounds(
             survey.Problems,
             [.. unknownEnds.Where(static each => !IsLost(each)).SelectMany(static each => each.Resources)]
         );
-        return _awaited.Count == 0 ? new(survey, ends, readAtMs) : null;
+        return _awaited.Count == 0 ? new(survey, mirrored, ends, readAtMs) : null;
     }
+
+    /// <summary>
+    /// True if the source has lost records that the offsets wait for. The copy does not diverge if it never had them.
+    /// </summary>
+    private async Task<bool> IsTruncatedAsync(Held held, SourceMetadata metadata, CancellationToken ct) =>
+        (await topics.ReadEndsAsync(metadata, held.Topics, problems: [], ct)).Any(end =>
+            end.Value < held.Ends.GetValueOrDefault(end.Key)
+        );
 
     private async Task TryWriteAsync(CancellationToken ct)
     {
         if (_held is not { } held)
             return;
         var (reports, image) = (await calls.GatherAsync(ct), services.Cluster.Image);
+
+        // A topic that was deleted here and copied again may have other records than the offsets refer to.
+        if (held.Topics.Exists(old => image.TryGetTopic(old.Name, out var topic) && topic.Id != old.Id))
+        {
+            _held = null;
+            return;
+        }
 
         // A transaction's offsets can be committed before its markers are written.
         _awaited =
@@ -120,6 +135,11 @@ internal sealed class OffsetRounds(
         );
     }
 
-    /// <summary>Offsets, and the source's high watermarks just after they were read.</summary>
-    private sealed record Held(GroupSurvey Survey, Dictionary<TopicPartition, long> Ends, long ReadAtMs);
+    /// <summary>Offsets, their topics, and the source's high watermarks just after they were read.</summary>
+    private sealed record Held(
+        GroupSurvey Survey,
+        List<TopicImage> Topics,
+        Dictionary<TopicPartition, long> Ends,
+        long ReadAtMs
+    );
 }

@@ -168,6 +168,34 @@ public class MirrorProblemTests
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task Held_offsets_stop_waiting_for_a_topic_that_is_copied_again()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("payments", records: 5);
+        await pair.CommitAtSourceAsync("billing", "payments", 1);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("billing", "payments", 1);
+        await pair.Source.Client.Admin.CreateAclsAsync([DenyRead("orders")], Ct);
+        await pair.CreateAsync("orders", records: 1);
+        await Waiting.UntilAsync(async () =>
+        {
+            await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromSeconds(10));
+            var status = await pair.AtTarget.RunAsync("mirror status -o json");
+            return status.Items is [var mirror] && MirrorPair.CodesOf(mirror).Contains("offsetsHeld");
+        });
+
+        await pair.AtSource.DoAsync("topic delete payments --yes");
+        await pair.CreateAsync("payments", records: 2);
+        await pair.AtTarget.DoAsync("topic delete payments --yes");
+        await pair.AssertCopiedAsync("payments");
+
+        await pair.Source.Client.Admin.DeleteAclsAsync([AclFilter.Of(DenyRead("orders"))], Ct);
+        await pair.CommitAtSourceAsync("billing", "payments", 2);
+        await pair.AwaitGroupOffsetAsync("billing", "payments", 2);
+    }
+
+    [Fact]
     public async Task A_restart_does_not_reset_the_time_since_the_copy_was_complete()
     {
         await using var pair = await MirrorPair.StartAsync();
