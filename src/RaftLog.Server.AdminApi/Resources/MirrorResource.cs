@@ -15,6 +15,9 @@ internal static class MirrorResource
     private const int PatternsMax = 10_000;
     private const int PatternLengthMax = 1024;
 
+    /// <summary>The patterns are stored in the metadata, and each change of the mirror stores them again.</summary>
+    private const int TotalLengthMax = 256 << 10;
+
     private static readonly ApiParameter Partitions = ApiParameter.Flag(
         "partitions",
         "True to list each topic's partitions."
@@ -95,9 +98,10 @@ internal static class MirrorResource
             patterns is { Count: > PatternsMax }
             || (patterns is [] && !mayBeEmpty)
             || patterns?.Any(static each => each is not { Length: > 0 and <= PatternLengthMax }) == true
+            || patterns?.Sum(static each => each.Length) > TotalLengthMax
         )
             throw ApiException.Invalid(
-                $"The field {field} must list {(mayBeEmpty ? 0 : 1)} to {PatternsMax} patterns, each of 1 to {PatternLengthMax} characters."
+                $"The field {field} must list {(mayBeEmpty ? 0 : 1)} to {PatternsMax} patterns, each of 1 to {PatternLengthMax} characters, and of at most {TotalLengthMax} together."
             );
     }
 

@@ -16,6 +16,9 @@ internal sealed class Preflight(
 {
     private const long DeleteRetentionMsMin = 3_600_000;
 
+    /// <summary>Bounds the response, which has a message for each pattern.</summary>
+    private const int UnmatchedPatternsMax = 100;
+
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
 
     /// <exception cref="SourceException">The source cannot be read.</exception>
@@ -67,9 +70,13 @@ internal sealed class Preflight(
         IEnumerable<string> patterns,
         List<string> names
     ) =>
-        from pattern in patterns
-        where !names.Exists(name => NamePatterns.Matches(pattern, name))
-        select Problems.NoMatch(pattern == NamePatterns.All ? Severity.Warning : severity, noun, pattern);
+        patterns
+            .Distinct()
+            .Where(pattern => !names.Exists(name => NamePatterns.Matches(pattern, name)))
+            .Take(UnmatchedPatternsMax)
+            .Select(pattern =>
+                Problems.NoMatch(pattern == NamePatterns.All ? Severity.Warning : severity, noun, pattern)
+            );
 
     private IEnumerable<MirrorProblem> Risks(SourceTopic topic)
     {

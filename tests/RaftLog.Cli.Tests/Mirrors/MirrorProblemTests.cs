@@ -38,6 +38,21 @@ public class MirrorProblemTests
     }
 
     [Fact]
+    public async Task The_length_of_all_patterns_and_the_list_of_unmatched_patterns_are_limited()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        var patterns = Enumerable.Range(0, 300).Select(static i => $"t{i}").ToList();
+
+        var check = await pair.AtTarget.RunAsync($"mirror check kafka -o json --topics {string.Join(',', patterns)}");
+        var tooLong = await pair.AtTarget.RunAsync(
+            $"mirror check kafka --topics {string.Join(',', patterns.Select(static each => each.PadRight(1000, 'x')))}"
+        );
+
+        Assert.InRange(MirrorPair.CodesOf(check.Fails(ExitCode.Conflict).Item).Length, 100, 110);
+        tooLong.Fails(ExitCode.UsageError, "at most 262144");
+    }
+
+    [Fact]
     public async Task A_revoked_acl_blocks_one_topic_until_it_is_granted_again()
     {
         await using var pair = await MirrorPair.StartAsync();

@@ -1,8 +1,8 @@
 using System.Net;
-using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.Tests.KafkaApi.Handlers;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
@@ -14,6 +14,9 @@ namespace RaftLog.Server.Tests.AdminApi;
 public sealed class RouteCostTests
 {
     private const int Values = 249_000;
+
+    /// <summary>The most patterns that a mirror accepts in one field.</summary>
+    private const int Patterns = 10_000;
 
     /// <summary>Every route with a request body needs a case here.</summary>
     private static string LargestBody(string operation) =>
@@ -41,8 +44,11 @@ public sealed class RouteCostTests
             "alterQuotas" =>
                 $$"""{"entity":[{"type":"user","name":"u"}],"set":{{{Repeat(Values, static i => $"\"q{i}\":1")}} } }""",
             "abortTransaction" or "stopMirror" => "{}",
-            "startMirror" => $$"""{"settings":{"topics":[{{Repeat(Values, static i => $"\"t{i}\"")}}]} }""",
-            "promoteMirror" => $$"""{"topics":[{{Repeat(Values, static i => $"\"t{i}\"")}}]}""",
+            // The start lists the patterns that match no topic, whereas a promotion rejects them.
+            "startMirror" =>
+                $$"""{"force":true,"settings":{"topics":[{{Repeat(Patterns - 1, static i => PatternOf(i, "missing"))}},"payment"]} }""",
+            "promoteMirror" =>
+                $$"""{"force":true,"topics":[{{Repeat(Patterns, static i => PatternOf(i, "payment"))}}]}""",
             "reassignPartition" => $$"""{"replicas":[{{Repeat(Values, static _ => "1")}}]}""",
             _ => throw new ArgumentException($"Add the largest body of {operation}."),
         };
@@ -51,16 +57,16 @@ public sealed class RouteCostTests
     [Slow(SlowBecause.Exhaustive)]
     public async Task The_largest_request_of_each_route_stays_within_the_limits()
     {
-        await using var cluster = new SharedCluster();
+        await using var source = await TestCluster.FormedAsync(1, isSteady: true);
+        using var sourceApi = new ApiClient(source[1]);
+        await sourceApi.CreateAsync("payment");
+        await using var cluster = new SharedCluster { MirrorSources = { ["m"] = $"{source[1].KafkaEndpoints[0]}" } };
         await cluster.InitializeAsync();
         await cluster.CreateAsync("t");
         await cluster.RegisterAsync("s", $$"""{"type":"int","doc":"{{new string('x', 1_000_000)}}"}""");
         await cluster.CommitAsync("g", "t", 0);
         await cluster.ProduceAsync("t", 0, Batches.Of(new string('x', 500_000)));
         await cluster.InitProducerAsync("x");
-        await cluster.Kafka.Nodes.DecideAsync(static machine =>
-            MirrorDecisions.Start(machine.Image, new("m", "other"))
-        );
         List<(string Route, HttpStatusCode Status, long AllocatedMiB, int ResponseKiB, double CpuSeconds)> costs = [];
 
         // A deletion has no body and no size parameter, and would remove what the other routes need.
@@ -87,6 +93,9 @@ public sealed class RouteCostTests
                 is HttpStatusCode.NotFound
                     or HttpStatusCode.RequestEntityTooLarge
                     or HttpStatusCode.InternalServerError
+        );
+        Assert.DoesNotContain(costs, static cost =>
+            cost.Route.EndsWith("Mirror", StringComparison.Ordinal) && cost.Status != HttpStatusCode.OK
         );
         Assert.DoesNotContain(costs, static cost =>
             cost.AllocatedMiB > 256 || cost.ResponseKiB > 1024 || cost.CpuSeconds > 10
@@ -116,6 +125,10 @@ public sealed class RouteCostTests
         );
         return $"{string.Join('/', segments)}?{string.Join('&', sizes.Select(static parameter => $"{parameter.Name}={parameter.Range?.Max}"))}";
     }
+
+    /// <summary>Returns distinct patterns in JSON, which together almost reach the limit of a field.</summary>
+    private static string PatternOf(int index, string topic) =>
+        $"\"{string.Concat(topic.Select((letter, at) => letter + new string('*', 1 + ((index >> (2 * at)) & 3))))}\"";
 
     private static string Repeat(int count, Func<int, string> item) =>
         string.Join(',', Enumerable.Range(0, count).Select(item));

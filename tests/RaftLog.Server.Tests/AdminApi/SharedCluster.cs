@@ -17,6 +17,9 @@ public sealed class SharedCluster : IAsyncLifetime
 
     internal TransactionCluster Kafka { get; } = new(new TestCluster(3) { IsSteady = true });
 
+    /// <summary>The items of each broker's <c>mirrorSources</c>: names and bootstrap servers.</summary>
+    internal Dictionary<string, string> MirrorSources { get; } = [];
+
     /// <summary>Each broker's API.</summary>
     internal IReadOnlyList<ApiClient> All => _clients;
 
@@ -27,13 +30,15 @@ public sealed class SharedCluster : IAsyncLifetime
         await Task.WhenAll(
             Enumerable
                 .Range(1, 3)
-                .Select(id => Kafka.Nodes.StartAsync(id, static options =>
+                .Select(id => Kafka.Nodes.StartAsync(id, options =>
                     {
                         options.SchemaRegistry.Port = 0;
                         options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "3";
                         options.Groups["group.initial.rebalance.delay.ms"] = "0";
                         options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
                         options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
+                        foreach (var (name, servers) in MirrorSources)
+                            options.MirrorSources.Add(new() { Name = name, BootstrapServers = servers });
                     }))
         );
         await TestCluster.EventuallyAsync(() =>
