@@ -23,19 +23,14 @@ internal sealed class AclAdd : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var acls = _aclOptions.BuildAcls(run);
-        if (acls.Exists(static acl => acl is { Name: "*", Pattern: AclPattern.Prefixed }))
-            throw run.UsageError(
-                "With --prefixed, * matches only names that start with an asterisk. Add the ACLs for * in a separate command."
-            );
+        if (acls.Select(AclCommandOptions.ProblemWith).OfType<string>().FirstOrDefault() is { } problem)
+            throw run.UsageError(problem);
+
+        // Unlike a topic's name, a group id or a transactional id can contain an asterisk.
         if (acls.Find(static acl => AccessRules.HasLiteralAsterisk(acl.Name)) is { } withAsterisk)
-        {
-            var hint =
-                $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed.";
-            // Topic names cannot contain *, so the ACL would never match.
-            if (withAsterisk.Resource == AclResource.Topic)
-                throw run.UsageError(hint);
-            run.Terminal.WriteInfo(hint);
-        }
+            run.Terminal.WriteInfo(
+                $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed."
+            );
 
         var admin = await run.ConnectAdminAsync();
         var summary = DisplayFormat.Count(acls.Count, "ACL");

@@ -54,7 +54,7 @@ internal sealed class AclCommandOptions
         "--host",
         "IP",
         "Apply only to clients at this IP address.",
-        ParseHost
+        Values.NotEmpty
     );
     private readonly Option<bool> _deny = new("--deny")
     {
@@ -77,6 +77,12 @@ internal sealed class AclCommandOptions
             { "pattern", ToKebabCase(acl.Pattern) },
             { "host", acl.Host },
         };
+
+    /// <inheritdoc cref="AccessRules.ProblemWithAcl"/>
+    internal static string? ProblemWith(AclRule acl) =>
+        AccessRules.ProblemWithAcl(
+            new(acl.Principal, acl.Resource, acl.Pattern, acl.Name, acl.Host, acl.Operation, acl.Permission)
+        );
 
     /// <summary>
     /// Returns a predicate for the ACLs that apply to the given users and resources, including wildcard and prefixed
@@ -117,7 +123,7 @@ internal sealed class AclCommandOptions
             && acl.Permission == (denies ? AclPermission.Deny : AclPermission.Allow);
     }
 
-    /// <exception cref="CliException">The options define no ACL, or an ACL that could never match.</exception>
+    /// <exception cref="CliException">The options define no ACL.</exception>
     internal List<AclRule> BuildAcls(Invocation run)
     {
         var resources = ResourcesOf(run);
@@ -165,12 +171,6 @@ internal sealed class AclCommandOptions
             : throw new FormatException($"one of {string.Join(", ", known.Select(ToKebabCase))}");
     }
 
-    /// <summary>Rejects host names and subnets, because such an ACL would silently never match.</summary>
-    private static string ParseHost(string text) =>
-        text == "*" || AccessRules.IsAddress(text)
-            ? text
-            : throw new FormatException("an IP address, not a host name or subnet");
-
     private bool HasOperations(Invocation run) =>
         run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);
 
@@ -196,10 +196,6 @@ internal sealed class AclCommandOptions
     private List<AclOperation> ExpandOperations(Invocation run, AclResource kind)
     {
         List<AclOperation> operations = [.. run.Get(_operations)];
-        if (operations.Except(AccessRules.Operations[kind]).ToList() is [var unsupported, ..])
-            throw run.UsageError(
-                $"Operation {ToKebabCase(unsupported)} does not apply to a {ToKebabCase(kind)}. Valid operations: {string.Join(", ", AccessRules.Operations[kind].Select(ToKebabCase))}."
-            );
         if (run.Get(_producer) && kind is AclResource.Topic or AclResource.TransactionalId)
             operations.AddRange(AclOperation.Write, AclOperation.Describe);
         if (run.Get(_producer) && kind == AclResource.Topic)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Quotas;
 
@@ -53,6 +54,12 @@ internal sealed class QuotaCommandOptions
             ? new(name, number)
             : throw new FormatException($"a number above 0, such as {name}=50");
     }
+
+    /// <summary>Returns the reason that a quota for the entity would limit no client, or null.</summary>
+    internal static string? ProblemWith(QuotaEntity entity) =>
+        AccessRules.ProblemWithQuotaEntity("user", entity.User?.Value)
+        ?? AccessRules.ProblemWithQuotaEntity("client-id", entity.ClientId?.Value)
+        ?? AccessRules.ProblemWithQuotaEntity("ip", entity.Address?.Value);
 
     internal static IEnumerable<Row> RowsOf(QuotaEntity entity, IEnumerable<KeyValuePair<string, double>> quotas) =>
         quotas

@@ -1,5 +1,3 @@
-using RaftLog.Admin.Planning;
-
 namespace RaftLog.Cli.Quotas;
 
 /// <summary><c>raftlog quota set</c></summary>
@@ -35,10 +33,7 @@ internal sealed class QuotaSet : Verb
         }
 
         var entity = _entityOptions.EntityOf(run, changes.Keys);
-        var problem = AccessRules.ProblemWithQuotaEntity("user", entity.User?.Value)
-            ?? AccessRules.ProblemWithQuotaEntity("client-id", entity.ClientId?.Value)
-            ?? AccessRules.ProblemWithQuotaEntity("ip", entity.Address?.Value);
-        if (problem is not null)
+        if (QuotaCommandOptions.ProblemWith(entity) is { } problem)
             throw run.UsageError(problem);
         var admin = await run.ConnectAdminAsync();
         var (what, row) = (

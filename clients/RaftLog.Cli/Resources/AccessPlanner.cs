@@ -18,6 +18,8 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
     /// <summary>No API reveals a password, so a credential that exists is left as it is.</summary>
     internal void PlanUsers(Dictionary<string, UserResource> wanted, Dictionary<string, UserResource> current)
     {
+        foreach (var name in wanted.Keys.Except(current.Keys))
+            WarnOfMismatch($"user {name}", AccessRules.ProblemWithUser(name));
         foreach (var name in wanted.Keys.Union(current.Keys))
         {
             var (user, existing) = (wanted.GetValueOrDefault(name), current.GetValueOrDefault(name)?.Mechanisms ?? []);
@@ -67,13 +69,8 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
     /// </summary>
     internal void PlanAcls(List<AclRule> wanted, List<AclRule> current)
     {
-        // These are not errors, because an export of another cluster may have them.
-        run.Terminal.WriteLines(
-            from acl in wanted.Except(current)
-            let reason = FindMismatch(acl)
-            where reason is not null
-            select $"Warning: an ACL of {acl.Principal} for {acl.Name} never matches: {reason}."
-        );
+        foreach (var acl in wanted.Except(current))
+            WarnOfMismatch($"an ACL of {acl.Principal} for {acl.Name}", AclCommandOptions.ProblemWith(acl));
         foreach (var added in wanted.Except(current).Chunk(AclsPerRequest))
             Add(ResourceAction.Create, added, () => client.Admin.CreateAclsAsync(added, run.Token));
         foreach (var removed in current.Except(wanted).Chunk(AclsPerRequest))
@@ -97,6 +94,8 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
         Dictionary<QuotaEntity, Dictionary<string, double>> current
     )
     {
+        foreach (var entity in wanted.Keys.Except(current.Keys))
+            WarnOfMismatch($"the quota of {NameOf(entity)}", QuotaCommandOptions.ProblemWith(entity));
         foreach (var entity in wanted.Keys.Union(current.Keys))
         {
             var (limits, existing) = (wanted.GetValueOrDefault(entity) ?? [], current.GetValueOrDefault(entity) ?? []);
@@ -135,19 +134,6 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
         }
     }
 
-    /// <summary>Returns the reason that an ACL never matches, or null.</summary>
-    private static string? FindMismatch(AclRule acl) =>
-        acl switch
-        {
-            { Host: not "*" } when !AccessRules.IsAddress(acl.Host) => $"its host {acl.Host} is not an IP address",
-            _ when AccessRules.Operations.GetValueOrDefault(acl.Resource)?.Contains(acl.Operation) == false =>
-                "its operation does not apply to that kind of resource",
-            { Resource: AclResource.Topic }
-                when AccessRules.HasLiteralAsterisk(acl.Name) || acl is { Name: "*", Pattern: AclPattern.Prefixed } =>
-                "* is a wildcard only as a whole, literal name; for a prefix, use the pattern prefixed without *",
-            _ => null,
-        };
-
     private static string NameOf(QuotaEntity entity) =>
         string.Join(
             " and ",
@@ -155,6 +141,13 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
                 .RowOf(entity)
                 .Select(static each => $"{each.Name} {each.Value.Value as string ?? "(default)"}")
         );
+
+    /// <summary>A mismatch is not an error, because the export of another cluster may contain it.</summary>
+    private void WarnOfMismatch(string subject, string? problem)
+    {
+        if (problem is not null)
+            run.Terminal.WriteLines($"Warning: {subject} never matches. {problem}");
+    }
 
     private string? ReadPassword(string name, UserResource user)
     {

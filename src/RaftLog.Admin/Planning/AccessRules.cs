@@ -1,11 +1,12 @@
 using System.Net;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 
 namespace RaftLog.Admin.Planning;
 
 /// <summary>
 /// Recognizes ACLs, users and quotas that would never match a client. As in Kafka, the controller accepts them, so the
-/// CLI and the admin API reject them.
+/// CLI and the admin API reject them, and <c>cluster apply</c> warns of them.
 /// </summary>
 internal static class AccessRules
 {
@@ -57,9 +58,25 @@ internal static class AccessRules
             ],
         };
 
-    /// <summary>False also for <c>10.1.2</c> and <c>010.1.2.3</c>, which parse as other addresses.</summary>
-    internal static bool IsAddress(string text) =>
-        IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text);
+    /// <summary>Returns the reason that an ACL would never match, or that the controller would reject it.</summary>
+    internal static string? ProblemWithAcl(StandardAcl acl) =>
+        acl switch
+        {
+            _ when !acl.Principal.StartsWith(UserPrefix, StringComparison.Ordinal) || acl.Principal == UserPrefix =>
+                $"The principal is '{acl.Principal}'. Write User:NAME, or User:* for every user.",
+            { Host: not StandardAcl.AnyHost } when !IsAddress(acl.Host) =>
+                $"The host '{acl.Host}' is not an IP address. Write one IP address, or * for every address.",
+            _ when Operations.TryGetValue(acl.Resource, out var valid) && !valid.Contains(acl.Operation) =>
+                $"Operation {acl.Operation} does not apply to a {acl.Resource}. Valid operations: {string.Join(", ", valid)}.",
+            { Resource: AclResource.Cluster, Name: not StandardAcl.ClusterName } =>
+                $"The resource name of the cluster must be {StandardAcl.ClusterName}.",
+            { Name: "" } => "The resource name is empty. Write * for every name.",
+            { Name: StandardAcl.AnyName, Pattern: AclPattern.Prefixed } =>
+                "Only the literal name * is a wildcard, and the prefix * is not. Add the ACLs for * separately, without the prefixed pattern.",
+            { Resource: AclResource.Topic } when HasLiteralAsterisk(acl.Name) =>
+                $"Only the literal name * is a wildcard, so {acl.Name} matches no topic. For a prefix, omit the * and choose the prefixed pattern.",
+            _ => null,
+        };
 
     /// <summary>True for a name such as <c>eu.*</c>. Its asterisk is not a wildcard, so it matches no topic.</summary>
     internal static bool HasLiteralAsterisk(string name) => name is [_, _, ..] && name.Contains('*');
@@ -82,4 +99,8 @@ internal static class AccessRules
             ("ip", _) when !IsAddress(name) => $"'{name}' is not an IP address.",
             _ => null,
         };
+
+    /// <summary>False also for <c>10.1.2</c> and <c>010.1.2.3</c>, which parse as other addresses.</summary>
+    private static bool IsAddress(string text) =>
+        IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text);
 }

@@ -5,7 +5,6 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.Management;
 
@@ -144,32 +143,18 @@ internal static class AclBindingResource
             );
     }
 
-    /// <summary>Finds what the controller would reject, and what would keep the ACL from ever matching.</summary>
-    private static string? ProblemOf(AclBinding acl)
-    {
-        if (
-            !acl.Principal.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal)
-            || acl.Principal == ClientIdentity.UserPrefix
-        )
-            return $"The principal is '{acl.Principal}'. Write User:NAME, or User:* for every user.";
-        if (acl.Host != StandardAcl.AnyHost && !AccessRules.IsAddress(acl.Host))
-            return $"The host is '{acl.Host}'. Write one IP address, or * for every address.";
-        if (
-            AccessRules.Operations.TryGetValue((AclResource)acl.ResourceType, out var operations)
-            && !operations.Contains((AclOperation)acl.Operation)
-        )
-            return $"Operation {acl.Operation} does not apply to a {acl.ResourceType}. Valid operations: {string.Join(", ", operations)}.";
-        return acl switch
-        {
-            { ResourceType: BindingResource.Cluster, ResourceName: not StandardAcl.ClusterName } =>
-                $"The resource name of the cluster must be {StandardAcl.ClusterName}.",
-            { ResourceName: "" } => "The resource name is empty. Write * for every name.",
-            _ when (acl.ResourceType == BindingResource.Topic && AccessRules.HasLiteralAsterisk(acl.ResourceName))
-                    || acl is { PatternType: BindingPattern.Prefixed, ResourceName: StandardAcl.AnyName } =>
-                "Only the literal name * is a wildcard. For a prefix, omit the * and choose the prefixed pattern.",
-            _ => null,
-        };
-    }
+    private static string? ProblemOf(AclBinding acl) =>
+        AccessRules.ProblemWithAcl(
+            new(
+                acl.Principal,
+                (AclResource)acl.ResourceType,
+                (AclPattern)acl.PatternType,
+                acl.ResourceName,
+                acl.Host,
+                (AclOperation)acl.Operation,
+                (AclPermission)acl.Permission
+            )
+        );
 
     private static string AuditedResourceOf(AclBatch batch) =>
         $"ACLs of {string.Join(", ", batch.Acls.Select(static acl => acl.Principal).Distinct())}";

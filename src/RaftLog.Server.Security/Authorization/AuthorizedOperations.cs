@@ -1,3 +1,4 @@
+using RaftLog.Admin.Planning;
 using RaftLog.Protocol;
 
 namespace RaftLog.Server.Security.Authorization;
@@ -11,43 +12,11 @@ internal static class AuthorizedOperations
     /// <summary>The field's value when the client did not request it.</summary>
     internal const int NotRequested = int.MinValue;
 
-    private static readonly AclOperation[] OfTopics =
-    [
-        AclOperation.Read,
-        AclOperation.Write,
-        AclOperation.Create,
-        AclOperation.Delete,
-        AclOperation.Alter,
-        AclOperation.Describe,
-        AclOperation.DescribeConfigs,
-        AclOperation.AlterConfigs,
-    ];
-
-    private static readonly AclOperation[] OfCluster =
-    [
-        AclOperation.Create,
-        AclOperation.Alter,
-        AclOperation.Describe,
-        AclOperation.ClusterAction,
-        AclOperation.DescribeConfigs,
-        AclOperation.AlterConfigs,
-        AclOperation.IdempotentWrite,
-    ];
-
-    private static readonly AclOperation[] OfGroups =
-    [
-        AclOperation.Read,
-        AclOperation.Describe,
-        AclOperation.Delete,
-        AclOperation.DescribeConfigs,
-        AclOperation.AlterConfigs,
-    ];
-
     internal static int OnTopic(IAuthorizer authorizer, IAuthorizableRequest context, string topic) =>
-        Collect(authorizer, context, OfTopics, AclResource.Topic, topic);
+        Collect(authorizer, context, AclResource.Topic, topic);
 
     internal static int OnGroup(IAuthorizer authorizer, IAuthorizableRequest context, string groupId) =>
-        Collect(authorizer, context, OfGroups, AclResource.Group, groupId);
+        Collect(authorizer, context, AclResource.Group, groupId);
 
     /// <summary>
     /// Returns the client's authorized operations on the cluster. As in Kafka, none are reported without Describe on
@@ -55,20 +24,17 @@ internal static class AuthorizedOperations
     /// </summary>
     internal static int OnCluster(IAuthorizer authorizer, IAuthorizableRequest context) =>
         authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.Omit)
-            ? Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName)
+            ? Collect(authorizer, context, AclResource.Cluster, IAuthorizer.ClusterName)
             : 0;
 
-    private static int Collect(
-        IAuthorizer authorizer,
-        IAuthorizableRequest context,
-        AclOperation[] operations,
-        AclResource resource,
-        string name
-    )
+    private static int Collect(IAuthorizer authorizer, IAuthorizableRequest context, AclResource resource, string name)
     {
         var bits = 0;
-        foreach (var operation in operations)
+        foreach (var operation in AccessRules.Operations[resource])
         {
+            // Kafka does not report Delete on the cluster, although DeleteTopics honours it.
+            if ((resource, operation) is (_, AclOperation.All) or (AclResource.Cluster, AclOperation.Delete))
+                continue;
             if (authorizer.Allows(context, operation, resource, name, OnDenial.Omit))
                 bits |= 1 << (int)operation;
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Protocol;
 
 namespace RaftLog.Cli.Tests.Operating;
 
@@ -48,6 +49,20 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task An_acl_that_never_matches_can_be_removed_by_its_host_and_operation()
+    {
+        var scene = new CliScenario(live);
+        await live.Client.Admin.CreateAclsAsync(
+            [new AclRule(scene.Own("User:alice"), AclOperation.Write, AclResource.Group, "g") { Host = "10.0.0.0/8" }],
+            TestContext.Current.CancellationToken
+        );
+
+        await scene.DoAsync("acl remove --user alice --group g --operation write --host 10.0.0.0/8 --yes");
+
+        Assert.Empty((await scene.DoAsync("acl list --user alice --group g -o json")).Items);
+    }
+
+    [Fact]
     public async Task A_star_in_a_group_name_is_accepted_with_a_hint_that_it_is_not_a_wildcard() =>
         Assert.Contains(
             "The * in eu* is not a wildcard",
@@ -60,12 +75,12 @@ public class AccessTests(LiveCluster live)
     [InlineData("acl add --user u --topic t", "--producer, --consumer or --operation")]
     [InlineData("acl add --user u --topic t --consumer", "needs a --group")]
     [InlineData("acl add --user u --topic t --group g --producer", "No operation is specified for the group")]
-    [InlineData("acl add --user u --group g --operation write", "Operation write does not apply to a group")]
+    [InlineData("acl add --user u --group g --operation write", "Operation Write does not apply to a Group")]
     [InlineData("acl add --user u --topic t --operation raed", "one of all, read")]
     [InlineData("acl add --user u --topic t --producer --host 10.0.0.0/8", "an IP address")]
     [InlineData("acl add --user u --cluster --prefixed --operation alter", "--prefixed needs")]
-    [InlineData("acl add --user u --topic eu.* --deny --operation all", "The * in eu.* is not a wildcard")]
-    [InlineData("acl add --user u --consumer --topic eu. --group * --prefixed", "in a separate command")]
+    [InlineData("acl add --user u --topic eu.* --deny --operation all", "eu.* matches no topic")]
+    [InlineData("acl add --user u --consumer --topic eu. --group * --prefixed", "Add the ACLs for * separately")]
     [InlineData("acl remove --yes", "Specify --user")]
     [InlineData("quota set producer_byte_rate=1", "Specify one of --user")]
     [InlineData("quota set --user u producer_byte_rate=fast", "bytes per second")]

@@ -322,6 +322,21 @@ public class ResourceFileTests(LiveCluster shared)
     }
 
     [Theory]
+    [InlineData("acls: [{ principal: 'user:nobody', operation: read, resource: topic, name: t }]", "Write User:NAME")]
+    [InlineData("quotas: [{ user: 'User:nobody', limits: { request_percentage: 1 } }]", "Omit the prefix")]
+    [InlineData("quotas: [{ clientId: '*', limits: { request_percentage: 1 } }]", "not a wildcard")]
+    [InlineData("users: { 'User:nobody': { passwordVariable: RAFTLOG_SASL_PASSWORD } }", "Omit the prefix")]
+    public async Task A_name_that_matches_no_client_gets_a_warning(string file, string reason)
+    {
+        var shell = shared.Administrator();
+        shell.Write("f.yaml", file);
+
+        var plan = await shell.DoAsync("cluster apply f.yaml --dry-run");
+
+        Assert.Contains(reason, plan.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("operation: read, resource: topic, name: 'orders*'", "prefixed")]
     [InlineData("operation: read, resource: topic, name: orders, host: 10.0.0.0/8", "not an IP address")]
     [InlineData("operation: write, resource: group, name: billing", "does not apply")]
