@@ -211,6 +211,13 @@ internal static class HealthRules
                 "Check the volume for faults, and for limits on its throughput or IOPS. The broker recovers without a restart.",
                 id
             ),
+            { Name: "certificates" } => new(
+                Severity.Error,
+                ProblemCodes.Certificate,
+                $"New TLS connections to broker {id} fail: {check.Detail}.",
+                "Install a renewed certificate in the files of that section. The broker reloads them without a restart.",
+                id
+            ),
             { Name: "metadata" } => new(
                 Severity.Warning,
                 ProblemCodes.MetadataUnsound,

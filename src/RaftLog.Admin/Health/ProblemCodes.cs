@@ -8,6 +8,7 @@ internal static class ProblemCodes
 {
     internal const string BrokerDown = "brokerDown";
     internal const string BrokerSilent = "brokerSilent";
+    internal const string Certificate = "certificate";
     internal const string Clock = "clock";
     internal const string DiskFull = "diskFull";
     internal const string DiskLow = "diskLow";

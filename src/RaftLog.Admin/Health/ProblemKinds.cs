@@ -9,6 +9,7 @@ internal static class ProblemKinds
     private static readonly (string Code, string? Title)[] Kinds =
     [
         (ProblemCodes.BrokerDown, "Down or unreachable"),
+        (ProblemCodes.Certificate, "Certificate expired"),
         (ProblemCodes.DiskOffline, "Log directory offline"),
         (ProblemCodes.DiskFull, "Disk full, produce requests are rejected"),
         (ProblemCodes.SlowDisk, "Disk slow or hung"),

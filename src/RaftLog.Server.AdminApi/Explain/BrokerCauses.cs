@@ -3,6 +3,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Security.Tls;
 using static RaftLog.Admin.Text.DisplayFormat;
 using static RaftLog.Admin.Text.Phrases;
 
@@ -21,7 +22,6 @@ internal static class BrokerCauses
     internal static readonly TimeSpan SlowThreshold = TimeSpan.FromMilliseconds(25);
 
     private const int SyncsMin = 3;
-    private const string PeerSection = "cluster.listener.tls";
 
     /// <summary>Finds problems on and between the given brokers, excluding disk problems.</summary>
     internal static IEnumerable<Cause> Of(DiagnosticSnapshot snapshot, IReadOnlyCollection<int> brokers) =>
@@ -166,10 +166,10 @@ internal static class BrokerCauses
     private static Cause CertificateRejected(int broker, IReadOnlyList<string> evidence) =>
         new(
             Severity.Warning,
-            "certificate",
+            ProblemCodes.Certificate,
             $"Broker {broker} is disconnected from its peers, because a TLS certificate was rejected.",
             evidence,
-            $"Install a valid certificate from the cluster's CA in the files configured under {PeerSection}, and check the clocks. No restart is needed.",
+            $"Install a valid certificate from the cluster's CA in the files configured under {PeerTls.Section}, and check the clocks. No restart is needed.",
             Broker: broker
         );
 
@@ -179,10 +179,10 @@ internal static class BrokerCauses
             yield break;
         foreach (var (section, end) in observation.Certificates.Where(each => each.At <= observation.Clock))
         {
-            var audience = section == PeerSection ? "other brokers" : "clients";
+            var audience = section == PeerTls.Section ? "other brokers" : "clients";
             yield return new Cause(
                 Severity.Error,
-                "certificate",
+                ProblemCodes.Certificate,
                 $"The certificate of broker {broker} for {audience} has expired: new TLS connections fail.",
                 [
                     $"The certificate in {section} expired at {Time(end)}, and the broker's clock shows {Time(observation.Clock)}.",

@@ -63,6 +63,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             // block an orchestrator forever.
             .. OptionalChecks(replicaHealth),
             Clock(node, member),
+            .. node.ExpiredCertificates is [_, ..] expired ? (HealthCheck[])[Certificates(expired)] : [],
         ];
     }
 
@@ -139,6 +140,10 @@ internal sealed class BrokerHealth : IBrokerHealth
             _ => new(Name, true, "normal"),
         };
     }
+
+    /// <summary>Open connections outlast a certificate, so its expiry does not affect readiness.</summary>
+    private static HealthCheck Certificates(List<string> expired) =>
+        new("certificates", false, $"the certificate in {Phrases.List(expired)} has expired", IsRequired: false);
 
     private static HealthCheck Clock(BrokerNode node, ClusterMember member)
     {

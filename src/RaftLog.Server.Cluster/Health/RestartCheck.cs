@@ -7,6 +7,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster.Node;
+using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Cluster.Health;
 
@@ -60,6 +61,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         string[] unopened = [.. member.Unopened.Select(static each => $"{each.Name}")];
         return
         [
+            .. PeerCertificate(),
             .. leaderless.Count > 0
                 ? [$"without a leader: {ReplicaHealthSnapshot.FormatNames(leaderless)}"]
                 : Array.Empty<string>(),
@@ -75,6 +77,12 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
                 .OfType<string>(),
         ];
     }
+
+    /// <summary>Open inter-broker connections outlast the certificate, but a broker cannot start with it.</summary>
+    private IEnumerable<string> PeerCertificate() =>
+        node.ExpiredCertificates.Contains(PeerTls.Section)
+            ? [$"the certificate in {PeerTls.Section} has expired, so this broker could not start again"]
+            : [];
 
     /// <summary>The idle replicas on a hung disk stay in the ISR, but could not vote or acknowledge.</summary>
     private IEnumerable<string> SlowDisks() =>

@@ -33,6 +33,7 @@ internal sealed class BrokerNode
     private readonly RollbackDetector _rollbacks;
     private DirectoryGenerationUpdater? _generationUpdater;
     private readonly SessionOptions _sessions;
+    private readonly CertificateMetrics _certificates;
     private IDisposable? _passwordWatch;
 
     private BrokerNode(
@@ -53,6 +54,7 @@ internal sealed class BrokerNode
         _sessions = dependencies.Sessions ?? new SessionOptions();
         FormatLevelMax = dependencies.FormatLevelMax;
         OwnsProcess = dependencies.OwnsProcess;
+        _certificates = metrics.Certificates;
         Remote = TieringSetup.Open(options, memory, dependencies.ObjectStore, time, loggers);
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
@@ -100,6 +102,10 @@ internal sealed class BrokerNode
     internal BrokerOptions Options { get; }
 
     internal ResourceLimits Limits { get; }
+
+    /// <summary>The configuration sections whose certificates have expired.</summary>
+    internal List<string> ExpiredCertificates =>
+        [.. from each in _certificates.Expiries where each.At <= Time.GetUtcNow() orderby each.At select each.Section];
 
     /// <inheritdoc cref="NodeDependencies.OwnsProcess"/>
     internal bool OwnsProcess { get; }

@@ -13,6 +13,8 @@ namespace RaftLog.Server.Security.Tls;
 /// </summary>
 internal sealed class PeerTls : IDisposable
 {
+    internal const string Section = "cluster.listener.tls";
+
     private readonly TlsIdentity _identity;
     private readonly ILogger _logger;
 
@@ -35,7 +37,7 @@ internal sealed class PeerTls : IDisposable
     {
         if (options is not { Certificate: { } certificate, Key: { } key, Ca: { } ca })
             return null;
-        var files = new TlsFiles("cluster.listener.tls", certificate, key, ca);
+        var files = new TlsFiles(Section, certificate, key, ca);
         return new PeerTls(new TlsIdentity(files, reportExpiry, time, logger), logger);
     }
 

@@ -68,6 +68,26 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_expired_inter_broker_certificate_fails_the_health_and_the_restart_check()
+    {
+        await _shell.DoAsync("cluster restart-check 2 --wait");
+
+        _machines[1].Ahead = TimeSpan.FromDays(10);
+
+        Assert.Contains(
+            "the certificate in cluster.listener.tls has expired, so this broker could not start again",
+            _machines[1].Server!.Health.ReasonsAgainstRestart()
+        );
+        (await _shell.RunAsync("cluster restart-check 2")).Expect(ExitCode.Failed);
+        await _shell.UntilAsync("cluster health", static health =>
+            health.ExitCode == ExitCode.Failed
+            && health.Lines.Contains(
+                "error: New TLS connections to broker 2 fail: the certificate in cluster.listener.tls has expired."
+            )
+        );
+    }
+
+    [Fact]
     public async Task A_broker_that_comes_back_with_a_certificate_of_another_authority()
     {
         using var other = new CertificateFolder();
