@@ -53,7 +53,7 @@ internal enum BrokerAvailability
 /// <param name="Security">The security.protocol that clients must use.</param>
 internal sealed record AdvertisedListener(string Name, string Host, int Port, string Security);
 
-/// <summary>One health check, as shown by /readyz?verbose.</summary>
+/// <summary>One health check. /readyz?verbose shows the same checks, except for mirrors.</summary>
 /// <param name="Name">The name of the check.</param>
 /// <param name="IsPassed">Whether the check passed.</param>
 /// <param name="Detail">A description of the result.</param>
