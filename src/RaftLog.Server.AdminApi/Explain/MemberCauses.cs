@@ -41,6 +41,8 @@ internal static class MemberCauses
             var poisoned = behind.Select(each => Retried(group, each)).OfType<Cause>().ToList();
             if (behind.Count == 0)
                 caughtUp.Add(own);
+            else if (behind.FindAll(static each => each.Fetches?.IsDenied == true) is [_, ..] denied)
+                causes.Add(Denied(denied));
             else if (throttled.Find(each => each.Throttle.Client == own[0].Client) is { } quota)
                 causes.Add(quota.ToCause(group.Snapshot, isClientKnown: true));
             else if (poisoned.Count > 0)
@@ -66,6 +68,16 @@ internal static class MemberCauses
 
     private static string Names(IEnumerable<GroupPartitionProgress> positions) =>
         List(positions.Select(static each => each.Name));
+
+    private static Cause Denied(List<GroupPartitionProgress> denied) =>
+        new(
+            Severity.Error,
+            "fetchDenied",
+            $"{Capitalize(ConsumerName(denied[0]))} is not authorized to read {Names(denied)}.",
+            ["Its fetches fail with TOPIC_AUTHORIZATION_FAILED.", .. denied.Take(ListedMax).Select(DescribeLag)],
+            "Allow the member's principal Read on the topic, or remove the deny ACL. The audit log names the principal.",
+            $"raftlog acl list --topic {ShellArgument(denied[0].After.Topic)}"
+        );
 
     /// <summary>
     /// Detects a poison record: the group's next record is fetched repeatedly but never committed. The record predates

@@ -375,7 +375,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         foreach (var target in _plan.Targets)
         {
             if (target.Group is { } group)
-                _dependencies.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0);
+                _dependencies.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0, target.Error);
         }
     }
 

@@ -1,6 +1,8 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Fetch;
@@ -92,10 +94,16 @@ internal sealed class FetchHandler(
             var query = target.Query;
             if (!hasReplicaId && last != (query.TopicName, query.TopicId))
                 (last, found) = ((query.TopicName, query.TopicId), FindTopic(context, image, query));
-            if (found is ({ } topic, ErrorCode.None))
-                ResolvePartition(target, topic);
-            else
-                target.Resolve(found.Topic?.Name, null, null, found.Error);
+            var group = found.Topic is { } topic && (uint)query.Partition < (uint)topic.Partitions.Length
+                ? topic.GroupOf(query.Partition)
+                : (RaftGroupId?)null;
+            Partition? partition = null;
+            var error =
+                found.Error != ErrorCode.None ? found.Error
+                : group is not { } id ? ErrorCode.UnknownTopicOrPartition
+                : partitions.TryGet(id, out partition) ? ErrorCode.None
+                : ErrorCode.NotLeaderOrFollower;
+            target.Resolve(found.Topic?.Name, group, partition, error);
         }
     }
 
@@ -110,18 +118,5 @@ internal sealed class FetchHandler(
         if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? query.TopicName))
             return (topic, ErrorCode.TopicAuthorizationFailed);
         return (topic, isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition);
-    }
-
-    private void ResolvePartition(FetchTarget target, TopicImage topic)
-    {
-        if ((uint)target.Query.Partition >= (uint)topic.Partitions.Length)
-        {
-            target.Resolve(topic.Name, null, null, ErrorCode.UnknownTopicOrPartition);
-            return;
-        }
-
-        var group = topic.GroupOf(target.Query.Partition);
-        var isLocal = partitions.TryGet(group, out var partition);
-        target.Resolve(topic.Name, group, partition, isLocal ? ErrorCode.None : ErrorCode.NotLeaderOrFollower);
     }
 }

@@ -7,4 +7,11 @@ namespace RaftLog.Server.KafkaApi.Taps;
 /// <param name="Offset">The last fetch offset.</param>
 /// <param name="RepeatedOffset">The fetch offset that returned records most often; null if none did so twice.</param>
 /// <param name="Times">The number of fetches that returned records at that offset.</param>
-internal sealed record ReaderTally(ClientName Client, long Offset, long? RepeatedOffset, int Times);
+/// <param name="IsDenied">True if the ACLs denied the last fetch. Earlier releases do not report denials.</param>
+internal sealed record ReaderTally(
+    ClientName Client,
+    long Offset,
+    long? RepeatedOffset,
+    int Times,
+    bool IsDenied = false
+);

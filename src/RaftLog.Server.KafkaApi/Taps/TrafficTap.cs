@@ -48,7 +48,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
             _rejections[(group, error)] = (_rejections.GetValueOrDefault((group, error)).Count + 1, message);
     }
 
-    internal void Fetched(ClientName name, RaftGroupId group, long offset, bool hasRecords)
+    internal void Fetched(ClientName name, RaftGroupId group, long offset, bool hasRecords, ErrorCode error)
     {
         if (!_readers.TryGetValue(group, out var readers))
             return;
@@ -56,7 +56,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
         {
             if (!readers.TryGetValue(name, out var reader) && readers.Count < ReadersMax)
                 readers.Add(name, reader = new Reader());
-            reader?.Fetched(offset, hasRecords);
+            reader?.Fetched(offset, hasRecords, error);
         }
     }
 
@@ -90,10 +90,11 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
 
         private readonly Dictionary<long, int> _served = [];
         private long _offset;
+        private bool _isDenied;
 
-        internal void Fetched(long offset, bool hasRecords)
+        internal void Fetched(long offset, bool hasRecords, ErrorCode error)
         {
-            _offset = offset;
+            (_offset, _isDenied) = (offset, error == ErrorCode.TopicAuthorizationFailed);
             if (hasRecords && (_served.TryGetValue(offset, out var times) || _served.Count < OffsetsMax))
                 _served[offset] = times + 1;
         }
@@ -104,7 +105,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
                 .OrderByDescending(static each => each.Value)
                 .ThenBy(static each => each.Key)
                 .FirstOrDefault();
-            return new ReaderTally(name, _offset, times > 1 ? offset : null, times);
+            return new ReaderTally(name, _offset, times > 1 ? offset : null, times, _isDenied);
         }
     }
 }

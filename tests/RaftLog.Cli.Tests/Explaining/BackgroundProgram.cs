@@ -44,6 +44,15 @@ internal sealed class BackgroundProgram : IAsyncDisposable
                 await shell.RunAsync(line, input);
         });
 
+    /// <summary>Repeats an operation that always fails.</summary>
+    internal static BackgroundProgram Retrying(Func<CancellationToken, Task> operation) =>
+        new(async end =>
+        {
+            using var backOff = new PeriodicTimer(TimeSpan.FromMilliseconds(30));
+            while (await backOff.WaitForNextTickAsync(end))
+                await Assert.ThrowsAnyAsync<Exception>(() => operation(end));
+        });
+
     /// <summary>A member of <c>billing</c> that reads a topic, and commits often.</summary>
     internal static BackgroundProgram Member(
         CliScenario scene,

@@ -78,6 +78,36 @@ public class GroupLagTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_member_whose_fetches_are_denied()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await OperatorScenario.AliceAsync(scene, "secret");
+        await scene.DoAsync("acl add --user alice --operation describe --topic orders");
+        await scene.DoAsync("acl add --user alice --operation read --group billing");
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = live.LoginServers,
+                ClientId = "worker",
+                Sasl = new SaslOptions { Username = scene.Own("alice"), Password = "secret" },
+            }
+        );
+        await using var consumer = client.CreateConsumer(
+            new ConsumerOptions<string, byte[]> { GroupId = scene.Billing, Topics = [scene.Orders] }
+        );
+        await using var worker = BackgroundProgram.Retrying(end => consumer.ReadAsync(end).CountAsync(end).AsTask());
+
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "fetchDenied");
+
+        Assert.StartsWith(
+            $"Member 'worker' at 127.0.0.1 is not authorized to read {scene.Orders}-",
+            seen.Problem,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("describe", (await scene.Shell.DoAsync(seen.Command)).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_transaction_that_stays_open()
     {
         var scene = await CliScenario.SetAsync(live);
