@@ -1,4 +1,7 @@
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using RaftLog.Primitives;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
 using RaftLog.Server.Security.Tls;
@@ -35,6 +38,39 @@ internal static class SecretFileChecks
         };
     }
 
+    /// <summary>Reads <c>tiering.caFile</c>. Returns null if it is not set.</summary>
+    /// <exception cref="BrokerStartException">The file cannot be used.</exception>
+    internal static X509Certificate2Collection? ReadStoreAuthorities(TieringOptions tiering)
+    {
+        try
+        {
+            return tiering.CaFile is { } path ? CertificateReader.ReadPem(path) : null;
+        }
+        catch (Exception e) when (CertificateLoader.IsLoadFailure(e))
+        {
+            throw new BrokerStartException($"tiering.caFile: {tiering.CaFile} cannot be used: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Checks that a mirror source's TLS files exist, and returns its password, if it has one.</summary>
+    /// <param name="source">The item of <c>mirrorSources</c>.</param>
+    /// <param name="path">The item's key, for errors.</param>
+    /// <param name="logger">Logs reloads of the password.</param>
+    /// <exception cref="BrokerStartException">A file cannot be read.</exception>
+    internal static ReloadedSecret? OpenMirrorFiles(MirrorSourceOptions source, string path, ILogger logger)
+    {
+        var tls = source.Tls;
+        foreach (var (key, file) in new[] { ("ca", tls.Ca), ("certificate", tls.Certificate), ("key", tls.Key) })
+        {
+            if (file is not null && !File.Exists(file))
+                throw new BrokerStartException(
+                    $"{path}.tls.{key}: {(SecretFile.MayBeSecret(file) ? "the file" : file)} does not exist."
+                );
+        }
+
+        return source.Sasl.PasswordFile is { } password ? new($"{path}.sasl.passwordFile", password, logger) : null;
+    }
+
     /// <summary>Each reader throws a <see cref="BrokerStartException"/> whose message begins with the key.</summary>
     private static IEnumerable<Func<object?>> ReadersOf(BrokerOptions options)
     {
@@ -55,7 +91,11 @@ internal static class SecretFileChecks
         foreach (var (oauth, section) in issuers.Where(static issuer => issuer.OAuth.JwksFile is not null))
             yield return () => OAuthTokenValidator.Open(oauth, section, time, logger);
 
+        foreach (var (index, source) in options.MirrorSources.Index())
+            yield return () => OpenMirrorFiles(source, $"{MirrorSourceKeys.Name}.{index}", logger);
+
         var tiering = options.Tiering;
+        yield return () => ReadStoreAuthorities(tiering);
         (string Key, string? Path)[] storeKeys =
         [
             ("tiering.accessKeyFile", tiering.AccessKeyFile),

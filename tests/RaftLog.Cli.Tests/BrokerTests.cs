@@ -195,6 +195,26 @@ public partial class BrokerTests(LiveCluster live)
         );
     }
 
+    [Theory]
+    [InlineData("tiering.caFile", "tiering: { url: 's3://bucket/prefix', accessKey: a, secretKey: b, caFile: no.crt }")]
+    [InlineData(
+        "mirrorSources.0.tls.ca",
+        "mirrorSources: [{ name: k, bootstrapServers: 'localhost:1', security: tls, tls: { ca: no.crt } }]"
+    )]
+    [InlineData(
+        "mirrorSources.0.sasl.passwordFile",
+        "mirrorSources: [{ name: k, bootstrapServers: 'localhost:1', security: saslPlaintext, sasl: { username: u, passwordFile: no.txt } }]"
+    )]
+    public async Task Check_reports_a_missing_file_of_the_object_store_or_of_a_mirror(string key, string yaml)
+    {
+        var shell = live.WithoutBroker();
+        shell.Write("broker.yaml", yaml);
+
+        var outcome = (await shell.RunAsync("broker config check -o json")).Expect(ExitCode.UsageError);
+
+        Assert.Equal(key, Assert.Single(outcome.Items).GetProperty("key").GetString());
+    }
+
     [Fact]
     public async Task Show_says_where_each_value_comes_from_and_hides_the_password()
     {

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RaftLog.Azure;
 using RaftLog.Primitives;
@@ -7,7 +6,6 @@ using RaftLog.S3;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
-using RaftLog.Server.Security.Tls;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
@@ -53,7 +51,7 @@ internal static class TieringSetup
                 new(url.Account, url.Bucket, url.Path, tiering.Endpoint, sas ?? secretKey)
                 {
                     UsesSas = sas is not null,
-                    Authorities = ReadAuthorities(tiering.CaFile),
+                    Authorities = SecretFileChecks.ReadStoreAuthorities(tiering),
                 }
             );
         }
@@ -66,7 +64,7 @@ internal static class TieringSetup
                 UsesPathStyle = tiering.PathStyle,
                 RoleArn = tiering.RoleArn,
                 KmsKeyId = tiering.KmsKeyId,
-                Authorities = ReadAuthorities(tiering.CaFile),
+                Authorities = SecretFileChecks.ReadStoreAuthorities(tiering),
             }
         );
     }
@@ -80,16 +78,4 @@ internal static class TieringSetup
             (_, { } secret) => () => secret,
             _ => null,
         };
-
-    private static X509Certificate2Collection? ReadAuthorities(string? path)
-    {
-        try
-        {
-            return path is null ? null : CertificateReader.ReadPem(path);
-        }
-        catch (Exception e) when (CertificateLoader.IsLoadFailure(e))
-        {
-            throw new BrokerStartException($"tiering.caFile: {path} cannot be used: {e.Message}", e);
-        }
-    }
 }

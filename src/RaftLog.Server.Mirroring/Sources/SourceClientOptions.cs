@@ -28,14 +28,7 @@ internal static class SourceClientOptions
     )
     {
         var (tls, sasl) = (source.Tls, source.Sasl);
-        foreach (var (key, file) in new[] { ("ca", tls.Ca), ("certificate", tls.Certificate), ("key", tls.Key) })
-        {
-            if (file is not null && !File.Exists(file))
-                throw new BrokerStartException(
-                    $"{path}.tls.{key}: {(SecretFile.MayBeSecret(file) ? "the file" : file)} does not exist."
-                );
-        }
-
+        var secret = SecretFileChecks.OpenMirrorFiles(source, path, logger);
         var options = new RaftLogClientOptions
         {
             BootstrapServers = source.BootstrapServers,
@@ -51,9 +44,8 @@ internal static class SourceClientOptions
                 }
                 : null,
         };
-        if (sasl.PasswordFile is not { } passwordFile)
+        if (secret is null)
             return (options, null);
-        var secret = new ReloadedSecret($"{path}.sasl.passwordFile", passwordFile, logger);
         var credentials = options.Sasl = SaslOf(sasl);
         SetSecret();
         return (options, secret.Watch(time, SetSecret));
