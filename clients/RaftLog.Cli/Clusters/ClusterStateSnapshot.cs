@@ -120,6 +120,25 @@ internal sealed record ClusterStateSnapshot(
                 .Select(p => (TargetReplicasOf(p.Name, p.State).Count, p.State.Leader >= 0))
         );
 
+    /// <summary>
+    /// Returns the brokers of each partition. For a topic that the user may not describe, these are the brokers whose
+    /// log directories list the partition.
+    /// </summary>
+    internal ILookup<TopicPartition, int> ReplicasOfAllPartitions()
+    {
+        var described = Topics.Select(static topic => topic.Name).ToHashSet();
+        var hidden =
+            from broker in LogDirs
+            from directory in broker.Value
+            from name in directory.Replicas.Keys
+            where !described.Contains(name.Topic)
+            select (Name: name, Broker: broker.Key);
+        return Partitions
+            .SelectMany(static p => p.State.Replicas.Select(broker => (p.Name, Broker: broker)))
+            .Concat(hidden)
+            .ToLookup(static each => each.Name, static each => each.Broker);
+    }
+
     /// <summary>Returns a partition's replicas, or its target replicas during a reassignment.</summary>
     internal IReadOnlyList<int> TargetReplicasOf(TopicPartition name, PartitionDescription state) =>
         Reassignments?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;

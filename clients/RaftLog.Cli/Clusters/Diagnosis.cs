@@ -78,7 +78,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
             snapshot.Status?.Voters ?? [],
             lagging.Select(static voter => voter.Id),
             [.. snapshot.Cluster.Brokers.Select(broker => EvidenceOf(snapshot, broker))],
-            partitions
+            partitions.Concat(snapshot.Status?.OtherUnhealthyPartitions ?? []).DistinctBy(static each => each.Name)
         )
         {
             RackRisks = snapshot.Status?.RackRisks ?? [],

@@ -33,6 +33,12 @@ internal sealed record StatusReport(
     /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
     public IReadOnlyDictionary<int, IReadOnlyList<string>>? RestartBlockers { get; init; }
 
+    /// <summary>Each topic's <c>min.insync.replicas</c> if it exceeds 1, if the restart check was run.</summary>
+    public IReadOnlyDictionary<string, int>? InSyncMins { get; init; }
+
+    /// <summary>The unhealthy partitions that <see cref="Topics"/> omits, if the brokers are reported.</summary>
+    public IReadOnlyList<PartitionEvidence>? OtherUnhealthyPartitions { get; init; }
+
     /// <summary>The state of the balancer, if the brokers are reported and the controller responded.</summary>
     public BalancerStatus? Balancer { get; init; }
 

@@ -9,21 +9,13 @@ internal static class Diagnosis
 {
     internal static List<Finding> Of(LiveClusterState cluster, List<PartitionSummary> partitions)
     {
-        var unhealthy = partitions
-            .Where(static each => each.Condition != PartitionCondition.Healthy)
-            .Select(static each => new PartitionEvidence(
-                each.Topic.Name,
-                each.Partition.Index,
-                each.Condition,
-                each.View.Replicas.Except(each.View.InSync)
-            ));
         var findings = HealthRules.Evaluate(
             new(
                 cluster.Controller is not null,
                 [.. cluster.Image.MetadataVoters],
                 LaggingVoters: [],
                 BrokersOf(cluster, partitions),
-                unhealthy
+                UnhealthyOf(partitions)
             )
             {
                 RackRisks = RackRisk.Find(cluster.Image),
@@ -36,6 +28,16 @@ internal static class Diagnosis
             each.Code == ProblemCodes.DiskNearlyFull ? each with { Code = ProblemCodes.DiskLow } : each
         );
     }
+
+    internal static IEnumerable<PartitionEvidence> UnhealthyOf(List<PartitionSummary> partitions) =>
+        partitions
+            .Where(static each => each.Condition != PartitionCondition.Healthy)
+            .Select(static each => new PartitionEvidence(
+                each.Topic.Name,
+                each.Partition.Index,
+                each.Condition,
+                each.View.Replicas.Except(each.View.InSync)
+            ));
 
     /// <summary>Collects each broker's evidence. <paramref name="partitions"/> must cover all topics.</summary>
     internal static List<BrokerEvidence> BrokersOf(LiveClusterState cluster, List<PartitionSummary> partitions)

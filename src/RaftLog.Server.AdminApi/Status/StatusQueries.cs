@@ -32,49 +32,56 @@ internal static class StatusQueries
             new BrokerReportRequest(Vitals: withBrokers, RestartCheck: withBrokers && query.RestartCheck),
             CancellationToken.None
         );
-        var acceptsWitnesses =
-            image.Brokers.GetValueOrDefault(cluster.Controller ?? -1)?.FormatLevelMax
-            >= ClusterFeatures.PlannedWitnessLevel;
         var topics = image
             .TopicsByName.Values.Where(topic =>
                 (query.Topic ?? topic.Name) == topic.Name && caller.CanDescribeTopic(topic.Name)
             )
-            .ToDictionary(
-                static topic => topic.Name,
-                topic =>
-                    cluster
-                        .PartitionsOf([topic])
-                        .ConvertAll(each => new PartitionStatusReport(
-                            each.Condition,
-                            each.Leader,
-                            each.View.InSync,
-                            each.IsStale
-                        )
-                        {
-                            Witness = acceptsWitnesses ? each.Partition.Wanted.FindWitness()?.Node.Value : null,
-                            IsMoving = each.Partition.HasTarget,
-                        })
-            );
+            .ToDictionary(static topic => topic.Name, topic => PartitionsOf(cluster, topic));
+        var all = withBrokers ? cluster.PartitionsOf(image.TopicsByName.Values) : [];
         var report = new StatusReport(
             cluster.Controller,
             cluster.HasMetadataQuorum,
             withBrokers ? image.MetadataVoters : [],
             cluster.StaleNotice,
-            withBrokers ? Diagnosis.BrokersOf(cluster, cluster.PartitionsOf(image.TopicsByName.Values)) : [],
+            withBrokers ? Diagnosis.BrokersOf(cluster, all) : [],
             topics
         )
         {
+            OtherUnhealthyPartitions = [.. Diagnosis.UnhealthyOf(all).Where(each => !topics.ContainsKey(each.Topic))],
             Balancer = cluster.Balancer,
             BalancerSettings = withBrokers ? BalancerSettings.Of(services.Cluster.Configs, image) : null,
             RackRisks = withBrokers ? RackRisk.Find(image) : null,
             HeldFormatLevel = withBrokers ? HeldFormatLevel.Of(image) : null,
             Excluded = withBrokers ? cluster.ExcludedFromBalancing : null,
+            InSyncMins = withBrokers && query.RestartCheck ? InSyncMinsOf(services, image) : null,
             RestartBlockers = cluster
                 .Reports.Where(static each => each.RestartBlockers is not null)
                 .ToDictionary(static each => each.Broker, static each => each.RestartBlockers ?? []),
         };
         return JsonSerializer.SerializeToUtf8Bytes(report, StatusJson.Default.StatusReport);
     }
+
+    private static List<PartitionStatusReport> PartitionsOf(LiveClusterState cluster, TopicImage topic)
+    {
+        var acceptsWitnesses =
+            cluster.Image.Brokers.GetValueOrDefault(cluster.Controller ?? -1)?.FormatLevelMax
+            >= ClusterFeatures.PlannedWitnessLevel;
+        return cluster
+            .PartitionsOf([topic])
+            .ConvertAll(each => new PartitionStatusReport(each.Condition, each.Leader, each.View.InSync, each.IsStale)
+            {
+                Witness = acceptsWitnesses ? each.Partition.Wanted.FindWitness()?.Node.Value : null,
+                IsMoving = each.Partition.HasTarget,
+            });
+    }
+
+    private static Dictionary<string, int> InSyncMinsOf(ApiServices services, MetadataImage image) =>
+        (
+            from topic in image.TopicsByName.Values
+            let inSyncMin = services.Cluster.Configs.TopicSettings(image, topic).Get(TopicConfigs.MinInsyncReplicas)
+            where inSyncMin > 1
+            select (topic.Name, inSyncMin)
+        ).ToDictionary();
 
     private static StatusQuery? Parse(string json)
     {

@@ -65,6 +65,37 @@ public class MaintenanceTests
     }
 
     [Fact]
+    public async Task The_restart_check_warns_of_single_replicas_in_topics_that_the_user_cannot_describe()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        var alice = await OperatorScenario.AliceAsync(scene);
+        await scene.DoAsync("acl add --user alice --operation describe --cluster");
+        await scene.DoAsync("topic create orders -p 1 -r 3");
+        await scene.DoAsync("topic create payments -p 3 -r 1");
+
+        var check = await alice.UntilAsync("cluster restart-check 2 -o json", static outcome =>
+            outcome.ExitCode == ExitCode.Success && outcome.Items[0].GetProperty("offlinePartitions").GetInt32() == 1
+        );
+
+        Assert.Contains($"offline: {scene.Payments}-", check.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_restart_check_warns_if_min_insync_replicas_needs_every_replica()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders -p 1 -r 3 --config min.insync.replicas=2");
+        await scene.DoAsync("topic create payments -p 1 -r 3 --config min.insync.replicas=3");
+
+        var check = await scene.DoAsync("cluster restart-check 2 --wait -o json");
+
+        Assert.Contains($"needs every replica: {scene.Payments}-0.", check.Error, StringComparison.Ordinal);
+        Assert.Equal(1, check.Items[0].GetProperty("underMinIsrPartitions").GetInt32());
+    }
+
+    [Fact]
     public async Task The_balancer_refills_a_drained_broker_only_after_it_is_included()
     {
         await using var live = await LiveCluster.StartAsync(4);

@@ -121,6 +121,22 @@ public class OutageStatusTests
     }
 
     [Fact]
+    public async Task The_health_covers_the_topics_that_the_user_cannot_describe()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        var alice = await OperatorScenario.AliceAsync(scene);
+        await scene.DoAsync("acl add --user alice --operation describe --cluster");
+        await scene.DoAsync("topic create orders -p 3 -r 1");
+        await scene.DoAsync("cluster health --wait");
+
+        await OperatorScenario.StopAsync(scene, 3);
+
+        var health = (await alice.RunAsync("cluster health")).Expect(ExitCode.Failed);
+        Assert.Contains($"cannot be written or read: {scene.Orders}-", health.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_user_without_access_to_the_cluster_sees_the_true_state_of_only_their_topics()
     {
         await using var live = await LiveCluster.StartAsync(3);

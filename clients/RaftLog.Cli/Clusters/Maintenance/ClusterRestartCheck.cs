@@ -15,7 +15,7 @@ internal sealed class ClusterRestartCheck : Verb
     public ClusterRestartCheck()
         : base(
             "restart-check",
-            "Check whether a broker can be stopped without losing a majority or min.insync.replicas (RaftLog only).\nExits with 1 if it cannot.",
+            "Check whether a broker can be stopped without losing a majority or min.insync.replicas (RaftLog only).\nExits with 1 if it cannot. Partitions that can never spare a replica get only a warning.",
             "raftlog cluster restart-check 2 --wait --timeout 10m",
             "raftlog cluster restart-check --wait"
         )

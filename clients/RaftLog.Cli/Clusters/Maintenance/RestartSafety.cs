@@ -8,10 +8,14 @@ namespace RaftLog.Cli.Clusters.Maintenance;
 /// <param name="Unprotected">
 /// The partitions that go offline without the broker, however long the operator waits.
 /// </param>
+/// <param name="UnderMinInSync">
+/// The other partitions that then reject acks=all, because <c>min.insync.replicas</c> needs all their replicas.
+/// </param>
 internal sealed record RestartSafety(
     int Broker,
     IReadOnlyList<string> Blockers,
-    IReadOnlyList<TopicPartition> Unprotected
+    IReadOnlyList<TopicPartition> Unprotected,
+    IReadOnlyList<TopicPartition> UnderMinInSync
 )
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
@@ -19,28 +23,35 @@ internal sealed record RestartSafety(
     internal bool IsSafe => Blockers.Count == 0;
 
     internal IEnumerable<string> Warnings =>
-        Unprotected.Count == 0
-            ? []
-            :
-            [
-                $"warning: Stopping broker {Broker} takes partitions with too few replicas offline: {Phrases.List(Unprotected.Select(static name => $"{name}"))}.",
-            ];
+        [
+            .. Warning("takes partitions with too few replicas offline", Unprotected),
+            .. Warning("stops acks=all produces where min.insync.replicas needs every replica", UnderMinInSync),
+        ];
 
     /// <exception cref="CliException">The broker does not exist, or the cluster has no restart check.</exception>
     internal static RestartSafety Of(ClusterStateSnapshot snapshot, int broker)
     {
-        var blockers = snapshot.RequireStatus().RestartBlockers?.GetValueOrDefault(broker);
+        var status = snapshot.RequireStatus();
+        var blockers = status.RestartBlockers?.GetValueOrDefault(broker);
+        var hosted = snapshot
+            .ReplicasOfAllPartitions()
+            .Where(replicas => replicas.Contains(broker))
+            .Select(static replicas => (Name: replicas.Key, Replicas: replicas.Count()))
+            .UserTopicsFirst(static p => p.Name)
+            .ToList();
 
         // Two replicas survive the loss of one only with a witness, which needs a third broker.
-        var unprotected = snapshot.Partitions.Where(p =>
-            p.State.Replicas.Contains(broker) && (p.State.Replicas.Count == 1 || snapshot.Cluster.Brokers.Count == 2)
-        );
+        var unprotected = hosted.FindAll(p => p.Replicas == 1 || snapshot.Cluster.Brokers.Count == 2);
+        var underMinInSync = hosted
+            .Except(unprotected)
+            .Where(p => status.InSyncMins?.GetValueOrDefault(p.Name.Topic) >= p.Replicas);
         return new(
             broker,
             snapshot.IsDown(snapshot.BrokerOf(broker))
                 ? ["the broker is down"]
                 : blockers ?? ["the broker did not respond, or runs an earlier release; query its /restartz"],
-            [.. unprotected.Select(static p => p.Name).UserTopicsFirst(static name => name)]
+            [.. unprotected.Select(static p => p.Name)],
+            [.. underMinInSync.Select(static p => p.Name)]
         );
     }
 
@@ -78,5 +89,11 @@ internal sealed record RestartSafety(
             { "offlinePartitions", Unprotected.Count },
             { "reason", IsSafe ? null : Blockers[0] },
             { "reasons", Cell.List(Blockers), ColumnVisibility.Wide },
+            { "underMinIsrPartitions", UnderMinInSync.Count, ColumnVisibility.Wide },
         };
+
+    private IEnumerable<string> Warning(string effect, IReadOnlyList<TopicPartition> partitions) =>
+        partitions.Count == 0
+            ? []
+            : [$"warning: Stopping broker {Broker} {effect}: {Phrases.List(partitions.Select(static p => $"{p}"))}."];
 }
