@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Acls;
 
 /// <summary><c>raftlog acl list</c></summary>
@@ -21,8 +23,8 @@ internal sealed class AclList : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var applies = _aclOptions.CreateListFilter(run);
-        var acls = await (await run.ConnectAsync())
-            .Admin.ListAclsAsync(ct: run.Token)
+        var acls = await (await CurrentMetadata.ConnectAsync(run))
+            .ListAclsAsync(ct: run.Token)
             .Where(applies)
             .ToListAsync(run.Token);
         run.Output.List(

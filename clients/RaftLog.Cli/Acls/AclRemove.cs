@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Acls;
 
 /// <summary><c>raftlog acl remove</c></summary>
@@ -20,7 +22,7 @@ internal sealed class AclRemove : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var matches = _aclOptions.CreateRemoveFilter(run);
-        var admin = await run.ConnectAdminAsync();
+        var admin = await CurrentMetadata.ConnectAsync(run);
         var acls = await admin.ListAclsAsync(ct: run.Token).Where(matches).ToListAsync(run.Token);
         if (acls.Count == 0)
             throw new CliException(

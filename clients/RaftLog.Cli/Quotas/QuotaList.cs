@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Quotas;
 
 /// <summary><c>raftlog quota list</c></summary>
@@ -21,8 +23,8 @@ internal sealed class QuotaList : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var filter = _entityOptions.FilterOf(run);
-        var listings = await (await run.ConnectAsync())
-            .Admin.ListQuotasAsync(run.Token)
+        var listings = await (await CurrentMetadata.ConnectAsync(run))
+            .ListQuotasAsync(run.Token)
             .Where(listing =>
                 Matches(filter.User, listing.Entity.User)
                 && Matches(filter.ClientId, listing.Entity.ClientId)

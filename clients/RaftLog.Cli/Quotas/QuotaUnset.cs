@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Quotas;
 
 /// <summary><c>raftlog quota unset</c></summary>
@@ -28,7 +30,7 @@ internal sealed class QuotaUnset : Verb
     {
         var names = run.Get(_names);
         var entity = _entityOptions.EntityOf(run, names);
-        var admin = await run.ConnectAdminAsync();
+        var admin = await CurrentMetadata.ConnectAsync(run);
         var listing = await admin
             .ListQuotasAsync(run.Token)
             .FirstOrDefaultAsync(listing => listing.Entity == entity, run.Token);

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Resources;
 
 /// <summary><c>raftlog cluster apply</c></summary>
@@ -96,6 +98,8 @@ internal sealed class ClusterApply : Verb
     private async Task<ResourcePlan> PlanAsync(Invocation run, ClusterResources wanted, string folder)
     {
         var client = await run.ConnectAsync();
+        if (await CurrentMetadata.FindStalenessAsync(client.Admin, waitsForQuorum: true, run.Token) is { } staleness)
+            throw CliException.Unchanged(staleness, "raftlog cluster health");
         var live = new LiveResources(run, client.Admin);
         var current = await live.ReadAsync(wanted.Kinds.Intersect(ClusterResources.KindsOf(run, _only)).ToHashSet());
         var plan = new ResourcePlan(run.Get(_prune));

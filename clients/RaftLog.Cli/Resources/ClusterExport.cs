@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Resources;
 
 /// <summary><c>raftlog cluster export</c></summary>
@@ -16,9 +18,15 @@ internal sealed class ClusterExport : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var admin = await run.ConnectAdminAsync();
+        var staleness = await CurrentMetadata.FindStalenessAsync(admin, waitsForQuorum: true, run.Token);
         var live = new LiveResources(run, admin);
         var resources = await live.ReadAsync(ClusterResources.KindsOf(run, _only));
-        if (resources.Topics is not null && await HiddenTopics.ArePossibleAsync(run, admin))
+        if (staleness is not null)
+        {
+            resources = resources with { AreTopicsIncomplete = resources.Topics is not null };
+            run.Terminal.WriteLines($"Warning: {staleness} The file may lack recent changes.");
+        }
+        else if (resources.Topics is not null && await HiddenTopics.ArePossibleAsync(run, admin))
         {
             resources = resources with { AreTopicsIncomplete = true };
             run.Terminal.WriteLines(

@@ -37,7 +37,7 @@ internal sealed record ClusterResources
 
     internal Dictionary<string, TopicResource>? Topics { get; init; }
 
-    /// <summary>True if the exporting user could not describe every topic, so that none may be pruned.</summary>
+    /// <summary>True if the export could not see every topic, so that none may be pruned.</summary>
     internal bool AreTopicsIncomplete { get; init; }
 
     /// <summary>The configs of groups, by group id.</summary>

@@ -84,7 +84,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
         var unlisted = current.Keys.Except(wanted.Keys).ToList();
         if (plan.Prunes && isIncomplete && unlisted.Count > 0)
             plan.Errors.Add(
-                $"topics: --prune would delete {Phrases.List(unlisted)}, but the user who exported the file could not see every topic. Export it as a user with Describe on all topics, or remove {ClusterResources.IncompleteKey} from it."
+                $"topics: --prune would delete {Phrases.List(unlisted)}, but the export could not see every topic. Export the file from a healthy cluster as a user with Describe on all topics, or remove {ClusterResources.IncompleteKey} from it."
             );
         foreach (var name in unlisted)
             plan.Add(ResourceKind.Topics, name, ResourceAction.Delete, $"topic {name} with all its records", [], () =>

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Planning;
+using RaftLog.Cli.Status;
 
 namespace RaftLog.Cli.Users;
 
@@ -27,7 +28,7 @@ internal sealed class UserAdd : Verb
         var name = run.Get(_name);
         if (AccessRules.ProblemWithUser(name) is { } problem)
             throw run.UsageError(problem);
-        var admin = await run.ConnectAdminAsync();
+        var admin = await CurrentMetadata.ConnectAsync(run);
         if (await UserCredentials.FindAsync(admin, name, run.Token) is not null)
             throw new CliException(
                 ExitCode.Conflict,

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Users;
 
 /// <summary><c>raftlog user list</c></summary>
@@ -8,7 +10,7 @@ internal sealed class UserList : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var users = await (await run.ConnectAdminAsync()).ListUsersAsync(run.Token).ToListAsync(run.Token);
+        var users = await (await CurrentMetadata.ConnectAsync(run)).ListUsersAsync(run.Token).ToListAsync(run.Token);
         var rows = users.Select(static user => new Row
         {
             { "name", user.Name },

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Status;
+
 namespace RaftLog.Cli.Users;
 
 /// <summary><c>raftlog user remove</c></summary>
@@ -14,7 +16,7 @@ internal sealed class UserRemove : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var admin = await run.ConnectAdminAsync();
+        var admin = await CurrentMetadata.ConnectAsync(run);
         var user = await UserCredentials.GetAsync(admin, run.Get(_name), run.Token);
         var currentMechanism = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         await run.ConfirmAndApplyAsync(

@@ -121,6 +121,49 @@ public class OutageStatusTests
     }
 
     [Fact]
+    public async Task Users_are_not_read_from_a_broker_that_is_cut_off()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        var servers = live.LoginServers.Split(',');
+        scene.Shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = servers[1];
+        live.Cluster.Isolate(1);
+        await Waiting.UntilAsync(() =>
+            live.Cluster[1].Server!.Member.Metadata.IsStale
+            && live.Cluster.Brokers.Skip(1).All(static broker => broker.Server!.Member.Metadata.Image.Brokers[1].IsFenced)
+        );
+        await scene.Shell.DoAsync("user add late", "secret\n");
+        await Waiting.UntilAsync(() =>
+            live.Cluster.Brokers.Skip(1).All(static broker => broker.Server!.Member.Metadata.Image.Users.ContainsKey("late"))
+        );
+
+        // Each read goes to a random broker.
+        scene.Shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = servers[0];
+        for (var i = 0; i < 5; i++)
+        {
+            foreach (var line in (string[])["user list", "cluster export --only users", "user remove late --dry-run"])
+                Assert.Contains("late", (await scene.Shell.DoAsync(line)).Out, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Without_a_controller_an_export_is_marked_as_incomplete_and_apply_reports_no_match()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        scene.Shell.Write("f.yaml", "acls: []");
+
+        await TwoDown.Begin(live.Cluster);
+        await Waiting.UntilAsync(() => live.Cluster[1].Server!.Member.Metadata.IsStale);
+
+        // Both commands wait 10 s for a controller.
+        var (apply, export) = (scene.RunAsync("cluster apply f.yaml --prune --yes"), scene.RunAsync("cluster export"));
+
+        (await apply).Fails(ExitCode.Conflict, "may be stale");
+        Assert.Contains("topicsIncomplete: true", (await export).Expect(ExitCode.Success).Lines);
+    }
+
+    [Fact]
     public async Task The_health_covers_the_topics_that_the_user_cannot_describe()
     {
         await using var live = await LiveCluster.StartAsync(3);
