@@ -102,7 +102,7 @@ internal static class UserResource
         request.Caller.RequireOnCluster(ApiKey.AlterUserScramCredentials, AclOperation.Alter);
         return request.Image.Users.TryGetValue(request.Name, out var user)
             ? user
-            : throw ApiException.NotFound(ErrorCode.ResourceNotFound, $"There is no user '{request.Name}'.");
+            : throw request.NotInMetadata(ErrorCode.ResourceNotFound, $"user '{request.Name}'");
     }
 
     private static AlterUserScramCredentialsRequest.ScramCredentialUpsertion UpsertionOf(

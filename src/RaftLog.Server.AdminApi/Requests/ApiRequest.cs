@@ -116,7 +116,20 @@ internal sealed class ApiRequest(
     internal TopicImage ExistingTopic(string topicName) =>
         Image.TryGetTopic(topicName, out var topic)
             ? topic
-            : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topicName}'.");
+            : throw NotInMetadata(ErrorCode.UnknownTopicOrPartition, $"topic '{topicName}'");
+
+    /// <summary>
+    /// Creates the error for a resource that <see cref="Image"/> lacks. A change gets no 404 from stale metadata,
+    /// because its caller would conclude that the resource is deleted.
+    /// </summary>
+    internal ApiException NotInMetadata(ErrorCode error, string resource) =>
+        !HttpMethods.IsGet(route.Method) && (services.Cluster.Controller.IsNone || services.Cluster.IsStale)
+            ? ApiException.Of(
+                ErrorCode.NotController,
+                $"Nothing was changed, because broker {services.Cluster.SelfId} does not know {resource}",
+                "its metadata may be stale. Check the cluster's health, or retry on another broker."
+            )
+            : ApiException.NotFound(error, $"There is no {resource}.");
 
     /// <exception cref="ApiException">The topic has no such partition.</exception>
     internal static int PartitionOf(TopicImage topic, int partition) =>

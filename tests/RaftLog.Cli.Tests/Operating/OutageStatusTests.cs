@@ -1,3 +1,4 @@
+using System.Net;
 using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests.Operating;
@@ -143,6 +144,23 @@ public class OutageStatusTests
         {
             foreach (var line in (string[])["user list", "cluster export --only users", "user remove late --dry-run"])
                 Assert.Contains("late", (await scene.Shell.DoAsync(line)).Out, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Without_a_controller_an_unknown_resource_deleted_through_the_API_gets_503_and_not_404()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var live = await LiveCluster.StartAsync(3);
+        using var http = live.CreateAdminApiClient();
+
+        live.Cluster.Isolate(1);
+        await Waiting.UntilAsync(() => live.Cluster[1].Server!.Member.Metadata.IsStale);
+
+        foreach (var path in (string[])["users/late", "topics/late"])
+        {
+            using var response = await http.DeleteAsync(path, ct);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
         }
     }
 
