@@ -125,13 +125,17 @@ internal static class MetadataMembership
         bool IsWanted(Member member) => image.MetadataVoters.Contains(member.Node.Value);
     }
 
-    /// <summary>Demotes unwanted voters to learners, once an intended voter other than the leader is voting.</summary>
+    /// <summary>
+    /// Demotes unwanted voters to learners, once an intended voter other than the leader is voting, or if the leader is
+    /// the only intended voter.
+    /// </summary>
     private static IEnumerable<RaftConfigurationChange> Demote(
         RaftConfiguration current,
         MetadataImage image,
         NodeId self
     ) =>
         current.Voters.Any(voter => image.MetadataVoters.Contains(voter.Node.Value) && voter.Node != self)
+        || image.MetadataVoters.SetEquals([self.Value])
             ? current
                 .Voters.Where(voter => !image.MetadataVoters.Contains(voter.Node.Value))
                 .Select(static voter => Without(voter) with { AddLearners = [voter] })

@@ -156,6 +156,14 @@ public sealed class ControlTests
     }
 
     [Fact]
+    public void The_last_other_voter_is_demoted_if_the_leader_is_the_only_intended_voter()
+    {
+        var demote = Next(RaftConfiguration.Create([Member(1), Member(2)]), Image([1, 2], voters: [1]));
+
+        Assert.Equal([new NodeId(2)], demote?.Remove);
+    }
+
+    [Fact]
     public void An_unwanted_voter_is_demoted_unless_no_other_broker_can_vote()
     {
         var demote = Next(RaftConfiguration.Create([Member(1), Member(2)]), Image([1, 2], voters: [2]))!;
