@@ -129,6 +129,21 @@ public class MetadataVotingTests
         Assert.Equal(3, Assert.Single(controller.Partition(Offsets, 1).Assignment).Node.Value);
     }
 
+    [Fact]
+    public void The_successor_of_a_drained_voter_adds_no_replicas_to_internal_topics()
+    {
+        var controller = GrownFromOne(brokers: 1);
+        CreateOffsets(controller, seeds: 1);
+        Register(controller, 2);
+        foreach (var partition in controller.Topic(Offsets).Partitions)
+            controller.Reassign(Offsets, partition.Index, [2]);
+        Arrive(controller);
+
+        controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2]));
+
+        Assert.All(controller.Topic(Offsets).Partitions, static p => Assert.False(p.HasTarget));
+    }
+
     private static Controller GrownFromOne(int brokers)
     {
         var controller = new Controller(brokers);

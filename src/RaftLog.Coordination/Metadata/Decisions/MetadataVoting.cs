@@ -33,7 +33,7 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
             [
                 new MetadataVotersRecord(voters),
                 .. AutoJoinConfigRecords(voters),
-                .. RaiseInternalReplicationFactors(voters.Count),
+                .. RaiseInternalReplicationFactors(voters),
             ],
             MetadataResult.Done
         );
@@ -98,12 +98,16 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
     /// <summary>
     /// Adds replicas to internal topics when voters are added. These topics have one replica per voter, up to the
     /// configured replication factor. A partition with a different replica count was changed by an operator, and is
-    /// skipped.
+    /// skipped. A voter without replicas does not count: it was drained, and the new voter is its successor.
     /// </summary>
-    private ImmutableArray<MetadataRecord> RaiseInternalReplicationFactors(int voters)
+    private ImmutableArray<MetadataRecord> RaiseInternalReplicationFactors(ImmutableSortedSet<int> voters)
     {
         if (image.MetadataVoters.IsEmpty)
             return [];
+        var inUse = image
+            .TopicsById.Values.SelectMany(static topic => topic.Partitions)
+            .SelectMany(static partition => partition.Wanted.Copies().Brokers());
+        var staying = voters.Except(image.MetadataVoters.Except(inUse)).Count;
         var settings = lookup.BrokerSettings(image);
         var reassignment = new Reassignment(image);
         foreach (var topic in image.TopicsByName.Values.Where(static topic => topic.IsInternal))
@@ -112,7 +116,7 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
             reassignment.RaiseReplicationFactor(
                 topic,
                 Math.Min(wanted, image.MetadataVoters.Count),
-                Math.Min(wanted, Math.Min(voters, image.Brokers.Count))
+                Math.Min(wanted, Math.Min(staying, image.Brokers.Count))
             );
         }
 
