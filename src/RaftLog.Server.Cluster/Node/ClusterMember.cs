@@ -238,11 +238,12 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// </summary>
     private async Task CheckMetadataAsync(CancellationToken cancellationToken)
     {
-        var voters = _group.Status.Configuration.Voters.Select(static v => v.Node.Value).Order().ToList();
-        if (_node.IsStandalone && voters.Exists(id => id != _node.Identity.Node.Value))
+        var members = _group.Status.Configuration;
+        if (_node.IsStandalone && members.AllMembers().Any(member => member.Node != _node.Identity.Node))
         {
+            var others = members.Learners.Count == 0 ? "" : $", and that also has brokers {IdsOf(members.Learners)}";
             throw new BrokerStartException(
-                $"{BrokerStorage.PathOf(_node.Options.Node)} belongs to a cluster whose metadata voters are brokers {string.Join(", ", voters)}, but cluster.seeds lists no other broker: start this broker with its cluster's configuration (--config FILE)."
+                $"{BrokerStorage.PathOf(_node.Options.Node)} belongs to a cluster whose metadata voters are brokers {IdsOf(members.Voters)}{others}, but cluster.seeds lists no other broker: start this broker with its cluster's configuration (--config FILE), or add the other brokers to cluster.seeds."
             );
         }
 
@@ -268,6 +269,9 @@ internal sealed class ClusterMember : IAsyncDisposable
                 e
             );
         }
+
+        static string IdsOf(IEnumerable<Member> some) =>
+            string.Join(", ", some.Select(static member => member.Node.Value).Order());
     }
 
     /// <summary>Waits until this broker has applied its own registration record.</summary>

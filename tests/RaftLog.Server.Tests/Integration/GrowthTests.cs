@@ -131,6 +131,22 @@ public sealed class GrowthTests
         Assert.Equal(ErrorCode.None, created["orders"].Error);
     }
 
+    [Fact]
+    public async Task The_only_voter_started_without_its_seeds_names_the_other_brokers()
+    {
+        await using var cluster = new TestCluster(seeds: 3);
+        await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());
+        await cluster.StopAsync(1);
+        await cluster.StartAllAsync(1, 2);
+        await cluster.KillAsync(1);
+
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() =>
+            cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear())
+        );
+
+        Assert.Contains("also has brokers 2, but cluster.seeds lists no", rejection.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Retries while several voters are reported as down: a running broker can miss heartbeats.</summary>
     private static async Task<RemoveRaftVoterResponse> RemoveVoterAsync(RawClient client, BrokerServer voter)
     {
