@@ -52,6 +52,9 @@ public sealed record PeerTransportOptions
     /// </summary>
     public IDirectoryGenerations? Generations { get; init; }
 
+    /// <summary>Decides whether a process's node heartbeats count for its node id. Must not block.</summary>
+    public Func<PeerIdentity, bool> AcceptsHeartbeat { get; init; } = static _ => true;
+
     /// <summary>
     /// The protocol versions that this broker offers. Set a narrower range than
     /// <see cref="PeerVersionRange.Supported"/> only to postpone a protocol upgrade.

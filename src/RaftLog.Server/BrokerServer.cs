@@ -242,7 +242,8 @@ public sealed class BrokerServer : IAsyncDisposable
                 var server = new BrokerServer(node, member, endpoints, health, loggers);
                 _ = server.WatchJournalFailureAsync();
                 _ = server.WatchMetadataRecoveryAsync();
-                _ = server.WatchHistoryAsync();
+                _ = server.FailWhenAsync(node.History.Abandoned);
+                _ = server.FailWhenAsync(member.Rejected);
                 return server;
             }
             catch
@@ -280,8 +281,11 @@ public sealed class BrokerServer : IAsyncDisposable
             _completion.TrySetException(new MetadataSupersededException());
     }
 
-    /// <summary>Faults <c>Completion</c> when the cluster was rolled back while this broker kept running.</summary>
-    private async Task WatchHistoryAsync() => _completion.TrySetException(await _node.History.Abandoned);
+    /// <summary>
+    /// Faults <c>Completion</c> when the cluster was rolled back, or this broker was replaced, while it kept running.
+    /// </summary>
+    private async Task FailWhenAsync(Task<BrokerStartException> rejection) =>
+        _completion.TrySetException(await rejection);
 
     /// <summary>
     /// Joins the cluster, but aborts if the journal fails, or the metadata is superseded or abandoned. Startup would

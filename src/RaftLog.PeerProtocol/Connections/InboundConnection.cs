@@ -149,7 +149,8 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     {
         if (Handshake.IsCallsOnly)
             throw CallsOnly();
-        _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, heartbeat);
+        if (_context.Options.AcceptsHeartbeat(Peer))
+            _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, heartbeat);
     }
 
     void IFrameSink.OnQuiesce(QuiesceStep step, in QuiescePoint point)

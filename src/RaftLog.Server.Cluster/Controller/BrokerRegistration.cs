@@ -27,6 +27,9 @@ internal sealed class BrokerRegistration(
     ILogger logger
 )
 {
+    private readonly TaskCompletionSource<BrokerStartException> _rejected = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private BrokerImage? _broker;
     private Task _loop = Task.CompletedTask;
     private int _status = (int)BrokerHeartbeatStatus.Unknown;
@@ -48,6 +51,12 @@ internal sealed class BrokerRegistration(
 
     /// <summary>The controller's commit index after it registered this broker.</summary>
     internal LogIndex RegisteredAt { get; private set; }
+
+    /// <summary>
+    /// Completes when this running broker has lost its registration and cannot register again, usually because another
+    /// process has replaced it. The broker has to stop.
+    /// </summary>
+    internal Task<BrokerStartException> Rejected => _rejected.Task;
 
     /// <summary>
     /// Registers the broker. Waits indefinitely for a controller. If another process is registered with the same broker
@@ -115,7 +124,7 @@ internal sealed class BrokerRegistration(
             {
                 await SendHeartbeatAsync(options.HeartbeatInterval * 2, cancellationToken);
                 if (Status == BrokerHeartbeatStatus.Unknown && !_isLeaving)
-                    await RegisterAgainAsync(cancellationToken);
+                    await RegisterAsync(_broker!, cancellationToken); // Heartbeats start after RegisterAsync.
 
                 // While fenced, send heartbeats more often, so that the broker is unfenced as soon as it catches up.
                 await Task.Delay(
@@ -133,19 +142,16 @@ internal sealed class BrokerRegistration(
                     ControllerLog.NoController(logger, e.Error);
                 await BackoffAsync(cancellationToken);
             }
+            catch (BrokerStartException e)
+            {
+                _rejected.SetResult(e);
+                return;
+            }
             catch (OperationCanceledException)
             {
                 return;
             }
         }
-    }
-
-    private async Task RegisterAgainAsync(CancellationToken cancellationToken)
-    {
-        var result = await TryRegisterAsync(cancellationToken);
-        if (result.Succeeded)
-            return;
-        ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
     }
 
     private async Task<MetadataResult> TryRegisterAsync(CancellationToken cancellationToken)

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication;
 using RaftLog.Server.Cluster.Network;
@@ -18,9 +20,10 @@ internal sealed class PeerDirectory
     private readonly ReplicationHost _host;
     private readonly ImmutableDictionary<NodeId, PeerEndpoint> _seeds;
     private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<NodeId, bool> _hasOtherDirectory = [];
     private ImmutableDictionary<NodeId, PeerEndpoint> _peers;
     private ImmutableDictionary<NodeId, PeerEndpoint> _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
-    private MetadataImage _image = MetadataImage.Empty;
+    private volatile MetadataImage _image = MetadataImage.Empty;
 
     internal PeerDirectory(NodeId self, ClusterOptions options, IPeerNetwork network, ReplicationHost host)
     {
@@ -36,10 +39,16 @@ internal sealed class PeerDirectory
                 }
             );
         _peers = _seeds;
+        network.FilterHeartbeats(AcceptsHeartbeat);
     }
 
     /// <summary>The other brokers. Thread-safe.</summary>
     internal IEnumerable<NodeId> Others => Volatile.Read(ref _peers).Keys;
+
+    /// <summary>
+    /// True if the broker's last heartbeat came from another data directory than the registered one. Thread-safe.
+    /// </summary>
+    internal bool HasOtherDirectory(NodeId broker) => _hasOtherDirectory.GetValueOrDefault(broker);
 
     /// <summary>
     /// Passes the configured seeds to the network, so that RPCs work before any metadata is available.
@@ -91,6 +100,19 @@ internal sealed class PeerDirectory
             _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
             Update();
         }
+    }
+
+    /// <summary>
+    /// Only the registered data directory has a broker's replicas and votes. The heartbeats of a wiped broker would
+    /// make them look available, and those of a second process would look like constant restarts.
+    /// </summary>
+    private bool AcceptsHeartbeat(PeerIdentity peer)
+    {
+        if (!_image.TryGetBroker(peer.Node, out var broker))
+            return true;
+        var isOther = broker.NodeUuid != peer.NodeUuid;
+        _hasOtherDirectory[peer.Node] = isOther;
+        return !isOther;
     }
 
     private void Update()

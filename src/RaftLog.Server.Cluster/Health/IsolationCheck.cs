@@ -22,6 +22,7 @@ internal static class IsolationCheck
         var mayBeRunning = voters.Count(voter =>
             voter.Node != node.Identity.Node
             && !refusing.Contains(voter.Node)
+            && node.Peers?.HasOtherDirectory(voter.Node) != true
             && image.TryGetBroker(voter.Node, out var broker)
             && !broker.IsFenced
         );

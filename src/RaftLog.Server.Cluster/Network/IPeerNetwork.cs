@@ -27,6 +27,9 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// </summary>
     void Start(IPeerReceiver receiver, IPeerCallHandler calls);
 
+    /// <summary>Drops the node heartbeats of the processes that <paramref name="accepts"/> rejects.</summary>
+    void FilterHeartbeats(Func<PeerIdentity, bool> accepts);
+
     /// <summary>Sets the peers and their addresses. Peers that are no longer listed are disconnected.</summary>
     void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers);
 

@@ -77,6 +77,7 @@ internal sealed class MemoryPeers
         private readonly CancellationTokenSource _closed = new();
         private readonly ConcurrentDictionary<NodeId, Guid> _acceptedIncarnations = [];
         private volatile IHistoryCheck? _history;
+        private volatile Func<PeerIdentity, bool> _acceptsHeartbeat = static _ => true;
         private IPeerReceiver? _receiver;
         private IPeerCallHandler? _calls;
         private volatile IReadOnlyDictionary<NodeId, PeerEndpoint> _peers = new Dictionary<NodeId, PeerEndpoint>();
@@ -114,6 +115,8 @@ internal sealed class MemoryPeers
         }
 
         public void Start(IPeerReceiver receiver, IPeerCallHandler calls) => (_receiver, _calls) = (receiver, calls);
+
+        public void FilterHeartbeats(Func<PeerIdentity, bool> accepts) => _acceptsHeartbeat = accepts;
 
         public void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers) => _peers = peers;
 
@@ -159,7 +162,7 @@ internal sealed class MemoryPeers
 
         public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat)
         {
-            if (network.Reach(this, to, isCall: false) is { } port)
+            if (network.Reach(this, to, isCall: false) is { } port && port._acceptsHeartbeat(Self))
                 Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, heartbeat));
         }
 

@@ -21,6 +21,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     private IDisposable? _secretWatch;
     private PeerTransport? _transport;
     private Dictionary<NodeId, PeerAddress> _peers = [];
+    private volatile Func<PeerIdentity, bool> _acceptsHeartbeat = static _ => true;
 
     internal TcpPeerNetwork(
         PeerIdentity self,
@@ -43,6 +44,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
                 NodeUuid = self.NodeUuid,
                 Incarnation = self.Incarnation,
                 Generations = generations,
+                AcceptsHeartbeat = peer => _acceptsHeartbeat(peer),
                 SharedSecrets = () => _secret?.Valid ?? [],
                 ServerTls = _tls is null ? null : _tls.ServerOptions,
                 ClientTls = _tls is null ? null : _tls.ClientOptions,
@@ -93,6 +95,9 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         _secretWatch = _secret?.Watch(transport.ApplySharedSecrets);
         Volatile.Write(ref _transport, transport);
     }
+
+    /// <inheritdoc/>
+    public void FilterHeartbeats(Func<PeerIdentity, bool> accepts) => _acceptsHeartbeat = accepts;
 
     /// <inheritdoc/>
     public void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers)

@@ -130,6 +130,9 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>True when this broker is registered and unfenced. Always true for a standalone broker.</summary>
     internal bool IsUnfenced => _node.IsStandalone || _registration.Status == BrokerHeartbeatStatus.Active;
 
+    /// <inheritdoc cref="BrokerRegistration.Rejected"/>
+    internal Task<BrokerStartException> Rejected => _registration.Rejected;
+
     /// <summary>True once the first committed metadata image has been applied.</summary>
     internal bool IsCaughtUp => _applier.AppliedIndex > LogIndex.Zero;
 
@@ -301,7 +304,11 @@ internal sealed class ClusterMember : IAsyncDisposable
     private async Task WaitUntilUnfencedAsync(CancellationToken cancellationToken)
     {
         while (!IsUnfenced)
+        {
+            if (Rejected.IsCompleted)
+                throw await Rejected;
             await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
+        }
     }
 
     private BrokerImage Self(ImmutableArray<BrokerEndpoint> endpoints, PeerEndpoint? peer) =>

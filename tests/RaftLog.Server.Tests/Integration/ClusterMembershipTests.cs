@@ -2,6 +2,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Health;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.TestKit.Brokers;
 
@@ -227,6 +228,59 @@ public sealed class ClusterMembershipTests
 
         Assert.Contains("Broker 3 is already running elsewhere", rejection.Message, StringComparison.Ordinal);
         Assert.False(cluster.Image(1).Brokers[3].IsFenced);
+    }
+
+    [Fact]
+    public async Task A_second_process_with_the_id_of_a_live_broker_causes_no_election()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await cluster.CreateAsync("orders", 3, 1, 2);
+        await cluster.EverywhereAsync("orders", static partition => partition.Leader.Value == 3);
+        var before = cluster.Image(1).TopicsByName["orders"].Partitions[0].LeaderEpoch;
+
+        await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
+
+        Assert.Equal(before, cluster.Image(1).TopicsByName["orders"].Partitions[0].LeaderEpoch);
+    }
+
+    [Fact]
+    public async Task A_wiped_voter_that_waits_for_a_controller_is_neither_reachable_nor_a_sign_of_isolation()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.KillAsync(2);
+        await cluster.KillAsync(3);
+        cluster.Wipe(2);
+        cluster.Wipe(3);
+        using var giveUp = new CancellationTokenSource();
+        var starts = Task.WhenAll(cluster.StartAsync(2, giveUp), cluster.StartAsync(3, giveUp));
+
+        await TestCluster.EventuallyAsync(() => cluster[1].Member.Metadata.IsStale);
+        await TestCluster.EventuallyAsync(() => cluster[1].Node.Network!.Connected.Count == 2);
+        var reachable = cluster[1].Node.Host.Peers.Alive;
+        var isolation = IsolationCheck.Run(cluster[1].Node, cluster[1].Member);
+        await giveUp.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starts);
+        Assert.Empty(reachable);
+        Assert.True(isolation.IsPassed, isolation.Detail);
+    }
+
+    [Fact]
+    public async Task A_broker_that_was_replaced_while_it_was_unreachable_stops()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        var replaced = await cluster.StartAsync(4);
+        var replacement = cluster.Image(4).Brokers[4] with { NodeUuid = Guid.NewGuid(), IsFenced = false };
+        cluster.Network.Isolate(4, 1, 2, 3);
+        await cluster.DecideAsync(static machine => machine.DecideUnregisterBroker(new NodeId(4)));
+        await cluster.DecideAsync(machine => machine.DecideRegisterBroker(replacement));
+
+        cluster.Network.Heal();
+
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() =>
+            replaced.Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
+        );
+        Assert.Contains("Broker 4 is already running elsewhere", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
