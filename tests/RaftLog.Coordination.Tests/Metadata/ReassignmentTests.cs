@@ -119,6 +119,20 @@ public class ReassignmentTests
     }
 
     [Fact]
+    public void A_target_may_keep_a_replica_on_an_unregistered_broker_but_not_add_one()
+    {
+        var controller = WithTopic();
+        var lost = controller.Identity(3);
+        controller.Run(controller.Machine.DecideUnregisterBroker(new NodeId(2)));
+        controller.Run(controller.Machine.DecideUnregisterBroker(new NodeId(3)));
+
+        Assert.Equal(ErrorCode.None, controller.Reassign("t", 0, [1, 4, 3]).Error);
+
+        Assert.Equal(lost, controller.Partition("t").Target[2]);
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, controller.Reassign("t", 0, [1, 4, 2]).Error);
+    }
+
+    [Fact]
     public void Cancelling_a_redirected_reassignment_restores_the_original_replicas()
     {
         var controller = WithTopic();

@@ -179,7 +179,7 @@ internal sealed class Reassignment(MetadataImage image)
             return Done();
         }
 
-        if (CheckTarget(brokers, out var target) is { } wrong)
+        if (CheckTarget(partition, brokers, out var target) is { } wrong)
             return Reject(ErrorCode.InvalidReplicaAssignment, wrong);
         var factor = partition.Assignment.CopyCount();
         if (!allowFactorChange && target.Length != factor)
@@ -244,9 +244,18 @@ internal sealed class Reassignment(MetadataImage image)
     private ImmutableArray<ReplicaIdentity> Current(ImmutableArray<ReplicaIdentity> replicas) =>
         [.. replicas.Select(replica => image.TryGetBroker(replica.Node, out var broker) ? broker.Identity : replica)];
 
-    private string? CheckTarget(ImmutableArray<int> brokers, out ImmutableArray<ReplicaIdentity> target)
+    /// <summary>
+    /// A target may keep a replica on an unregistered broker, as on a broker that is down. Otherwise a partition could
+    /// not replace two such replicas one at a time.
+    /// </summary>
+    private string? CheckTarget(
+        PartitionImage partition,
+        ImmutableArray<int> brokers,
+        out ImmutableArray<ReplicaIdentity> target
+    )
     {
         target = [];
+        var kept = partition.Wanted.Copies();
         if (brokers.IsEmpty)
             return "The manual partition assignment includes an empty replica list.";
         var found = ImmutableArray.CreateBuilder<ReplicaIdentity>(brokers.Length);
@@ -254,13 +263,13 @@ internal sealed class Reassignment(MetadataImage image)
         {
             if (id < 0)
                 return $"The manual partition assignment includes an invalid broker ID: {id.ToString(CultureInfo.InvariantCulture)}.";
-            if (!image.Brokers.TryGetValue(id, out _))
+            if (!image.Brokers.ContainsKey(id) && !kept.Brokers().Contains(id))
                 return $"The manual partition assignment includes broker {id}, but no such broker is registered.";
         }
 
         foreach (var id in brokers)
         {
-            var replica = image.Brokers[id].Identity;
+            var replica = image.Brokers.GetValueOrDefault(id)?.Identity ?? kept.First(each => each.Node.Value == id);
             if (found.Contains(replica))
                 return $"The manual partition assignment includes the broker {id} more than once.";
             found.Add(replica);
