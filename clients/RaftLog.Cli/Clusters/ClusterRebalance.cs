@@ -1,3 +1,4 @@
+using RaftLog.Admin;
 using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Clusters;
@@ -69,6 +70,7 @@ internal sealed class ClusterRebalance : Verb
             .ToList();
         var needingElection = partitions
             .Where(p => p.State.Leader >= 0 && p.State.Leader != TargetOf(p)[0])
+            .Where(p => snapshot.Running.Any(broker => broker.Id == TargetOf(p)[0]))
             .Select(static p => p.Name)
             .ToList();
         var vote =
@@ -123,7 +125,10 @@ internal sealed class ClusterRebalance : Verb
                 $"Broker {inMaintenance} is in maintenance mode, and accepts no leaderships.",
                 $"When its work is done: raftlog cluster maintenance disable {inMaintenance}"
             );
-        var placement = snapshot.NewPlacement(topics);
+
+        // A partition that went offline with a removed broker must not keep the others from being repaired.
+        var removed = snapshot.FindRemovedBrokers();
+        var placement = snapshot.NewPlacement(topics, state => state.Leader >= 0 || !removed.Overlaps(state.Replicas));
         if (replicas is { } count && !placement.TrySetReplicationFactor(count))
             throw CliException.Unchanged(
                 $"A replication factor of {count} needs {count} running brokers, and the cluster has {snapshot.Running.Count()}.",
@@ -131,6 +136,11 @@ internal sealed class ClusterRebalance : Verb
             );
         if (!isLeadersOnly)
         {
+            if (placement.Drain(removed).UserTopicsFirst(static p => p.Name).FirstOrDefault() is { } stuck)
+                throw CliException.Unchanged(
+                    $"Partition {stuck.Name} has a replica on a removed broker, and no other broker can take it.",
+                    "Start another broker, or lower the replication factor with --topic and --replicas."
+                );
             placement.SpreadRacks();
             placement.BalanceReplicas();
         }

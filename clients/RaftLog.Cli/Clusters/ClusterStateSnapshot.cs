@@ -34,6 +34,20 @@ internal sealed record ClusterStateSnapshot(
 
     internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(broker => !IsDown(broker));
 
+    /// <summary>
+    /// The brokers that were unregistered without a drain, and so still have replicas. Apache Kafka may omit a broker
+    /// that is merely down, so this is empty for Kafka.
+    /// </summary>
+    internal HashSet<int> FindRemovedBrokers() =>
+        Status is null
+            ? []
+            :
+            [
+                .. Partitions
+                    .SelectMany(static p => p.State.Replicas)
+                    .Except(Cluster.Brokers.Select(static broker => broker.Id)),
+            ];
+
     internal RackMap Racks => new(Cluster.Brokers.Select(static broker => (broker.Id, broker.Rack)));
 
     internal IEnumerable<PlacementBroker> PlacementBrokers =>
@@ -146,7 +160,10 @@ internal sealed record ClusterStateSnapshot(
     /// <summary>
     /// Starts a plan for the given topics, or for all. It balances replica counts, and ignores sizes.
     /// </summary>
-    internal Placement NewPlacement(params string[] topics) =>
+    internal Placement NewPlacement(params string[] topics) => NewPlacement(topics, static _ => true);
+
+    /// <inheritdoc cref="NewPlacement(string[])"/>
+    internal Placement NewPlacement(string[] topics, Func<PartitionDescription, bool> isReassignable) =>
         new(
             PlacementBrokers,
             Partitions
@@ -154,6 +171,7 @@ internal sealed record ClusterStateSnapshot(
                 .Select(p => new PlacementPartition(p.Name, TargetReplicasOf(p.Name, p.State))
                 {
                     Witness = Status.Find(p.Name)?.Witness,
+                    IsReassignable = isReassignable(p.State),
                 })
         );
 

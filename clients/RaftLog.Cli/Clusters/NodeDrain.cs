@@ -12,6 +12,9 @@ internal sealed class NodeDrain()
         "raftlog cluster node drain 4"
     )
 {
+    protected override BrokerDescription BrokerOf(ClusterStateSnapshot snapshot, int id) =>
+        snapshot.FindRemovedBrokers().Contains(id) ? new() { Id = id, IsFenced = true } : snapshot.BrokerOf(id);
+
     protected override async Task RunAsync(
         Invocation run,
         AdminClient admin,
@@ -19,13 +22,13 @@ internal sealed class NodeDrain()
         BrokerDescription broker
     )
     {
-        var id = broker.Id;
+        var (id, isRegistered) = (broker.Id, snapshot.Cluster.Brokers.Contains(broker));
         var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
         snapshot.RequireAllTopics();
         var placement = PlanDrain(snapshot, broker);
 
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
-        var leaving = snapshot.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
+        var leaving = PartitionsOn(snapshot, id).ToList();
 
         // Warn about empty target brokers: the plan cannot distinguish a new broker from a broker that was just
         // drained.
@@ -44,11 +47,10 @@ internal sealed class NodeDrain()
             runner.Reassignments.Count > 0 ? $"reassign {runner.Summary}"
             : leaving.Count > 0 ? "wait for the ongoing reassignments"
             : "reassign nothing";
+        var next = $" {(broker.IsFenced ? "Now run" : "Stop it, then run")}: raftlog cluster node remove {id}";
         var change = new Change(
             $"drain broker {id}: {moving}{(vote is null ? "" : $", and {vote.Plan}")}",
-            run.WithConnectionFlags(
-                $"Broker {id} is drained. {(broker.IsFenced ? "Now run" : "Stop it, then run")}: raftlog cluster node remove {id}"
-            ),
+            run.WithConnectionFlags($"Broker {id} is drained.{(isRegistered ? next : "")}"),
             new Row
             {
                 { "broker", id },
@@ -58,19 +60,32 @@ internal sealed class NodeDrain()
             async () =>
             {
                 // Otherwise the balancer would refill the broker.
-                if (snapshot.Status?.BalancerSettings is { IsEnabled: true })
+                if (isRegistered && snapshot.Status?.BalancerSettings is { IsEnabled: true })
                     await BrokerSwitches.SetAsync(admin, id, OperationsConfigs.BalancerExclude, isOn: true, run.Token);
                 await runner.RunAsync(run, admin, leaving);
 
-                // Plan again: the reassignments may have taken hours, and the voters may have changed.
-                if (vote is null)
-                    return;
+                // The reassignments may have taken hours, so the topics and the voters may have changed.
                 var now = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
-                if (VoterPlanner.PlanAgain(now, vote) is { } removal)
+                RequireNoNewReplicas(now, id, leaving);
+                if (vote is not null && VoterPlanner.PlanAgain(now, vote) is { } removal)
                     await removal.RunAsync(admin, run.Token);
             }
         );
         await run.ConfirmAndApplyAsync("NodeDrain", change);
+    }
+
+    private static IEnumerable<TopicPartition> PartitionsOn(ClusterStateSnapshot snapshot, int broker) =>
+        snapshot.Partitions.Where(p => p.State.Replicas.Contains(broker)).Select(static p => p.Name);
+
+    private static void RequireNoNewReplicas(ClusterStateSnapshot now, int broker, List<TopicPartition> drained)
+    {
+        if (PartitionsOn(now, broker).Except(drained).ToList() is [_, ..] added)
+            throw new CliException(
+                ExitCode.Conflict,
+                $"Broker {broker} is not drained yet.",
+                $"It got new replicas during the drain: {Phrases.List(added.Select(static name => $"{name}"))}.",
+                $"raftlog cluster node drain {broker}"
+            );
     }
 
     private static Placement PlanDrain(ClusterStateSnapshot snapshot, BrokerDescription broker)

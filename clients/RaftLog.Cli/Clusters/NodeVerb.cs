@@ -14,8 +14,11 @@ internal abstract class NodeVerb : Verb
     {
         var admin = await run.ConnectAdminAsync();
         var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
-        await RunAsync(run, admin, snapshot, snapshot.BrokerOf(run.Get(_broker)));
+        await RunAsync(run, admin, snapshot, BrokerOf(snapshot, run.Get(_broker)));
     }
+
+    /// <exception cref="CliException">The cluster has no such broker.</exception>
+    protected virtual BrokerDescription BrokerOf(ClusterStateSnapshot snapshot, int id) => snapshot.BrokerOf(id);
 
     protected abstract Task RunAsync(
         Invocation run,

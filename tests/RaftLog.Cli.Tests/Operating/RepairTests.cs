@@ -1,0 +1,65 @@
+using RaftLog.Primitives;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>An operator drains brokers, and repairs a cluster that has lost brokers.</summary>
+[Slow(SlowBecause.RealTime)]
+public class RepairTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("cluster node drain 4 --yes")]
+    [InlineData("cluster rebalance --yes")]
+    public async Task The_replicas_of_a_broker_that_was_removed_by_force_are_recreated(string repair)
+    {
+        await using var live = await LiveCluster.StartAsync(4);
+        var scene = new CliScenario(live);
+        await CreateAsync(scene, scene.Orders, 4, 1, 2);
+        await OperatorScenario.StopAsync(scene, 4);
+        await OperatorScenario.ChangeAsync(scene, "cluster node remove 4 --force --yes");
+
+        await OperatorScenario.ChangeAsync(scene, repair);
+
+        Assert.Equal([1, 2, 3], (await ReplicasAsync(scene, scene.Orders)).Order());
+    }
+
+    [Fact]
+    public async Task A_drain_fails_if_the_broker_gets_a_new_replica_meanwhile()
+    {
+        await using var live = await LiveCluster.StartAsync(4);
+        var scene = new CliScenario(live);
+        await CreateAsync(scene, scene.Orders, 4);
+
+        // The drain waits for this reassignment, which cannot complete while its target is down.
+        await OperatorScenario.StopAsync(scene, 2);
+        await ReassignAsync(scene, scene.Orders, 2);
+        await OperatorScenario.ChangeAsync(scene, "cluster node drain 4 --dry-run");
+        var drain = scene.Shell.Start("cluster node drain 4 --yes");
+        await drain.WaitForTextAsync("The reassignments continue");
+        await scene.DoAsync("topic create payments -p 3 -r 1");
+        await live.Cluster[2].StartAgainAsync(Ct);
+
+        (await drain.Ended).Fails(ExitCode.Conflict, "Broker 4 is not drained yet.", $"{scene.Payments}-");
+    }
+
+    private static async Task CreateAsync(CliScenario scene, string topic, params int[] brokers)
+    {
+        await scene.CreateAsync(topic);
+        await ReassignAsync(scene, topic, brokers);
+        await Waiting.UntilAsync(async () => (await ReplicasAsync(scene, topic)).SequenceEqual(brokers));
+        await scene.DoAsync("cluster health --wait");
+    }
+
+    private static async Task ReassignAsync(CliScenario scene, string topic, params int[] brokers)
+    {
+        await scene.Live.Client.Admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(topic, 0)] = brokers },
+            Ct
+        );
+        await scene.SettleAsync();
+    }
+
+    private static async Task<IReadOnlyList<int>> ReplicasAsync(CliScenario scene, string topic) =>
+        (await scene.Live.Client.Admin.DescribeTopicAsync(topic, Ct)).Partitions[0].Replicas;
+}
