@@ -24,6 +24,10 @@ internal sealed class ReassignmentsCancel : Verb
             .ToList();
         foreach (var topic in topics)
             await admin.DescribeTopicAsync(topic, run.Token);
+        if (moves.RemoveAll(static move => move.Value is { Adding.Count: 0, Removing.Count: 0 }) is > 0 and var refills)
+            run.Terminal.WriteInfo(
+                $"{DisplayFormat.Count(refills, "partition is", "partitions are")} refilling replicas, which cannot be cancelled."
+            );
         if (moves.Count == 0)
         {
             run.Output.List("MoveCancel", [], "There is no reassignment to cancel.");
@@ -39,12 +43,14 @@ internal sealed class ReassignmentsCancel : Verb
                 new Row { { "moves", Cell.Table(ClusterRows.Reassignments(moves)) } },
                 async () =>
                 {
-                    // Some reassignments may have completed during the confirmation prompt.
-                    var still = await admin.ListReassignmentsAsync(run.Token);
-                    await admin.CancelReassignmentsAsync(
-                        [.. moves.Select(static move => move.Key).Where(still.ContainsKey)],
-                        run.Token
-                    );
+                    try
+                    {
+                        await admin.CancelReassignmentsAsync(moves.ConvertAll(static move => move.Key), run.Token);
+                    }
+                    catch (RaftLogException e) when (e.ErrorCode == ErrorCode.NoReassignmentInProgress)
+                    {
+                        // A reassignment has just completed, or was cancelled before. The others are cancelled.
+                    }
                 }
             )
         );

@@ -68,6 +68,12 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
         HasTarget && !(Target.Copies().SequenceEqual(Assignment.Copies()) && HasCopiesOf(Assignment));
 
     /// <summary>
+    /// True during a reassignment to other brokers. A rollback and the refill of a lost replica cannot be cancelled,
+    /// because their target already is the assigned brokers.
+    /// </summary>
+    public bool CanCancelReassignment => HasTarget && !Nodes(Target).SequenceEqual(Nodes(Assignment));
+
+    /// <summary>
     /// True if the number of voters is even because no broker was available for a witness. Losing half of the voters
     /// takes the partition offline.
     /// </summary>

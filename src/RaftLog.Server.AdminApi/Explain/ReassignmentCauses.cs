@@ -42,22 +42,36 @@ internal static class ReassignmentCauses
             ];
     }
 
-    private static Cause NoQuorum(PartitionAnalysis partition, IReadOnlyList<int> awaited)
-    {
-        // A membership change that the controller started itself, such as adding a witness, cannot be cancelled.
-        var canCancel = partition.Image.IsReassigning;
-        return new Cause(
-            Severity.Warning,
-            "moveBlocked",
+    private static Cause NoQuorum(PartitionAnalysis partition, IReadOnlyList<int> awaited) =>
+        Blocked(
+            partition,
             $"The reassignment of {partition.Name} waits for {Brokers(awaited)}: its next step would leave the partition without a quorum.",
             [
                 .. awaited.Select(broker =>
                     $"Broker {broker} {(partition.Snapshot.IsReachable(broker) ? "is not in sync, or may have lost acknowledged records" : "is unreachable")}."
                 ),
             ],
-            $"Bring {Brokers(awaited)} back in sync, and the reassignment continues.{(canCancel ? " Or cancel it." : "")}",
-            canCancel ? $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}" : null,
+            $"Bring {Brokers(awaited)} back in sync",
             awaited is [var only] ? only : null
+        );
+
+    private static Cause Blocked(
+        PartitionAnalysis partition,
+        string message,
+        IReadOnlyList<string> evidence,
+        string remedy,
+        int? broker
+    )
+    {
+        var canCancel = partition.Image.CanCancelReassignment;
+        return new Cause(
+            Severity.Warning,
+            "moveBlocked",
+            message,
+            evidence,
+            $"{remedy}, and the reassignment continues.{(canCancel ? " Or cancel it." : "")}",
+            canCancel ? $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}" : null,
+            broker
         );
     }
 
@@ -77,13 +91,11 @@ internal static class ReassignmentCauses
                 or ReplicaCondition.Damaged
         )
         {
-            return new Cause(
-                Severity.Warning,
-                "moveBlocked",
+            return Blocked(
+                partition,
                 $"{subject} is blocked, because {(state == ReplicaCondition.Offline ? "that broker is unreachable" : "that broker's disk is full or its replica is failed or corrupt")}.",
                 [],
-                "Fix the broker, and the reassignment continues. Or cancel it.",
-                $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}",
+                "Fix the broker",
                 broker
             );
         }

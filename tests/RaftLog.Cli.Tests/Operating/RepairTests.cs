@@ -1,3 +1,4 @@
+using RaftLog.Cli.Tests.Explaining;
 using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests.Operating;
@@ -41,6 +42,28 @@ public class RepairTests
         await live.Cluster[2].StartAgainAsync(Ct);
 
         (await drain.Ended).Fails(ExitCode.Conflict, "Broker 4 is not drained yet.", $"{scene.Payments}-");
+    }
+
+    [Fact]
+    public async Task Cancelling_skips_a_refill_and_explain_does_not_suggest_it()
+    {
+        await using var live = await LiveCluster.StartAsync(5);
+        var scene = new CliScenario(live);
+        await CreateAsync(scene, scene.Orders, 1, 4, 5);
+        await CreateAsync(scene, scene.Payments, 1);
+        await OperatorScenario.StopAsync(scene, 4);
+        await OperatorScenario.StopAsync(scene, 5);
+        await OperatorScenario.ChangeAsync(scene, "partition elect-leader orders-0 --unclean --yes");
+        await ReassignAsync(scene, scene.Payments, 4);
+
+        var blocked = await ExplainOutput.UntilAsync(scene.Shell, $"partition {scene.Orders}/0", static seen =>
+            seen.Codes.Contains("moveBlocked")
+        );
+        var cancelled = await scene.DoAsync("cluster reassignments cancel --yes");
+
+        Assert.Contains("Cancelled 1 reassignment.", cancelled.Out, StringComparison.Ordinal);
+        Assert.Contains("1 partition is refilling", cancelled.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("cancel", blocked.Outcome.Out, StringComparison.Ordinal);
     }
 
     private static async Task CreateAsync(CliScenario scene, string topic, params int[] brokers)

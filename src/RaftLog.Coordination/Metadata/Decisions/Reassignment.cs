@@ -171,11 +171,14 @@ internal sealed class Reassignment(MetadataImage image)
         var partition = WithPendingChanges(group, topic.Partitions[row.Partition]);
         if (row.Replicas is not { } brokers)
         {
-            // A reassignment that is being rolled back cannot be cancelled again.
-            var before = Current(partition.Assignment.Copies());
-            if (!partition.IsReassigning || partition.Target.Copies().SequenceEqual(before))
-                return Reject(ErrorCode.NoReassignmentInProgress, "No partition reassignment is in progress.");
-            ReassignTo(group, partition, WithWitness(before));
+            if (!partition.CanCancelReassignment)
+                return Reject(
+                    ErrorCode.NoReassignmentInProgress,
+                    partition.IsReassigning
+                        ? "The partition is restoring its assigned replicas, which cannot be cancelled."
+                        : "No partition reassignment is in progress."
+                );
+            ReassignTo(group, partition, WithWitness(Current(partition.Assignment.Copies())));
             return Done();
         }
 
