@@ -34,6 +34,7 @@ internal static class PartitionCauses
             return underlying;
         List<Cause> causes =
         [
+            .. FencedLeader(partition),
             .. fullDisks,
             .. TooFewInSync(partition, led),
             .. ReassignmentCauses.Of(partition),
@@ -48,6 +49,21 @@ internal static class PartitionCauses
             Stalled(partition, causes);
         causes.AddRange(ProduceErrorCauses.Of(partition.Name, partition.Rejections, causes));
         return causes;
+    }
+
+    private static IEnumerable<Cause> FencedLeader(PartitionAnalysis partition)
+    {
+        if (partition.Leader is not { } leader || !partition.Snapshot.IsFenced(leader))
+            yield break;
+        yield return new Cause(
+            Severity.Error,
+            "leaderFenced",
+            $"Clients cannot find the leader of {partition.Name}, because the controller has fenced broker {leader}.",
+            [],
+            $"Unless broker {leader} is starting or stopping, check the network between that broker and the controller.",
+            "raftlog cluster raft",
+            leader
+        );
     }
 
     private static IEnumerable<Cause> TooFewInSync(PartitionAnalysis partition, LeaderObservation led)

@@ -66,6 +66,23 @@ public class RepairTests
         Assert.DoesNotContain("cancel", blocked.Outcome.Out, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_leader_that_only_the_controller_cannot_reach_is_explained()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        var controller = (await live.Client.Admin.DescribeQuorumAsync(Ct)).Leader;
+        var cutOff = (controller % 3) + 1;
+        var bystander = (cutOff % 3) + 1;
+        await CreateAsync(scene, scene.Orders, cutOff);
+        scene.Shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{live.Cluster[bystander].Server!.AdminEndpoint}";
+
+        live.Cluster.Cut(controller, cutOff);
+
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "leaderFenced");
+        Assert.EndsWith("Client requests are rejected or blocked.", seen.Answer, StringComparison.Ordinal);
+    }
+
     private static async Task CreateAsync(CliScenario scene, string topic, params int[] brokers)
     {
         await scene.CreateAsync(topic);
