@@ -34,7 +34,10 @@ internal static class FieldResolution
                 own.TryGetField(field.Name, out var target)
                 || (own.TryGetFieldAlias(field.Name, out target) && !written.Contains(target.Name))
             )
-                (values[target.Pos], isRead[target.Pos]) = (reader.Read(null, field.Schema, target.Schema, decoder), true);
+                (values[target.Pos], isRead[target.Pos]) = (
+                    reader.Read(null, field.Schema, target.Schema, decoder),
+                    true
+                );
             else
                 skip(field.Schema, decoder);
         }
@@ -61,7 +64,9 @@ internal static class FieldResolution
                 Encode(logical.BaseSchema, value, encoder);
                 break;
             case UnionSchema union:
-                var branch = union.Schemas.First(each => each.Tag == Schema.Type.Null == (value.Type == JTokenType.Null));
+                var branch = union.Schemas.First(each =>
+                    each.Tag == Schema.Type.Null == (value.Type == JTokenType.Null)
+                );
                 encoder.WriteUnionIndex(union.Schemas.IndexOf(branch));
                 Encode(branch, value, encoder);
                 break;

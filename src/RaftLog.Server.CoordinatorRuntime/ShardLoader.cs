@@ -137,7 +137,14 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         try
         {
             long? producerId = header.IsTransactional ? header.ProducerId : null;
-            return Machine.TryLoad(new LoadedRecord(view.Key.Span.ToArray(), view.Value.ToArray(), header.BaseTimestamp + view.TimestampDelta, producerId));
+            return Machine.TryLoad(
+                new LoadedRecord(
+                    view.Key.Span.ToArray(),
+                    view.Value.ToArray(),
+                    header.BaseTimestamp + view.TimestampDelta,
+                    producerId
+                )
+            );
         }
         catch (MalformedMessageException)
         {

@@ -61,12 +61,15 @@ public sealed class GroupMetrics : IGroupObserver
             "raftlog_group_offsets_removed_total",
             "Committed offsets that expired or were deleted."
         );
-        _rebalances = new RebalanceCounters(factory.CreateCounter(
-            "raftlog_group_rebalances_total",
-            "Rebalances started, by cause. Consumption pauses or slows during a rebalance.",
-            "group",
-            "reason"
-        ), GroupSeriesMax);
+        _rebalances = new RebalanceCounters(
+            factory.CreateCounter(
+                "raftlog_group_rebalances_total",
+                "Rebalances started, by cause. Consumption pauses or slows during a rebalance.",
+                "group",
+                "reason"
+            ),
+            GroupSeriesMax
+        );
         _groups = factory.CreateGauge("raftlog_groups", "Groups this broker coordinates, by state.", "state");
         _members = new ExpiringGaugeSeries(
             factory.CreateGauge("raftlog_group_members", "Members of the group.", "group")

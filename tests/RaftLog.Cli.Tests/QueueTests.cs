@@ -151,7 +151,10 @@ public class QueueTests(LiveCluster live)
     [InlineData("topic config unset orders share.retention.policy", "retention.bytes=1")]
     [InlineData("queue create mailers orders --retention-policy delete", "retention.ms=1h")]
     [InlineData("queue create mailers orders --retention-policy delete --scheduling", "retention.ms=7d")]
-    public async Task A_retention_that_stops_waiting_for_a_backlog_asks_a_user_and_warns_a_script(string change, string limit)
+    public async Task A_retention_that_stops_waiting_for_a_backlog_asks_a_user_and_warns_a_script(
+        string change,
+        string limit
+    )
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await PrepareAsync(scene);

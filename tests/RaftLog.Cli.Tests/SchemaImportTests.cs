@@ -82,14 +82,11 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
         await OnAsync(_source, "register later new.json");
         HashSet<string> seen = [];
-        await using var target = await StartProxyAsync(
-            _target,
-            beforeRequest: async () =>
-            {
-                using var response = await Http.GetAsync($"{_target.SchemaRegistryUrl}/subjects/other/versions", Cancel);
-                seen.Add(await response.Content.ReadAsStringAsync(Cancel));
-            }
-        );
+        await using var target = await StartProxyAsync(_target, beforeRequest: async () =>
+        {
+            using var response = await Http.GetAsync($"{_target.SchemaRegistryUrl}/subjects/other/versions", Cancel);
+            seen.Add(await response.Content.ReadAsStringAsync(Cancel));
+        });
 
         await _shell.DoAsync($"schema import {_source.SchemaRegistryUrl} --schema-registry-url {target.Urls.Single()}");
 

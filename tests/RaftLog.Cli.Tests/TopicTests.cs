@@ -136,7 +136,10 @@ public class TopicTests(LiveCluster live)
 
         await scene.DoAsync($"topic config set orders {config}=30d", "n\n");
 
-        (await scene.RunAsync($"topic config set orders {config}=1d", "n\n")).Fails(ExitCode.Failed, "may delete records");
+        (await scene.RunAsync($"topic config set orders {config}=1d", "n\n")).Fails(
+            ExitCode.Failed,
+            "may delete records"
+        );
         scene.Shell.IsTerminal = false;
         await scene.DoAsync($"topic config set orders {config}=1d");
     }

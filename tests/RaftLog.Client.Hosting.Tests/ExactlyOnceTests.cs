@@ -219,7 +219,11 @@ public sealed class ExactlyOnceTests
     public async Task A_failure_of_the_custom_partitioner_rejects_only_its_record(bool isOutOfRange)
     {
         await using var broker = await StartBrokerAsync("one", "bad", "two");
-        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work = static (r, output, _) =>
+        Func<ConsumedRecord<string, string>, IRecordOutput, CancellationToken, ValueTask> work = static (
+            r,
+            output,
+            _
+        ) =>
         {
             output.Add("invoices", r.Value, r.Value);
             return ValueTask.CompletedTask;
@@ -229,13 +233,16 @@ public sealed class ExactlyOnceTests
             : isOutOfRange ? partitionCount
             : throw new FormatException();
 
-        await using var application = await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog =>
-            raftLog
-                .AddProducer<string, string>(o => o.CustomPartitioner = PartitionOf)
-                .AddExactlyOnceHandler<Application.Transform, string, string>(static o =>
-                    Application.Configure(o, static o => o.DeadLetterTopic = "orders.dlq")
-                )
-                .Services.AddSingleton(work)
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            shutdownTime: null,
+            raftLog =>
+                raftLog
+                    .AddProducer<string, string>(o => o.CustomPartitioner = PartitionOf)
+                    .AddExactlyOnceHandler<Application.Transform, string, string>(static o =>
+                        Application.Configure(o, static o => o.DeadLetterTopic = "orders.dlq")
+                    )
+                    .Services.AddSingleton(work)
         );
 
         Assert.Equal(["one", "two"], await ReadUpToAsync(broker, "two"));
@@ -253,7 +260,8 @@ public sealed class ExactlyOnceTests
                 broker.BootstrapServers,
                 (record, output, ct) => Copy(record with { Value = run }, output, ct),
                 static o =>
-                    o.OnPartitionsAssigned = static (change, ct) => new(change.SeekAsync("orders", Position.Earliest, ct))
+                    o.OnPartitionsAssigned = static (change, ct) =>
+                        new(change.SeekAsync("orders", Position.Earliest, ct))
             );
             await ReadUpToAsync(broker, run);
         }

@@ -194,8 +194,10 @@ public sealed class HandlerTests
     {
         await using var broker = await StartBrokerAsync();
 
-        await using var application = await Application.StartAsync(broker.BootstrapServers, new Journal().Write, static o =>
-            o.Topics = ["orders,invoices"]
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            new Journal().Write,
+            static o => o.Topics = ["orders,invoices"]
         );
 
         await Waiting.UntilAsync(async () =>

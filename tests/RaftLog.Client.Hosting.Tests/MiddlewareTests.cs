@@ -139,13 +139,18 @@ public sealed class MiddlewareTests
                 throw new IOException();
         };
 
-        await using var application = await Application.StartAsync(broker.BootstrapServers, shutdownTime: null, raftLog =>
-            raftLog
-                .AddMiddleware<AbandonsFirstCall>()
-                .AddMiddleware<LinksToken>()
-                .AddExactlyOnceHandler<Application.Transform, string, string>(static o => Application.Configure(o, null))
-                .Services.AddSingleton(work)
-                .AddSingleton(finishFirst)
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            shutdownTime: null,
+            raftLog =>
+                raftLog
+                    .AddMiddleware<AbandonsFirstCall>()
+                    .AddMiddleware<LinksToken>()
+                    .AddExactlyOnceHandler<Application.Transform, string, string>(static o =>
+                        Application.Configure(o, null)
+                    )
+                    .Services.AddSingleton(work)
+                    .AddSingleton(finishFirst)
         );
 
         await Waiting.UntilAsync(async () => (await broker.ReadAsync("invoices")).Count > 0);

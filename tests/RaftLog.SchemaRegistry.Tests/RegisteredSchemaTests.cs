@@ -98,9 +98,17 @@ public class RegisteredSchemaTests : BrokerTest
     [InlineData("{'type':'record','name':'R','fields':[{'name':'x','type':'int','default':3}]}", "{}", "06")]
     public async Task Avro_writes_the_default_of_a_new_field_unchanged(string type, string value, string bytes)
     {
-        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf($"{Item},{{'name':'b','type':{type},'default':{value}}}"));
+        await RegisterAsync(
+            "t-value",
+            SchemaFormat.Avro,
+            OrderOf($"{Item},{{'name':'b','type':{type},'default':{value}}}")
+        );
 
-        await ProduceAsync("t", new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }), ValueOf(Item, ""));
+        await ProduceAsync(
+            "t",
+            new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }),
+            ValueOf(Item, "")
+        );
 
         Assert.Equal(bytes, Convert.ToHexString((await LastAsync("t", Serdes.ByteArray)).AsSpan(6)));
     }
@@ -110,7 +118,11 @@ public class RegisteredSchemaTests : BrokerTest
     {
         await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf(Renamed.Name));
 
-        await ProduceAsync("t", new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }), ValueOf(Item, "tea"));
+        await ProduceAsync(
+            "t",
+            new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }),
+            ValueOf(Item, "tea")
+        );
 
         Assert.Equal("tea", (await LastAsync("t", new AvroSerde<GenericRecord>(Registry)))["name"]);
     }

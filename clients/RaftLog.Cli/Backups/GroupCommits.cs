@@ -11,6 +11,8 @@ internal sealed class GroupCommits(RaftLogClient client, string group)
     internal Task<Dictionary<TopicPartition, (long Offset, string? Metadata)>> ListAsync(CancellationToken ct) =>
         _groups.ListCommitsAsync(group, ct);
 
-    internal Task AlterAsync(Dictionary<TopicPartition, (long Offset, string Metadata)> commits, CancellationToken ct) =>
-        _groups.CommitAsync(group, CommitIdentity.NoMember, commits, ct);
+    internal Task AlterAsync(
+        Dictionary<TopicPartition, (long Offset, string Metadata)> commits,
+        CancellationToken ct
+    ) => _groups.CommitAsync(group, CommitIdentity.NoMember, commits, ct);
 }

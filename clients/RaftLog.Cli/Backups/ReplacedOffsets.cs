@@ -125,7 +125,12 @@ internal sealed class ReplacedOffsets
             .Where(each => existing.Partitions.ElementAtOrDefault(each.Partition)?.Leader >= 0)
             .ToDictionary(static each => each.Partition, static each => each.EndOffset.Value);
         var (starts, newer) = (await FindAsync(Position.Earliest), await FindAsync(Position.AtTime(time)));
-        return [.. ends.Keys.Where(partition => starts[partition] < ends[partition] && newer[partition] == starts[partition])];
+        return
+        [
+            .. ends.Keys.Where(partition =>
+                starts[partition] < ends[partition] && newer[partition] == starts[partition]
+            ),
+        ];
 
         Task<Dictionary<int, long>> FindAsync(Position position) =>
             OffsetLookup.FindAsync(_client.Core, _topic, position, _run.Token, [.. ends.Keys]);

@@ -74,7 +74,10 @@ internal sealed class PlannedTopic
     /// <summary>Returns the confirmation that the planned configs need, because they can delete records.</summary>
     internal Task<Confirmation> FindConfirmationAsync(Invocation run) =>
         Exists
-            ? new RetentionChange(name => _current.GetValueOrDefault(name).Value, Changes).FindConfirmationAsync(run, Name)
+            ? new RetentionChange(name => _current.GetValueOrDefault(name).Value, Changes).FindConfirmationAsync(
+                run,
+                Name
+            )
             : Task.FromResult(Confirmation.Never);
 
     internal Task ApplyAsync()

@@ -111,7 +111,10 @@ internal sealed class QueueCreate : Verb
         var summary =
             $"queue {group} on topic {topic.Name}, {(deadLetters is null ? "without dead letters" : $"with dead letters in {deadLetters.Name}")}";
         var confirmation = await topic.FindConfirmationAsync(run);
-        var plan = confirmation != Confirmation.Never ? $"set up {summary}, which may delete records permanently" : $"set up {summary}";
+        var plan =
+            confirmation != Confirmation.Never
+                ? $"set up {summary}, which may delete records permanently"
+                : $"set up {summary}";
         var change = new Change(plan, $"Set up {summary}.", row, async () =>
         {
             await topic.ApplyAsync();

@@ -44,7 +44,10 @@ internal sealed class SchemaConfig : Verb
             // A read-only mode rejects a change of the level.
             var (levels, modes) = (Changes("config", _compatibility), Changes("mode", _mode));
             var locks = run.Get(_mode)?.StartsWith(SubjectSettings.ReadOnly, StringComparison.OrdinalIgnoreCase);
-            await run.ApplyAsync("SchemaConfigChange", [.. locks == true ? levels.Concat(modes) : modes.Concat(levels)]);
+            await run.ApplyAsync(
+                "SchemaConfigChange",
+                [.. locks == true ? levels.Concat(modes) : modes.Concat(levels)]
+            );
             return;
         }
 

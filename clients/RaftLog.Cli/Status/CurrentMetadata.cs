@@ -38,8 +38,16 @@ internal static class CurrentMetadata
         {
             var down = metadata.View.Brokers.Keys.Where(id => status.FindBroker(id)?.IsDown == true).Order().ToList();
             var notice = status.StaleNotice
-                ?? (down.Count == 0 ? null : $"The metadata may be stale, because it may come from {Phrases.Brokers(down)}, which the other brokers cannot reach.");
-            if (notice is null || !(waitsForQuorum || status.HasMetadataQuorum) || Stopwatch.GetElapsedTime(start) > WaitMax)
+                ?? (
+                    down.Count == 0
+                        ? null
+                        : $"The metadata may be stale, because it may come from {Phrases.Brokers(down)}, which the other brokers cannot reach."
+                );
+            if (
+                notice is null
+                || !(waitsForQuorum || status.HasMetadataQuorum)
+                || Stopwatch.GetElapsedTime(start) > WaitMax
+            )
                 return notice;
             await Task.Delay(PollInterval, ct);
             await metadata.RefreshAsync().WaitAsync(ct);

@@ -64,7 +64,9 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
     private static Confirmation ConfirmationOf(IEnumerable<string> configs) =>
         configs
             .Select(static name =>
-                name == Kafka.MinCompactionLagMs || name == Kafka.DeleteRetentionMs || name == Kafka.ShareRetentionPolicy
+                name == Kafka.MinCompactionLagMs
+                || name == Kafka.DeleteRetentionMs
+                || name == Kafka.ShareRetentionPolicy
                     ? Confirmation.AtTerminal
                     : Confirmation.Always
             )

@@ -25,7 +25,10 @@ internal abstract class TopicConfigChange : Verb
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
         var retention = new RetentionChange(name => configs.GetValueOrDefault(name).Value, changes);
         var confirmation = await retention.FindConfirmationAsync(run, topic);
-        var plan = confirmation != Confirmation.Never ? $"change {what}, which may delete records permanently" : $"change {what}";
+        var plan =
+            confirmation != Confirmation.Never
+                ? $"change {what}, which may delete records permanently"
+                : $"change {what}";
         var all = new Change(plan, $"Changed {what}.", row, () =>
             admin.AlterTopicConfigAsync(topic, changes, run.Token)
         );

@@ -84,8 +84,10 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
         try
         {
             return (
-                    await client.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
-                ).Code is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException;
+                await client.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
+            ).Code
+                is ErrorCode.UnknownTopicOrPartition
+                    or ErrorCode.InvalidTopicException;
         }
         catch (CallFailedException)
         {

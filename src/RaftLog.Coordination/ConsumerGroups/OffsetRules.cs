@@ -212,8 +212,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var names = topics.Values.ToHashSet(StringComparer.Ordinal);
         DeleteWhere(
-            (name, offset) =>
-                offset.TopicId == Guid.Empty ? names.Contains(name) : topics.ContainsKey(offset.TopicId)
+            (name, offset) => offset.TopicId == Guid.Empty ? names.Contains(name) : topics.ContainsKey(offset.TopicId)
         );
     }
 

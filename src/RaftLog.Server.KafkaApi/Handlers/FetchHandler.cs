@@ -94,9 +94,10 @@ internal sealed class FetchHandler(
             var query = target.Query;
             if (!hasReplicaId && last != (query.TopicName, query.TopicId))
                 (last, found) = ((query.TopicName, query.TopicId), FindTopic(context, image, query));
-            var group = found.Topic is { } topic && (uint)query.Partition < (uint)topic.Partitions.Length
-                ? topic.GroupOf(query.Partition)
-                : (RaftGroupId?)null;
+            var group =
+                found.Topic is { } topic && (uint)query.Partition < (uint)topic.Partitions.Length
+                    ? topic.GroupOf(query.Partition)
+                    : (RaftGroupId?)null;
             Partition? partition = null;
             var error =
                 found.Error != ErrorCode.None ? found.Error

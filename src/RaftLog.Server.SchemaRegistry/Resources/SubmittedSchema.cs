@@ -129,7 +129,9 @@ internal sealed record SubmittedSchema(SchemaBody Body, ParsedSchema Parsed, Sto
         var fingerprint = Hash($"{type}\0{parsed.Print(SchemaForm.Identity)}{suffix}");
 
         // After a permanent deletion, a reference's subject and version can name another schema.
-        var referenced = string.Concat(sorted.Select(each => call.Image.SchemaOf(new(each.Subject, each.Version)).Uuid));
+        var referenced = string.Concat(
+            sorted.Select(each => call.Image.SchemaOf(new(each.Subject, each.Version)).Uuid)
+        );
         var uuid =
             isImport && Guid.TryParse(body.Guid, out var imported) && imported != Guid.Empty
                 ? imported

@@ -131,11 +131,14 @@ public class OutageStatusTests
         live.Cluster.Isolate(1);
         await Waiting.UntilAsync(() =>
             live.Cluster[1].Server!.Member.Metadata.IsStale
-            && live.Cluster.Brokers.Skip(1).All(static broker => broker.Server!.Member.Metadata.Image.Brokers[1].IsFenced)
+            && live.Cluster.Brokers.Skip(1)
+                .All(static broker => broker.Server!.Member.Metadata.Image.Brokers[1].IsFenced)
         );
         await scene.Shell.DoAsync("user add late", "secret\n");
         await Waiting.UntilAsync(() =>
-            live.Cluster.Brokers.Skip(1).All(static broker => broker.Server!.Member.Metadata.Image.Users.ContainsKey("late"))
+            live
+                .Cluster.Brokers.Skip(1)
+                .All(static broker => broker.Server!.Member.Metadata.Image.Users.ContainsKey("late"))
         );
 
         // Each read goes to a random broker.

@@ -56,10 +56,23 @@ public sealed class PlannerTests
         const long FutureMs = 1_000_000_000_000;
         SegmentBoundary[] segments =
         [
-            Segments[0] with { LastAppendTimeMs = FutureMs },
-            Segments[1] with { LastAppendTimeMs = FutureMs, CreatedTimeMs = FutureMs },
-            Segments[2] with { CreatedTimeMs = 3000 },
-            Segments[3] with { CreatedTimeMs = FutureMs },
+            Segments[0] with
+            {
+                LastAppendTimeMs = FutureMs,
+            },
+            Segments[1] with
+            {
+                LastAppendTimeMs = FutureMs,
+                CreatedTimeMs = FutureMs,
+            },
+            Segments[2] with
+            {
+                CreatedTimeMs = 3000,
+            },
+            Segments[3] with
+            {
+                CreatedTimeMs = FutureMs,
+            },
         ];
         var planner = new CompactionPlanner(Settings with { MinLagMs = 3000 }, segments, new(500), nowMs);
 
