@@ -27,10 +27,12 @@ internal sealed class LiveClusterState
     private LiveClusterState(ApiServices services, MetadataImage image, (List<BrokerReport>, List<Gap>) responses)
     {
         (_leadership, Image, (Reports, Missing)) = (services.Leadership, image, responses);
+
+        // A report alone proves nothing: a wiped broker responds before it has registered, but does not list itself.
         _reachable =
         [
             services.Cluster.SelfId.Value,
-            .. Reports.SelectMany(static report => (report.Leadership?.Reachable ?? []).Append(report.Broker)),
+            .. Reports.SelectMany(static report => report.Leadership?.Reachable ?? [report.Broker]),
         ];
         Reports.ForEach(Add);
         Missing = Missing.ConvertAll(gap =>

@@ -258,9 +258,15 @@ public sealed class ClusterMembershipTests
         await TestCluster.EventuallyAsync(() => cluster[1].Node.Network!.Connected.Count == 2);
         var reachable = cluster[1].Node.Host.Peers.Alive;
         var isolation = IsolationCheck.Run(cluster[1].Node, cluster[1].Member);
+        using var http = new HttpClient();
+        var overview = await http.GetStringAsync(
+            new Uri($"http://{cluster[1].AdminEndpoint}/api/v1/overview"),
+            TestContext.Current.CancellationToken
+        );
         await giveUp.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starts);
+        Assert.Contains("The metadata quorum lacks 2 of its 3 voters.", overview, StringComparison.Ordinal);
         Assert.Empty(reachable);
         Assert.True(isolation.IsPassed, isolation.Detail);
     }
