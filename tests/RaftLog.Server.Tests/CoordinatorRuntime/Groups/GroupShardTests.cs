@@ -182,8 +182,8 @@ public sealed class GroupShardTests
         await Waiting.UntilAsync(async () => await AskAsync(next) is { ErrorCode: ErrorCode.None, Topics.Count: 0 });
     }
 
-    private static Task DeleteOrdersAsync(TestBroker broker) =>
-        broker.Cluster.DecideAsync(
+    private static async Task DeleteOrdersAsync(TestBroker broker) =>
+        await broker.Cluster.DecideAsync(
             static machine => machine.DecideDeleteTopics([new("orders", Guid.Empty)]),
             CancellationToken.None
         );
