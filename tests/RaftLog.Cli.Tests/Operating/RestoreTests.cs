@@ -497,8 +497,8 @@ public class RestoreTests
 
     [Theory]
     [InlineData("", false, 6)]
-    [InlineData("--offset 3", false, 6)]
-    [InlineData("--offset 3", true, 5)]
+    [InlineData("--offset 1", false, 6)]
+    [InlineData("--offset 1", true, 3)]
     public async Task A_redrive_is_undone_unless_its_records_were_uploaded(string selection, bool uploads, int unsent)
     {
         var (store, lost) = await LoseAsync(async scene =>
