@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server;
@@ -49,14 +50,7 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Gets a broker by id.</summary>
     /// <param name="node">The broker id, starting at 1.</param>
     /// <exception cref="ArgumentOutOfRangeException">The broker does not exist.</exception>
-    public EmbeddedBroker this[int node] =>
-        node >= 1 && node <= _brokers.Length
-            ? _brokers[node - 1]
-            : throw new ArgumentOutOfRangeException(
-                nameof(node),
-                node,
-                $"Broker ids range from 1 to {_brokers.Length}."
-            );
+    public EmbeddedBroker this[int node] => _brokers[CheckId(node) - 1];
 
     /// <summary>Starts a cluster; completes once clients can use it and its topics.</summary>
     /// <param name="nodes">The number of brokers.</param>
@@ -129,11 +123,11 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Cuts the link between two brokers, in both directions.</summary>
-    public void Cut(int node, int other) => _network.Isolate(node, other);
+    public void Cut(int node, int other) => _network.Isolate(CheckId(node), CheckId(other));
 
     /// <summary>Cuts a broker off from all others. Clients still reach it.</summary>
     public void Isolate(int node) =>
-        _network.Isolate(node, [.. Enumerable.Range(1, _brokers.Length).Where(other => other != node)]);
+        _network.Isolate(CheckId(node), [.. Enumerable.Range(1, _brokers.Length).Where(other => other != node)]);
 
     /// <summary>Restores all links.</summary>
     public void Heal() => _network.Heal();
@@ -226,4 +220,9 @@ public sealed class TestCluster : IAsyncDisposable
 
     private Task CatchUpAsync() =>
         Task.WhenAll(_brokers.Select(static b => b.Server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask));
+
+    private int CheckId(int id, [CallerArgumentExpression(nameof(id))] string? parameter = null) =>
+        id >= 1 && id <= _brokers.Length
+            ? id
+            : throw new ArgumentOutOfRangeException(parameter, id, $"Broker ids range from 1 to {_brokers.Length}.");
 }

@@ -37,6 +37,8 @@ public sealed class TestClusterTests
             cluster.LeaderOfAsync("orders", 1, Cancel)
         );
         var broker = Assert.Throws<ArgumentOutOfRangeException>(() => cluster[0]);
+        Assert.Throws<ArgumentOutOfRangeException>("other", () => cluster.Cut(1, 2));
+        Assert.Throws<ArgumentOutOfRangeException>("node", () => cluster.Isolate(2));
 
         Assert.StartsWith("There is no topic 'ordres'.", topic.Message, StringComparison.Ordinal);
         Assert.StartsWith(
