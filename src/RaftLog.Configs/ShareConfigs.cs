@@ -59,4 +59,8 @@ public static class ShareConfigs
         ConfigDefinition WithSameRange(string brokerName, int value, string documentation) =>
             Int(brokerName, value, documentation, config.Minimum, config.Maximum);
     }
+
+    /// <summary>True for a consumer group that stores the progress of a redrive.</summary>
+    public static bool IsRedriveGroup(ReadOnlySpan<char> groupId) =>
+        groupId.EndsWith(RedriveGroupSuffix, StringComparison.Ordinal);
 }

@@ -262,7 +262,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             return true;
 
         // Dead letters outlive the offset retention, and a redrive without its offsets would send them all again.
-        if (group.Id.EndsWith(ShareConfigs.RedriveGroupSuffix, StringComparison.Ordinal))
+        if (ShareConfigs.IsRedriveGroup(group.Id))
             return false;
 
         // The mirror cannot renew its offsets while its source is down, which is when a standby needs them.

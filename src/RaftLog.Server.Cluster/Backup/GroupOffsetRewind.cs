@@ -60,7 +60,8 @@ internal sealed class GroupOffsetRewind
             var wanted = Math.Min(processed, end);
 
             // A redrive's metadata lists more finished letters above its offset.
-            var listsUnsafeLetters = IsRedrive(group) && last != safe && committed.Metadata.Length > 0;
+            var listsUnsafeLetters =
+                ShareConfigs.IsRedriveGroup(group) && last != safe && committed.Metadata.Length > 0;
             if (wanted >= committed.Position && !listsUnsafeLetters)
                 continue;
 
@@ -69,7 +70,7 @@ internal sealed class GroupOffsetRewind
             var reason =
                 position > wanted
                     ? $"The output of offsets {wanted} to {position - 1} may be missing, but they were trimmed, and cannot be processed again."
-                : IsRedrive(group) ? "The records of its last redrive may be missing."
+                : ShareConfigs.IsRedriveGroup(group) ? "The records of its last redrive may be missing."
                 : position == processed ? "The output of its last transactions may be missing."
                 : "The later records are not in the backup.";
             yield return (
@@ -93,9 +94,6 @@ internal sealed class GroupOffsetRewind
             yield return batch.ToArray();
         }
     }
-
-    private static bool IsRedrive(string group) =>
-        group.EndsWith(ShareConfigs.RedriveGroupSuffix, StringComparison.Ordinal);
 
     private static OffsetRecord? ReadOffset(in RecordView record)
     {
@@ -133,7 +131,7 @@ internal sealed class GroupOffsetRewind
             var commit = commits.Last = new Commit(_order++, record);
             if (header.IsTransactional && _plan.SafeMs != long.MaxValue)
                 AwaitMarker(header.ProducerId, commits, commit);
-            else if (appendTimeMs <= _plan.SafeMs || !IsRedrive(record.GroupId))
+            else if (appendTimeMs <= _plan.SafeMs || !ShareConfigs.IsRedriveGroup(record.GroupId))
                 commits.Confirm(commit);
         }
     }
