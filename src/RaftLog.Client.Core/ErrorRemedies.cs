@@ -8,7 +8,7 @@ internal static class ErrorRemedies
         {
             ErrorCode.NetworkException => "Check the address, and that a broker runs there.",
             ErrorCode.RequestTimedOut =>
-                "The broker is overloaded or unreachable: check its health, or raise the timeout.",
+                "The broker is overloaded, unreachable or throttling this client: check its health and the client's quotas, or raise the timeout.",
             ErrorCode.UnknownTopicOrPartition => "Create the topic first, or check its name.",
             ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower =>
                 "The partition has no leader: check that a majority of its replicas are online.",

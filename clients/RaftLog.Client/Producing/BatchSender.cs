@@ -369,6 +369,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         var isBusy = false;
         foreach (var queue in _queues)
         {
+            queue.HasLeader = _client.Metadata.View.TryGetLeader(queue.Partition, out _);
             if (queue.Expire(now, Report) is { } closed)
                 Seal(closed);
             if (queue.IsEmpty)

@@ -40,7 +40,13 @@ internal sealed class PartitionBatchQueue(
     /// <summary>The in-flight limit. Brokers detect duplicates only among a producer's last five batches.</summary>
     internal const int InFlightMax = 5;
 
-    private static readonly Problem Waiting = new(ErrorCode.LeaderNotAvailable);
+    /// <summary>The problem while no attempt has failed.</summary>
+    private static readonly Problem Waiting = new(
+        ErrorCode.RequestTimedOut,
+        Detail: "The leader did not acknowledge the records within DeliveryTimeout."
+    );
+
+    private static readonly Problem NoLeader = new(ErrorCode.LeaderNotAvailable);
     private static readonly Problem Disposed = new(
         ErrorCode.RequestTimedOut,
         Detail: "The producer was disposed before the records were acknowledged.",
@@ -82,6 +88,9 @@ internal sealed class PartitionBatchQueue(
 
     /// <summary>True while the partition is on a broker's ready list. Accessed only by the sender.</summary>
     internal bool IsInBrokerQueue { get; set; }
+
+    /// <summary>False if the last sweep found no leader in the metadata. Accessed only by the sender.</summary>
+    internal bool HasLeader { get; set; }
 
     /// <summary>The timestamp of the next scheduled check. Accessed only by the sender.</summary>
     internal long NextCheckAt { get; set; } = long.MaxValue;
@@ -514,14 +523,9 @@ internal sealed class PartitionBatchQueue(
 
     private void ReportExpired(ProducerBatch batch, long now, Action<ProducerBatch, RaftLogException> failed)
     {
-        var isSent = batch.Sequence is not null;
-        var problem = isSent
-            ? _problem with
-            {
-                Detail =
-                    $"{_problem.Detail ?? _problem.Code.DefaultMessage()} The records may still have been written.",
-            }
-            : _problem;
+        var problem = ReferenceEquals(_problem, Waiting) && !HasLeader ? NoLeader : _problem;
+        if (batch.Sequence is not null)
+            problem = problem with { Detail = $"{problem.Description} The records may still have been written." };
         ReportFailed(batch, problem, now, failed);
     }
 

@@ -220,6 +220,36 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_record_that_times_out_at_a_slow_leader_does_not_blame_an_election()
+    {
+        var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(10));
+        await using var other = broker.Connect();
+        var topic = await CreateTopicAsync(other);
+        await using var client = broker.Connect(o =>
+            (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1))
+        );
+        await using var producer = client.CreateProducer<string, string>(
+            new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit }
+        );
+        // An acknowledgement clears earlier errors, such as those of getting a producer id.
+        var first = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small, () => first.IsCompleted);
+        await first;
+        var before = ProduceRequests;
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldResponse);
+
+        var send = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests > before);
+        await clock.AdvanceUntilAsync(limit, () => send.IsCompleted);
+        broker.Proxy.ReleaseHeldResponses();
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => send);
+        Assert.Equal(ErrorCode.RequestTimedOut, failure.ErrorCode);
+        Assert.Contains("may still have been written", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("quotas", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Slow(SlowBecause.RealTime)]
     public async Task A_missing_topic_fails_long_before_the_call_timeout()
     {
