@@ -28,7 +28,7 @@ internal sealed record ApiRoute(
 
     internal bool HasETag { get; init; }
 
-    /// <summary>True when <see cref="BulkLimits"/> apply.</summary>
+    /// <summary>True if the route reads records or backups, and therefore waits for <see cref="BulkLimits"/>.</summary>
     internal bool IsBulk { get; init; }
 
     internal string Method { get; private init; } = HttpMethods.Get;
@@ -62,7 +62,6 @@ internal sealed record ApiRoute(
         {
             Method = HttpMethods.Post,
             Body = body,
-            IsBulk = true,
         };
 
     /// <summary>A deletion has no body. A cross-site DELETE needs a CORS preflight, which is never granted.</summary>

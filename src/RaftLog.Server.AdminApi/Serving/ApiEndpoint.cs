@@ -79,7 +79,7 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
         services.Security.RestrictAnonymous(caller, route, context);
         var request = new ApiRequest(context, route, pathValues, caller, services);
         request.ValidateQuery();
-        if (route.IsBulk)
+        if (BulkLimits.AppliesTo(route, context.Request.ContentLength))
             await services.Bulk.RunAsync(() => RespondAsync(context, route, request), context.RequestAborted);
         else
             await RespondAsync(context, route, request);

@@ -20,7 +20,10 @@ internal static class ApiRoutes
             .. TopicResource.Routes(json),
             .. CorruptionResource.Routes(json),
             .. GroupResource.Routes(json),
-            .. BackupResource.Routes(json),
+            // A change of backups may read many objects, however small its body is.
+            .. BackupResource
+                .Routes(json)
+                .Select(static route => route.Body is null ? route : route with { IsBulk = true }),
             .. MirrorResource.Routes(json),
             .. RaftResource.Routes(json),
             .. EventResource.Routes(json),
