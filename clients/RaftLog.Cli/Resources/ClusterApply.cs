@@ -50,6 +50,7 @@ internal sealed class ClusterApply : Verb
         var path = run.CliEnvironment.FullPath(name);
         var (wanted, errors) = ResourceFile.Parse(name, UserFile.ReadText("cluster apply", path, FileBytesMax));
         Reject(run, ExitCode.UsageError, errors, "Correct the file.");
+        WarnOfAbsentSections(run, wanted, name);
         var plan = await PlanAsync(run, wanted, Path.GetDirectoryName(path) ?? path);
         run.Terminal.WriteLines(plan.Skipped.Select(static each => $"Warning: skipping {each}"));
         Reject(
@@ -61,6 +62,7 @@ internal sealed class ClusterApply : Verb
         run.Output.Summary.Add("withheld", Cell.Table(plan.Withheld.Select(static each => each.Row)));
         run.Output.Summary.Add("skippedConfigs", Cell.List(plan.Skipped));
         await run.ConfirmAndApplyAsync("ClusterApply", plan.Changes);
+        var compared = run.Has(_only) ? "the selected sections of the file" : "the file";
         if (plan.Withheld.Count > 0)
             run.Terminal.WriteInfo(
                 $"The cluster has more than the file. {_prune.Name} would {Phrases.List(plan.Withheld.Select(static each => each.Plan))}."
@@ -68,8 +70,8 @@ internal sealed class ClusterApply : Verb
         else if (plan.Changes.Count == 0)
             run.Terminal.WriteInfo(
                 plan.Skipped.Count == 0
-                    ? "The cluster matches the file."
-                    : "The cluster matches the file, apart from the skipped configs."
+                    ? $"The cluster matches {compared}."
+                    : $"The cluster matches {compared}, apart from the skipped configs."
             );
     }
 
@@ -94,6 +96,15 @@ internal sealed class ClusterApply : Verb
             static each => each.Key,
             each => each.Value with { ReplicationFactor = factor ?? each.Value.ReplicationFactor }
         );
+
+    /// <summary>An absent section has an empty plan, although the cluster was not compared with it.</summary>
+    private void WarnOfAbsentSections(Invocation run, ClusterResources wanted, string file)
+    {
+        if (run.Has(_only) && ClusterResources.KindsOf(run, _only).Except(wanted.Kinds).ToList() is [_, ..] absent)
+            run.Terminal.WriteLines(
+                $"Warning: {_only.Name} selects {Phrases.List(absent.Select(ResourceFile.KeyOf))}, but {file} has only {Phrases.List(wanted.Kinds.Select(ResourceFile.KeyOf))}. An absent section is not compared."
+            );
+    }
 
     private async Task<ResourcePlan> PlanAsync(Invocation run, ClusterResources wanted, string folder)
     {

@@ -89,6 +89,20 @@ public class ResourceFileTests(LiveCluster shared)
         Assert.Equal(3, (await shell.DoAsync("acl list -o json")).Items.Length);
     }
 
+    [Fact]
+    public async Task A_selected_section_that_the_file_lacks_causes_a_warning()
+    {
+        var scene = new CliScenario(shared);
+        scene.Shell.Write("f.yaml", scene.Own("topics:\n  payments: {}\ngroups: {}\n"));
+
+        var absent = await scene.DoAsync("cluster apply f.yaml --only acls,groups");
+        var present = await scene.DoAsync("cluster apply f.yaml --only groups");
+
+        Assert.Contains("selects acls, but f.yaml has only topics and groups.", absent.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("Warning", present.Error, StringComparison.Ordinal);
+        (await scene.RunAsync("topic describe payments")).Expect(ExitCode.NotFound);
+    }
+
     [Theory]
     [InlineData("topics:\n  payments: { partitons: 3 }", "f.yaml:2", "did you mean partitions?")]
     [InlineData("topics:\n  payments: { partitions: 0 }", "f.yaml:2", "must be")]
