@@ -192,7 +192,7 @@ internal sealed class GroupSeek : Verb
     {
         var (to, shift) = (run.Get(_to), run.Get(_by));
         var targets = await (to ?? PositionSpec.End).ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
-        var logs = await Partitions.ReadRangesAsync(admin, topic, run.Token);
+        var logs = await Partitions.ReadRangesAsync(admin, topic, run.Get(_partitions), run.Token);
         return from target in targets
             let name = new TopicPartition(topic, target.Key)
             let position = committed.GetValueOrDefault(name)

@@ -265,8 +265,22 @@ internal sealed class Consume : Verb
             );
         }
 
-        return (from, run.Get(_until) is { } until ? await until.ToPositionAsync(admin, topic, [], ct) : null);
+        return (from, run.Get(_until) is { } until ? await EndOfAsync(run, admin, topic, until, ct) : null);
     }
+
+    /// <summary>Resolves the position as the reader would, but only in the selected partitions.</summary>
+    private async Task<Position> EndOfAsync(
+        Invocation run,
+        AdminClient admin,
+        string topic,
+        PositionSpec until,
+        CancellationToken ct
+    ) =>
+        (until.Position, run.Get(_partitions)) is ({ } position, [_, ..] partitions)
+            ? Position.AtOffsets(
+                await Partitions.FindOffsetsAsync(admin, topic, partitions, position, run.Get(_isolation), ct)
+            )
+            : await until.ToPositionAsync(admin, topic, run.Get(_partitions), ct);
 
     /// <summary>
     /// Finds an open transaction that cuts the output short. A read_committed reader caps an end or time position at

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Planning;
+using RaftLog.Client.Reading;
 
 namespace RaftLog.Cli.Topics;
 
@@ -14,14 +15,44 @@ internal static class Partitions
             "-p"
         );
 
-    internal static async Task<Dictionary<int, LogRange>> ReadRangesAsync(
+    /// <summary>
+    /// Resolves a position in the given partitions, or in all if the array is empty. Other partitions may be offline.
+    /// </summary>
+    /// <inheritdoc cref="Check"/>
+    internal static async Task<Dictionary<int, long>> FindOffsetsAsync(
         AdminClient admin,
         string topic,
+        int[] partitions,
+        Position position,
+        Isolation isolation,
         CancellationToken ct
     )
     {
-        var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
-        var ends = await admin.ListOffsetsAsync(topic, Position.End, ct);
+        if (partitions.Length == 0)
+            return await OffsetLookup.FindAsync(admin.Client, topic, position, ct, partitions: null, isolation);
+        var view = await admin.Client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct);
+        foreach (var partition in partitions)
+            Check(topic, partition, view.Partitions.Length);
+        return await OffsetLookup.FindAsync(admin.Client, topic, position, ct, [.. partitions.Distinct()], isolation);
+    }
+
+    internal static Task<Dictionary<int, LogRange>> ReadRangesAsync(
+        AdminClient admin,
+        string topic,
+        CancellationToken ct
+    ) => ReadRangesAsync(admin, topic, [], ct);
+
+    /// <summary>Reads the offset ranges of the given partitions, or of all if the array is empty.</summary>
+    /// <inheritdoc cref="Check"/>
+    internal static async Task<Dictionary<int, LogRange>> ReadRangesAsync(
+        AdminClient admin,
+        string topic,
+        int[] partitions,
+        CancellationToken ct
+    )
+    {
+        var starts = await FindOffsetsAsync(admin, topic, partitions, Position.Earliest, Isolation.ReadUncommitted, ct);
+        var ends = await FindOffsetsAsync(admin, topic, partitions, Position.End, Isolation.ReadUncommitted, ct);
         return ends.ToDictionary(
             static end => end.Key,
             end => new LogRange(starts.GetValueOrDefault(end.Key), end.Value)

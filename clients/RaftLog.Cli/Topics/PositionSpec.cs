@@ -102,21 +102,12 @@ internal sealed class PositionSpec
     )
     {
         // Position is not null when _offsetOf is null.
-        return _offsetOf is null
-            ? Select(await admin.ListOffsetsAsync(topic, Position!, ct), static (_, offset) => offset)
-            : Select(await Partitions.ReadRangesAsync(admin, topic, ct), (partition, log) =>
-                log.Clamp(_offsetOf(partition, log.End))
-            );
-
-        SortedDictionary<int, long> Select<T>(IReadOnlyDictionary<int, T> all, Func<int, T, long> offsetOf)
-        {
-            foreach (var partition in partitions)
-                Partitions.Check(topic, partition, all.Count);
+        if (_offsetOf is null)
             return new(
-                all.Where(each => partitions.Length == 0 || partitions.Contains(each.Key))
-                    .ToDictionary(static each => each.Key, each => offsetOf(each.Key, each.Value))
+                await Partitions.FindOffsetsAsync(admin, topic, partitions, Position!, Isolation.ReadUncommitted, ct)
             );
-        }
+        var logs = await Partitions.ReadRangesAsync(admin, topic, partitions, ct);
+        return new(logs.ToDictionary(static log => log.Key, log => log.Value.Clamp(_offsetOf(log.Key, log.Value.End))));
     }
 
     /// <summary>Converts to a reader position for the given partitions. An empty array means all.</summary>

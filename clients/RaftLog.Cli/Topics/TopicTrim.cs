@@ -34,7 +34,7 @@ internal sealed class TopicTrim : Verb
         // Resolve the offsets now, so that only the previewed records are deleted, whatever is produced during the
         // prompt. Fetch the end offsets first and use them as an upper limit. A timestamp with no later record resolves
         // to the log end, and a newer record may have arrived by then.
-        var logs = await Partitions.ReadRangesAsync(admin, topic, run.Token);
+        var logs = await Partitions.ReadRangesAsync(admin, topic, run.Get(_partitions), run.Token);
         var found = await before.ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var cuts = found.Select(cut => logs.GetValueOrDefault(cut.Key).TrimBefore(cut.Key, cut.Value)).ToList();
         var offsets = cuts.ToDictionary(static cut => cut.Partition, static cut => cut.NewStartOffset.Value);

@@ -122,6 +122,26 @@ public class OutageStatusTests
     }
 
     [Fact]
+    public async Task A_command_for_one_partition_works_while_another_partition_is_offline()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders -p 3 -r 1");
+        var topic = await live.Client.Admin.DescribeTopicAsync(scene.Orders, TestContext.Current.CancellationToken);
+        var online = topic.Partitions.Index().First(static each => each.Item.Replicas is [1]).Index;
+        await scene.DoAsync($"produce orders -p {online}", "a\nb\nc\n");
+        await scene.DoAsync("group seek billing -t orders --to start --yes");
+
+        await live.Cluster[3].StopAsync();
+
+        await scene.DoAsync($"topic trim orders -p {online} --before @1 --yes");
+        Assert.Equal("b\nc\n", (await scene.DoAsync($"consume orders -p {online} --until end")).Out);
+        Assert.Equal("b\n", (await scene.DoAsync($"consume orders -p {online} --until @{online}:2")).Out);
+        var seek = await scene.DoAsync($"group seek billing -p {online} --to end --yes -o json");
+        Assert.Equal(2, Assert.Single(seek.Items).GetProperty("skipped").GetInt32());
+    }
+
+    [Fact]
     public async Task Users_are_not_read_from_a_broker_that_is_cut_off()
     {
         await using var live = await LiveCluster.StartAsync(3);
