@@ -100,7 +100,15 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     {
         lock (_gate)
         {
-            cliEnvironment.Error.Write(_isProgressShown ? ClearLine + text : text);
+            try
+            {
+                cliEnvironment.Error.Write(_isProgressShown ? ClearLine + text : text);
+            }
+            catch (IOException)
+            {
+                // A full log disk must neither stop a change nor replace the exit code.
+            }
+
             _isProgressShown = false;
         }
     }

@@ -42,4 +42,26 @@ public class BrokenPipeTests(LiveCluster live)
 
         outcome.Fails(ExitCode.Failed, "Line 2", "All lines up to line 1 were written.");
     }
+
+    [Theory]
+    [InlineData("group seek billing -t orders --to end --yes", 0)]
+    [InlineData("topic describe payments", 5)]
+    public async Task A_full_disk_behind_stderr_does_not_change_the_outcome(string line, int exitCode)
+    {
+        var scene = new CliScenario(live);
+        await scene.CreateAsync(scene.Orders);
+        using var errors = new FullDisk();
+        using var unused = new Transcript();
+        var environment = scene.Shell.CliEnvironmentOf(Stream.Null, unused, unused) with { Error = errors };
+
+        Assert.Equal(
+            exitCode,
+            await CliProgram.RunAsync(scene.Own(line).Split(' '), environment, TestContext.Current.CancellationToken)
+        );
+    }
+
+    private sealed class FullDisk : StringWriter
+    {
+        public override void Write(string? value) => throw new IOException("No space left on device", 28);
+    }
 }
