@@ -80,7 +80,7 @@ internal abstract class ExplainVerb<TFigures> : Verb
                 $"These commands go to {run.Connection.Settings.BootstrapServers}. If that is not the cluster of --admin-url, add -b."
             );
         foreach (var gap in explanation.Missing)
-            run.Terminal.WriteInfo($"The result is incomplete. {gap.Reason}");
+            run.Terminal.WriteLines($"The result is incomplete. {gap.Reason}");
     }
 
     protected static Cell Milliseconds(double? milliseconds) =>

@@ -25,7 +25,7 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
 
     private bool IsStyled => HasColor && cliEnvironment.IsStderrTerminal;
 
-    /// <summary>Prints lines, even with <c>--quiet</c>.</summary>
+    /// <summary>Prints lines, even with <c>--quiet</c>. Warnings, such as of an incomplete result, use this.</summary>
     internal void WriteLines(params IEnumerable<string> lines) =>
         Write(string.Concat(lines.Select(static line => SafeText.Escape(line) + "\n")));
 

@@ -175,7 +175,7 @@ internal sealed class Consume : Verb
     }
 
     private static void ReportBlocked(Invocation run, TransactionBlockedPartitions?[] byTopic) =>
-        run.Terminal.WriteInfo(
+        run.Terminal.WriteLines(
             byTopic
                 .OfType<TransactionBlockedPartitions>()
                 .Select(blocked =>

@@ -80,7 +80,7 @@ internal static class ClusterQueries
             return rows;
         var status = await LiveStatus.ReadAsync(admin, new StatusQuery(topic), run.Token);
         if (status?.Topics.GetValueOrDefault(topic)?.Count(static each => each.Leader is null) is > 0 and var offline)
-            run.Terminal.WriteInfo(
+            run.Terminal.WriteLines(
                 $"warning: The list may be incomplete, because {topic} has {DisplayFormat.Count(offline, "offline partition")}."
             );
         return rows;

@@ -22,7 +22,7 @@ internal static class CurrentMetadata
     {
         var admin = await run.ConnectAdminAsync();
         if (await FindStalenessAsync(admin, waitsForQuorum: false, run.Token) is { } notice)
-            run.Terminal.WriteInfo($"warning: {notice}");
+            run.Terminal.WriteLines($"warning: {notice}");
         return admin;
     }
 

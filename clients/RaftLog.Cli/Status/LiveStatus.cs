@@ -70,7 +70,7 @@ internal static class LiveStatus
     internal static void WarnIfStale(this StatusReport? status, Invocation run)
     {
         if (status?.StaleNotice is { } notice)
-            run.Terminal.WriteInfo($"warning: {notice}");
+            run.Terminal.WriteLines($"warning: {notice}");
     }
 
     /// <summary>Replaces a topic's leaders and ISRs with the live values.</summary>

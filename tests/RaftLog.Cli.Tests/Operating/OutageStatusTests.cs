@@ -205,6 +205,19 @@ public class OutageStatusTests
     }
 
     [Fact]
+    public async Task A_quiet_list_still_warns_that_it_may_be_stale()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+
+        await TwoDown.Begin(live.Cluster);
+        await Waiting.UntilAsync(() => live.Cluster[1].Server!.Member.Metadata.IsStale);
+
+        foreach (var line in (string[])["user list -q", "topic list -q -o json"])
+            Assert.Contains("may be stale", (await scene.Shell.DoAsync(line)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_health_covers_the_topics_that_the_user_cannot_describe()
     {
         await using var live = await LiveCluster.StartAsync(3);

@@ -35,7 +35,7 @@ internal sealed class ClusterRestartCheck : Verb
             )
         );
         run.Output.List("RestartCheck", results.Select(static each => each.ToRow()), "No broker has registered yet.");
-        run.Terminal.WriteInfo(results.SelectMany(static each => each.Warnings));
+        run.Terminal.WriteLines(results.SelectMany(static each => each.Warnings));
         if (results.Exists(static each => !each.IsSafe))
             run.ExitCode = ExitCode.Failed;
 

@@ -48,7 +48,7 @@ internal sealed class MaintenanceEnable : NodeVerb
                 "Add --wait, or find the cause: raftlog cluster health"
             );
 
-        run.Terminal.WriteInfo(safety.Warnings);
+        run.Terminal.WriteLines(safety.Warnings);
         var leaders = TransferableLeaders(snapshot, id);
         var state = run.Get(_force) || snapshot.IsDown(broker) ? "" : ", and is safe to stop";
         await run.ApplyAsync(
