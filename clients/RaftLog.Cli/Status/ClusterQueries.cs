@@ -8,6 +8,8 @@ namespace RaftLog.Cli.Status;
 /// </summary>
 internal static class ClusterQueries
 {
+    private const string QueryFailure = "The cluster cannot respond to this query.";
+
     /// <summary>Long enough for a leader election.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
@@ -25,7 +27,7 @@ internal static class ClusterQueries
     internal static async Task<T> RunAsync<T>(Invocation run, AdminClient admin, Func<CancellationToken, Task<T>> query)
     {
         T result = default!; // WaitAsync returns only after the query has set the result.
-        await WaitAsync(run, admin, "The cluster cannot respond to this query.", async ct => result = await query(ct));
+        await WaitAsync(run, admin, QueryFailure, async ct => result = await query(ct));
         return result;
     }
 
@@ -43,12 +45,7 @@ internal static class ClusterQueries
         try
         {
             if (isLost)
-                throw new CliException(
-                    ExitCode.Failed,
-                    failure,
-                    "There is no controller, because a majority of the metadata voters is down.",
-                    "Find the brokers to start: raftlog cluster health"
-                );
+                throw LostMajorityError(failure);
             await result;
         }
         finally
@@ -57,6 +54,14 @@ internal static class ClusterQueries
             await Task.WhenAll(result, outage).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    private static CliException LostMajorityError(string failure) =>
+        new(
+            ExitCode.Failed,
+            failure,
+            "There is no controller, because a majority of the metadata voters is down.",
+            "Find the brokers to start: raftlog cluster health"
+        );
 
     private static async Task WaitForLostMajorityAsync(AdminClient admin, CancellationToken ct)
     {
@@ -79,6 +84,10 @@ internal static class ClusterQueries
         if (cluster?.Brokers.Any(static broker => broker.IsFenced) != true)
             return rows;
         var status = await LiveStatus.ReadAsync(admin, new StatusQuery(topic), run.Token);
+
+        // Brokers that were shut down are fenced, so the listing has not waited for them.
+        if (status is { HasMetadataQuorum: false })
+            throw LostMajorityError(QueryFailure);
         if (status?.Topics.GetValueOrDefault(topic)?.Count(static each => each.Leader is null) is > 0 and var offline)
             run.Terminal.WriteLines(
                 $"warning: The list may be incomplete, because {topic} has {DisplayFormat.Count(offline, "offline partition")}."

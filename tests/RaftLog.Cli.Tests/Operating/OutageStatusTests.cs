@@ -218,6 +218,19 @@ public class OutageStatusTests
     }
 
     [Fact]
+    public async Task After_an_orderly_stop_of_the_majority_the_groups_are_not_listed_as_none()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = await CliScenario.SetAsync(live);
+
+        await live.Cluster[3].StopAsync();
+        await live.Cluster[2].StopAsync();
+
+        foreach (var line in (string[])["group list -q", "group lag -o json", "txn list"])
+            (await scene.Shell.RunAsync(line)).Fails(ExitCode.Failed, "a majority of the metadata voters is down");
+    }
+
+    [Fact]
     public async Task The_health_covers_the_topics_that_the_user_cannot_describe()
     {
         await using var live = await LiveCluster.StartAsync(3);
