@@ -75,7 +75,7 @@ internal static class AccessRules
                 "Only the literal name * is a wildcard, and the prefix * is not. Add the ACLs for * separately, without the prefixed pattern.",
             { Resource: AclResource.Topic } when HasLiteralAsterisk(acl.Name) =>
                 $"Only the literal name * is a wildcard, so {acl.Name} matches no topic. For a prefix, omit the * and choose the prefixed pattern.",
-            _ => null,
+            _ => ProblemWithName(acl.Principal[UserPrefix.Length..]) ?? ProblemWithName(acl.Name),
         };
 
     /// <summary>True for a name such as <c>eu.*</c>. Its asterisk is not a wildcard, so it matches no topic.</summary>
@@ -85,7 +85,7 @@ internal static class AccessRules
     internal static string? ProblemWithUser(string name) =>
         name.StartsWith(UserPrefix, StringComparison.Ordinal)
             ? $"The name starts with '{UserPrefix}', which belongs only in an ACL's principal. Omit the prefix."
-            : null;
+            : ProblemWithName(name);
 
     /// <summary>Returns the reason that a quota for this part of an entity would limit no client, or null.</summary>
     /// <param name="type">Kafka's entity type.</param>
@@ -97,8 +97,14 @@ internal static class AccessRules
             (_, "*") => $"The name * is not a wildcard in a quota. Set the quota for the default {type} instead.",
             ("user", _) => ProblemWithUser(name),
             ("ip", _) when !IsAddress(name) => $"'{name}' is not an IP address.",
-            _ => null,
+            _ => ProblemWithName(name),
         };
+
+    /// <summary>Recognizes the invisible characters that a shell loop keeps from a Windows text file.</summary>
+    private static string? ProblemWithName(string name) =>
+        name is ['\uFEFF', ..] or [.., '\r']
+            ? "A name ends with a carriage return, or starts with a byte order mark. If it comes from a file, save that file as UTF-8 with LF line endings and without a BOM."
+            : null;
 
     /// <summary>False also for <c>10.1.2</c> and <c>010.1.2.3</c>, which parse as other addresses.</summary>
     private static bool IsAddress(string text) =>

@@ -96,6 +96,21 @@ public class AccessTests(LiveCluster live)
     public async Task Invalid_arguments_are_rejected_before_contacting_a_broker(string line, string why) =>
         (await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.UsageError, why);
 
+    [Theory]
+    [InlineData("acl add --deny --operation all --topic t --user NAME")]
+    [InlineData("acl add --deny --operation all --topic NAME --user u")]
+    [InlineData("quota set request_percentage=1 --user NAME")]
+    [InlineData("quota set request_percentage=1 --client-id NAME")]
+    [InlineData("user add NAME")]
+    public async Task A_name_from_a_Windows_text_file_is_rejected(string line)
+    {
+        foreach (var name in (string[])["bob\r", "\uFEFFbob"])
+        {
+            string[] words = [.. line.Split(' ').Select(word => word == "NAME" ? name : word)];
+            (await live.WithoutBroker().RunAsync(words)).Fails(ExitCode.UsageError, "carriage return");
+        }
+    }
+
     [Fact]
     public async Task A_password_is_changed_for_both_mechanisms_and_deleted_with_its_user()
     {
