@@ -323,8 +323,10 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     ) => QuotaAlterations.Decide(Image, alterations, validateOnly);
 
     /// <summary>Allocates <see cref="ProducerIdBlockSize"/> unique producer ids to a registered broker.</summary>
-    public Decision<ProducerIdBlock> DecideAllocateProducerIds(NodeId node) =>
-        ClusterDecisions.AllocateProducerIds(Image, node);
+    /// <param name="node">The broker.</param>
+    /// <param name="random">A random number, which selects the cluster's first producer id.</param>
+    public Decision<ProducerIdBlock> DecideAllocateProducerIds(NodeId node, ulong random) =>
+        ClusterDecisions.AllocateProducerIds(Image, node, random);
 
     /// <summary>UpdateFeatures. The updates are applied atomically.</summary>
     public Decision<ImmutableArray<FeatureUpdateResult>> DecideUpdateFeatures(

@@ -40,7 +40,12 @@ internal sealed class ControllerRpcHandler(
         dispatcher.RegisterController(PeerCallKind.RegisterBroker, RegisterBrokerAsync);
         dispatcher.RegisterController(PeerCallKind.BrokerHeartbeat, HeartbeatAsync);
         dispatcher.RegisterController(PeerCallKind.AllocateProducerIds, async (from, _, token) =>
-            ProducerIdBlockCodec.Encode(await decider.DecideAsync(m => m.DecideAllocateProducerIds(from.Node), token))
+            ProducerIdBlockCodec.Encode(
+                await decider.DecideAsync(
+                    m => m.DecideAllocateProducerIds(from.Node, (ulong)Random.Shared.NextInt64()),
+                    token
+                )
+            )
         );
         dispatcher.RegisterController(PeerCallKind.AutoCreateTopics, async (_, request, token) =>
         {

@@ -1,5 +1,6 @@
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 
@@ -120,15 +121,33 @@ public class ClusterTests
 
         var blocks = Enumerable
             .Range(0, 4)
-            .Select(i => controller.Run(controller.Machine.DecideAllocateProducerIds(new NodeId(1 + (i % 2)))))
+            .Select(i =>
+                controller.Run(controller.Machine.DecideAllocateProducerIds(new NodeId(1 + (i % 2)), (ulong)i))
+            )
             .ToList();
 
-        Assert.Equal([0, 1000, 2000, 3000], blocks.Select(static b => b.FirstId));
+        Assert.Equal([0, 1000, 2000, 3000], blocks.Select(b => b.FirstId - blocks[0].FirstId));
         Assert.All(blocks, static b => Assert.Equal((ErrorCode.None, 1000), (b.Error, b.Count)));
         Assert.Equal(
             ErrorCode.BrokerIdNotRegistered,
-            controller.Machine.DecideAllocateProducerIds(new NodeId(9)).Result.Error
+            controller.Machine.DecideAllocateProducerIds(new NodeId(9), 0).Result.Error
         );
+    }
+
+    [Theory]
+    [InlineData(0, 0UL)]
+    [InlineData(0, ulong.MaxValue)]
+    [InlineData(5000, 7UL)]
+    public void Producer_ids_start_above_those_of_Kafka_and_below_those_of_a_recovery(long allocated, ulong random)
+    {
+        var machine = new Controller(1).Machine;
+        if (allocated > 0)
+            machine.Replay(new AllocateProducerIdsRecord(new NodeId(1), allocated));
+
+        var block = machine.DecideAllocateProducerIds(new NodeId(1), random).Result;
+
+        var recovery = new DateTimeOffset(2020, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds() * 1000;
+        Assert.InRange(block.FirstId, 100L * int.MaxValue, recovery);
     }
 
     [Fact]

@@ -234,9 +234,10 @@ public class MetadataMachinePropertyTests
                 break;
             default:
                 var before = controller.Image.NextProducerId;
-                var block = controller.Run(machine.DecideAllocateProducerIds(node));
+                var block = controller.Run(machine.DecideAllocateProducerIds(node, (ulong)step[0]));
+                var first = before == 0 ? block.FirstId : before;
                 if (block.Count > 0)
-                    Assert.Equal((before, before + block.Count), (block.FirstId, controller.Image.NextProducerId));
+                    Assert.Equal((first, first + block.Count), (block.FirstId, controller.Image.NextProducerId));
                 break;
         }
     }

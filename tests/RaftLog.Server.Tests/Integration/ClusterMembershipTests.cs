@@ -67,6 +67,20 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
+    public async Task Two_clusters_do_not_allocate_the_same_producer_ids()
+    {
+        var ids = new List<long>();
+        for (var i = 0; i < 2; i++)
+        {
+            await using var cluster = await TestCluster.FormedAsync(1);
+            var metadata = cluster.Brokers.Single().Member.Metadata;
+            ids.Add((await metadata.NextProducerIdAsync(TestContext.Current.CancellationToken)).ProducerId);
+        }
+
+        Assert.True(Math.Abs(ids[0] - ids[1]) > 1000, string.Join(", ", ids));
+    }
+
+    [Fact]
     public async Task A_created_topic_is_visible_on_the_responding_broker_once_the_response_arrives()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);

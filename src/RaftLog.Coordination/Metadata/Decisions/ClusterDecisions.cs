@@ -12,6 +12,12 @@ internal static class ClusterDecisions
     /// <summary>The number of producer ids allocated to a broker at a time, as in Kafka.</summary>
     public const int ProducerIdBlockSize = 1000;
 
+    /// <summary>Above the producer ids of clusters that count from 0, as Apache Kafka does.</summary>
+    private const long FirstProducerIdMin = 1_000_000_000_000;
+
+    /// <summary>Below the ids that follow a metadata recovery, which start at the time in microseconds.</summary>
+    private const long FirstProducerIdMax = 1_000_000_000_000_000;
+
     /// <summary>Returns the bootstrap records of a new cluster; none if it is already bootstrapped.</summary>
     public static Decision<MetadataResult> Form(MetadataImage image, ImmutableSortedSet<int> voters, int formatLevelMax)
     {
@@ -121,11 +127,18 @@ internal static class ClusterDecisions
         return new(awaited.IsEmpty ? [] : [new ConfirmTopicDeletionsRecord(node, awaited)], MetadataResult.Done);
     }
 
-    public static Decision<ProducerIdBlock> AllocateProducerIds(MetadataImage image, NodeId node)
+    /// <summary>
+    /// Each cluster counts from a random id. A producer that moves here from another cluster, such as a mirror's
+    /// source, keeps its id. If a local producer had the same id, their batches would count as each other's duplicates.
+    /// </summary>
+    public static Decision<ProducerIdBlock> AllocateProducerIds(MetadataImage image, NodeId node, ulong random)
     {
         if (!image.TryGetBroker(node, out _))
             return new([], new(ErrorCode.BrokerIdNotRegistered, -1, 0));
-        var first = image.NextProducerId;
+        var first =
+            image.NextProducerId < FirstProducerIdMin
+                ? FirstProducerIdMin + (long)(random % (FirstProducerIdMax - FirstProducerIdMin))
+                : image.NextProducerId;
         if (first > long.MaxValue - ProducerIdBlockSize)
             return new([], new(ErrorCode.UnknownServerError, -1, 0));
         return new(
