@@ -52,10 +52,14 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     /// Stores the topics that a regular expression matches. If the topics changed during the lookup, the next heartbeat
     /// starts another lookup.
     /// </summary>
-    internal void StoreMatches(ConsumerGroup group, PatternLookup lookup, in DecisionTime now)
+    /// <returns>
+    /// True if the matches have changed. The hash of the group's topics misses a change that concerns only topics to
+    /// which other members subscribe as well.
+    /// </returns>
+    internal bool StoreMatches(ConsumerGroup group, PatternLookup lookup, in DecisionTime now)
     {
         if (lookup.Result is not { } result || IsMatched(group, lookup.Pattern))
-            return;
+            return false;
         group.MatchedTopics[lookup.Pattern] = lookup.Topics;
 
         // An expression that is already stored keeps its previous topics in two cases: the expression is now rejected,
@@ -67,16 +71,16 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
                 && known.Topics.AsSpan().SequenceEqual(result.Names.AsSpan())
             )
         )
-            return;
+            return false;
         var record = new ResolvedPatternRecord(
             group.Id,
             lookup.Pattern,
             new ResolvedPattern(result.Names, 0, now.UnixMs)
         );
         if (GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax)
-            return;
+            return false;
         Decide(group, record);
-        group.SeenTopics = null;
+        return true;
     }
 
     /// <summary>

@@ -112,8 +112,8 @@ internal sealed class HeartbeatRules(
         if (isJoining)
             ResetOrReplaceMember(group!, request, memberId);
         var reason = Put(group!, record);
-        if (lookup is not null && lookup.Pattern == metadata.Pattern)
-            progress.StoreMatches(group!, lookup, now);
+        if (lookup is not null && lookup.Pattern == metadata.Pattern && progress.StoreMatches(group!, lookup, now))
+            reason ??= GroupRebalanceReason.TopicsChanged;
         progress.Refresh(group!, reason, now);
         if (!progress.TryReconcile(group!, memberId, owned, now))
             return new GroupRequestError(

@@ -1,5 +1,6 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.Patterns;
 using RaftLog.Protocol;
 using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessExtensions;
 
@@ -129,6 +130,35 @@ public sealed class SubscribedTopicsTests
         );
         _bench.Failover();
         Assert.Equal(2, _bench.Beat("a", 2).MemberEpoch);
+    }
+
+    [Theory]
+    [InlineData("orders-a", null)]
+    [InlineData(null, "o.*")]
+    public void A_new_topic_is_shared_with_a_member_whose_regex_matches_it_last(string? topic, string? pattern)
+    {
+        _bench.JoinConsumer("a", topic is null ? null : [topic], pattern);
+        var epoch = _bench.JoinConsumer("b", pattern: "orders-.*").MemberEpoch;
+        _bench.Topics = TestTopics.View(("orders-a", 4));
+
+        _bench.Beat("a", 1);
+        _bench.Beat("b", epoch);
+
+        Assert.Equal([2, 2], _bench.Consumers().Members.Select(static member => member.Target.Count));
+    }
+
+    [Fact]
+    public void A_member_loses_a_topic_that_it_may_no_longer_describe_to_another_subscriber()
+    {
+        _bench.Topics = TestTopics.View(("t", 4));
+        _bench.JoinConsumer("a");
+        var epoch = _bench.JoinConsumer("b", pattern: "t.*").MemberEpoch;
+
+        // A change of the ACLs also replaces the view.
+        _bench.Topics = TestTopics.View(("t", 4));
+        _bench.Ask(BeatOf("b", epoch), match: static lookup => PatternResult.Of(lookup.Pattern, [], long.MaxValue));
+
+        Assert.Equal([4, 0], _bench.Consumers().Members.Select(static member => member.Target.Count));
     }
 
     [Fact]
