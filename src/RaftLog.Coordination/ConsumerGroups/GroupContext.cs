@@ -7,6 +7,9 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <summary>The state shared by all group protocols: groups, offsets, timers, and the decision being built.</summary>
 internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 {
+    /// <summary>Keeps a member id within a protocol string's 32,767 bytes, at three bytes per character.</summary>
+    private const int PrefixLengthMax = 10_000;
+
     internal Dictionary<string, Group> Groups { get; } = new(StringComparer.Ordinal);
 
     internal OffsetStore Offsets { get; } = new();
@@ -42,8 +45,10 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
         observer.RebalanceStarted(groupId, reason);
     }
 
-    /// <summary>Generates a unique member id. The prefix is the instance id or the client id.</summary>
-    internal string NewMemberId(string prefix) => $"{prefix}-{newId():D}";
+    /// <summary>
+    /// Generates a unique member id. The prefix is the instance id or the client id; an overlong prefix is omitted.
+    /// </summary>
+    internal string NewMemberId(string prefix) => $"{(prefix.Length <= PrefixLengthMax ? prefix : "")}-{newId():D}";
 
     internal bool TryFind(string groupId, [NotNullWhen(true)] out Group? group) =>
         Groups.TryGetValue(groupId, out group);

@@ -20,6 +20,22 @@ public sealed class StaticMemberTests
         Assert.Equal("i1", Assert.Single(join.Join.Members).GroupInstanceId);
     }
 
+    [Theory]
+    [InlineData('i', 32_767)]
+    [InlineData('€', 10_922)]
+    [InlineData('€', 10_000)]
+    public void The_member_id_for_a_long_instance_id_fits_into_a_protocol_string(char letter, int length)
+    {
+        var bench = new GroupHarness();
+        var instanceId = new string(letter, length);
+
+        var join = bench.Join(instanceId: instanceId);
+        bench.Advance(3000);
+
+        Assert.InRange(Encoding.UTF8.GetByteCount(join.Join.MemberId), 1, short.MaxValue);
+        Assert.Equal(ErrorCode.None, bench.Sync(join.Join.MemberId, 1, instanceId).Sync.ErrorCode);
+    }
+
     [Fact]
     public void A_restarted_follower_takes_its_place_back_without_a_rebalance()
     {
