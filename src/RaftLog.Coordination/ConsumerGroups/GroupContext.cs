@@ -27,10 +27,11 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
     internal TopicView Topics { get; set; } = TopicView.Empty;
 
     /// <summary>
-    /// True once <see cref="Topics"/> is known to be at least as new as every stored record. Until then, a topic that
-    /// an earlier coordinator knew may be missing from the view, or have the id of its predecessor.
+    /// The view that the offsets were last checked against. Null until <see cref="Topics"/> is known to be at least as
+    /// new as every stored record. Until then, a topic that an earlier coordinator knew may be missing from the view,
+    /// or have the id of its predecessor.
     /// </summary>
-    internal bool IsMetadataConfirmed { get; set; }
+    internal TopicView? ConfirmedTopics { get; set; }
 
     internal IGroupObserver Observer => observer;
 

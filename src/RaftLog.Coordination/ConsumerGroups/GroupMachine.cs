@@ -83,7 +83,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>True after <see cref="DecideMetadataConfirmed"/>.</summary>
-    public bool IsMetadataConfirmed => _context.IsMetadataConfirmed;
+    public bool IsMetadataConfirmed => _context.ConfirmedTopics is not null;
 
     /// <summary>The number of groups.</summary>
     public int GroupsCount => _context.Groups.Count;
@@ -386,26 +386,22 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>Deletes the offsets of topics whose deletion has been committed.</summary>
-    /// <param name="topics">The deleted topics' names, by id.</param>
-    public GroupDecision DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
-    {
-        var decision = _context.Decision.Begin();
-        _offsets.DecideTopicsDeleted(topics);
-        Shares.TopicsDeleted(topics.ContainsKey);
-        return decision;
-    }
-
     /// <summary>
-    /// Deletes the offsets of topics whose deletion earlier coordinators have missed. Call once <see cref="Topics"/>
-    /// has every change that was committed before the records were loaded.
+    /// Deletes the offsets of topics that <see cref="Topics"/> lacks. Call once that view has every change that was
+    /// committed before the records were loaded, and again after each later change.
     /// </summary>
     public GroupDecision DecideMetadataConfirmed()
     {
         var decision = _context.Decision.Begin();
-        _context.IsMetadataConfirmed = true;
-        _offsets.DeleteOffsetsOfDeletedTopics();
-        Shares.TopicsDeleted(id => !Topics.TryGet(id, out _));
+        var before = _context.ConfirmedTopics;
+        _context.ConfirmedTopics ??= Topics;
+        if (GroupsCount > 0 && (before is null || !Topics.HasAllTopicsOf(before)))
+        {
+            _offsets.DeleteOffsetsOfDeletedTopics();
+            Shares.RemoveDeletedTopics();
+        }
+
+        _context.ConfirmedTopics = Topics;
         return decision;
     }
 

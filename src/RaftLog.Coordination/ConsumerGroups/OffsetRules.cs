@@ -205,19 +205,17 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     }
 
     /// <summary>
-    /// Appends tombstones for the offsets of deleted topics. Offsets of a recreated topic with the same name are kept.
+    /// Appends tombstones for the offsets of deleted topics. A tombstone also deletes a partition's pending offsets, so
+    /// none of the partition's offsets may belong to a recreated topic with the same name.
     /// </summary>
-    /// <param name="topics">The deleted topics' names, by id.</param>
-    internal void DecideTopicsDeleted(IReadOnlyDictionary<Guid, string> topics)
+    internal void DeleteOffsetsOfDeletedTopics()
     {
-        var names = topics.Values.ToHashSet(StringComparer.Ordinal);
-        DeleteWhere(
-            (name, offset) => offset.TopicId == Guid.Empty ? names.Contains(name) : topics.ContainsKey(offset.TopicId)
-        );
+        foreach (var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf))
+        {
+            if (context.Offsets.AllOf(key).All(offset => IsForDeletedTopic(key.Topic, offset)))
+                context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));
+        }
     }
-
-    /// <summary>Appends tombstones for the offsets of topics that the confirmed metadata lacks.</summary>
-    internal void DeleteOffsetsOfDeletedTopics() => DeleteWhere(IsForDeletedTopic);
 
     /// <summary>
     /// Deletes a group's expired offsets, and the group itself if it has no offsets or members left (KIP-211).
@@ -242,16 +240,6 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             context.Observer.OffsetsRemoved(group.Id, expired);
         if (!hasRemainingOffsets && group.IsEmpty)
             group.AppendTombstones(context.Decision);
-    }
-
-    /// <summary>A tombstone also deletes a partition's pending offsets, so all its offsets must match.</summary>
-    private void DeleteWhere(Func<string, CommittedOffset, bool> isDeleted)
-    {
-        foreach (var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf))
-        {
-            if (context.Offsets.AllOf(key).All(offset => isDeleted(key.Topic, offset)))
-                context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));
-        }
     }
 
     private bool IsExpired(Group group, string topic, int partition, CommittedOffset committed, in DecisionTime now)
@@ -286,9 +274,18 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         && context.Topics.TryGet(name, out var present)
         && present.Id != committed.TopicId;
 
-    /// <summary>True if the topic is certainly deleted. Unconfirmed metadata may be older than the offset.</summary>
-    private bool IsForDeletedTopic(string name, CommittedOffset committed) =>
-        context.IsMetadataConfirmed && (!context.Topics.TryGet(name, out _) || IsForRecreatedTopic(name, committed));
+    /// <summary>
+    /// True if the topic is certainly deleted. Unconfirmed metadata may be older than the offset. An offset without a
+    /// topic id belongs to the topic that had its name at the previous check.
+    /// </summary>
+    private bool IsForDeletedTopic(string name, CommittedOffset committed)
+    {
+        if (context.ConfirmedTopics is not { } confirmed)
+            return false;
+        var id =
+            committed.TopicId == Guid.Empty && confirmed.TryGet(name, out var topic) ? topic.Id : committed.TopicId;
+        return !context.Topics.TryGet(id, out _);
+    }
 
     private ErrorCode CheckCommit(short version, OffsetCommitRequest request, bool isTransactional)
     {

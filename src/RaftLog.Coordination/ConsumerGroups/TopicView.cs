@@ -34,14 +34,9 @@ public sealed class TopicView
         return areSame && ReferenceEquals(image.Acls, _image.Acls) ? this : new TopicView(image);
     }
 
-    /// <summary>Returns the names, by id, of the topics that an earlier view has and this view lacks.</summary>
-    public IReadOnlyDictionary<Guid, string> DeletedSince(TopicView earlier)
-    {
-        ArgumentNullException.ThrowIfNull(earlier);
-        return earlier
-            ._image.TopicsById.Values.Where(topic => !_image.TopicsById.ContainsKey(topic.Id))
-            .ToDictionary(static topic => topic.Id, static topic => topic.Name);
-    }
+    /// <summary>True if no topic of an earlier view has been deleted.</summary>
+    internal bool HasAllTopicsOf(TopicView earlier) =>
+        earlier == this || earlier._image.TopicsById.Keys.All(_image.TopicsById.ContainsKey);
 
     internal bool TryGet(string name, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(name, out topic);
 

@@ -67,12 +67,11 @@ internal sealed class HostedGroups(
             }
             : settings;
         _machine.SettingsOf = groupId => configs.GroupSettings(image, groupId);
-        var before = _machine.Topics;
         _machine.Topics = topics.Of(image);
-        if (!_machine.IsMetadataConfirmed)
+        if (_machine.IsMetadataConfirmed)
+            Apply(_machine.DecideMetadataConfirmed(), services.Now);
+        else
             ConfirmMetadata();
-        else if (Count > 0 && before != _machine.Topics && _machine.Topics.DeletedSince(before) is { Count: > 0 } gone)
-            Apply(_machine.DecideTopicsDeleted(gone), services.Now);
     }
 
     /// <inheritdoc/>

@@ -304,21 +304,14 @@ public sealed class OffsetTests
     public void Deleted_topics_take_their_offsets_with_them_and_not_those_of_their_successors()
     {
         var bench = new GroupHarness { Topics = TopicsOf(("gone", 0), ("again", 0), ("kept", 0)) };
+        bench.Apply(bench.Machine.DecideMetadataConfirmed());
         bench.Commit(1, topic: "gone");
         bench.Commit(2, topic: "again");
         bench.Commit(3, topic: "kept");
         bench.Topics = TopicsOf(("again", 1), ("kept", 0));
         bench.Commit(4, topic: "again");
 
-        bench.Apply(
-            bench.Machine.DecideTopicsDeleted(
-                new Dictionary<Guid, string>
-                {
-                    [TestTopics.IdOf("gone")] = "gone",
-                    [TestTopics.IdOf("again")] = "again",
-                }
-            )
-        );
+        bench.Apply(bench.Machine.DecideMetadataConfirmed());
 
         Assert.Equal(
             (-1L, 4L, 3L),
@@ -330,16 +323,20 @@ public sealed class OffsetTests
         );
     }
 
-    [Fact]
-    public void Offsets_without_a_topic_id_are_deleted_by_topic_name()
+    [Theory]
+    [InlineData("other")]
+    [InlineData("gone")]
+    public void Offsets_without_a_topic_id_are_deleted_by_topic_name(string created)
     {
         var bench = new GroupHarness();
         bench.Commit(1, topic: "gone");
         bench.Commit(2, topic: "kept");
+        bench.Topics = TopicsOf(("gone", 0), ("kept", 0));
+        bench.Apply(bench.Machine.DecideMetadataConfirmed());
+        Assert.Equal(2, bench.Machine.OffsetsCount);
 
-        bench.Apply(
-            bench.Machine.DecideTopicsDeleted(new Dictionary<Guid, string> { [TestTopics.IdOf("gone")] = "gone" })
-        );
+        bench.Topics = TopicsOf((created, 1), ("kept", 0));
+        bench.Apply(bench.Machine.DecideMetadataConfirmed());
 
         Assert.Equal((-1L, 2L), (bench.FetchOne("gone").CommittedOffset, bench.FetchOne("kept").CommittedOffset));
     }

@@ -160,7 +160,7 @@ public sealed class TransactionalOffsetTests
         _bench.Topics = TopicView.Empty.Next(TestTopics.Image([("t", 2, TestTopics.IdOf("t", life: 1), false)]));
         _bench.Commit(3, producerId: Producer);
 
-        _bench.Apply(_bench.Machine.DecideTopicsDeleted(new Dictionary<Guid, string> { [TestTopics.IdOf("t")] = "t" }));
+        _bench.Apply(_bench.Machine.DecideMetadataConfirmed());
         _bench.Advance(_bench.Settings.RetentionCheckMs);
         _bench.EndTransaction(Producer, commits: true);
 

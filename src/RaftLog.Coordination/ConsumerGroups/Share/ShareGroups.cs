@@ -161,10 +161,10 @@ public sealed class ShareGroups
             },
         };
 
-    internal void TopicsDeleted(Func<Guid, bool> isDeleted)
+    internal void RemoveDeletedTopics()
     {
         foreach (var group in _context.Groups.Values.OfType<ShareGroup>())
-            RemoveTopics(group, isDeleted);
+            RemoveTopics(group, id => !_context.Topics.TryGet(id, out _));
     }
 
     internal void Replay(ShareRecord record)
