@@ -34,7 +34,7 @@ internal sealed class ConfluentMemberHost : IDisposable
     private readonly SortedDictionary<int, long> _positions = [];
     private readonly string _topic;
     private readonly Stream _output = Console.OpenStandardOutput();
-    private volatile bool _isLeaving;
+    private readonly SelfFencing _selfFencing = new();
     private bool _isStuck;
 
     private ConfluentMemberHost(ConsumerConfig config, string topic)
@@ -51,7 +51,7 @@ internal sealed class ConfluentMemberHost : IDisposable
             )
             .SetPartitionsLostHandler((_, taken) => Revoked(taken.Select(static p => p.Partition.Value).ToList()))
             .SetErrorHandler((_, error) => Hear(error))
-            .SetLogHandler(static (_, line) => Console.Error.WriteLine(line.Message))
+            .SetLogHandler((_, line) => Hear(line))
             .Build();
         _consumer.Subscribe(topic);
     }
@@ -92,21 +92,30 @@ internal sealed class ConfluentMemberHost : IDisposable
             config.Set("partition.assignment.strategy", strategy);
         }
 
-        using var member = new ConfluentMemberHost(config, topic);
-        new Thread(() =>
-        {
-            while (Console.In.ReadLine() is not null)
-            {
-                // Input is ignored; only EOF matters.
-            }
+        if (config.GroupInstanceId is not null)
+            config.Debug = "cgrp"; // for SelfFencing
 
-            member._isLeaving = true;
-        })
+        // Input is ignored; only EOF matters.
+        var leaving = Task.Factory.StartNew(
+            Console.In.ReadToEnd,
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+        while (true)
         {
-            IsBackground = true,
-        }.Start();
-        member.Live();
-        return 0;
+            using var member = new ConfluentMemberHost(config, topic);
+            try
+            {
+                member.Live(leaving);
+                return 0;
+            }
+            catch (KafkaException) when (member._selfFencing.HasOccurred)
+            {
+                member.Revoked([.. member._held]);
+                member.Say("R", "");
+            }
+        }
     }
 
     public void Dispose()
@@ -115,10 +124,10 @@ internal sealed class ConfluentMemberHost : IDisposable
         _output.Dispose();
     }
 
-    private void Live()
+    private void Live(Task leaving)
     {
         var sinceCommit = Stopwatch.StartNew();
-        while (!_isLeaving)
+        while (!leaving.IsCompleted)
         {
             Poll();
             if (_isStuck)
@@ -154,6 +163,13 @@ internal sealed class ConfluentMemberHost : IDisposable
             // The client should recover automatically; the delivery checks verify that.
             Hear(e.Error);
         }
+    }
+
+    private void Hear(LogMessage line)
+    {
+        _selfFencing.Read(line.Message);
+        if (line.Level != SyslogLevel.Debug)
+            Console.Error.WriteLine(line.Message);
     }
 
     private void Hear(Error error)
