@@ -92,7 +92,7 @@ public sealed record HandlerOptions<TKey, TValue>
     public int UnreadableMax { get; set; } = int.MaxValue;
 
     /// <summary>
-    /// The processing time for one record after which the health check reports Degraded and names the record. The
+    /// The processing time for one record or partition callback after which the health check reports Degraded. The
     /// handler is not interrupted. Defaults to five minutes.
     /// </summary>
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromMinutes(5);

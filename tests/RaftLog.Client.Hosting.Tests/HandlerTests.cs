@@ -261,6 +261,32 @@ public sealed class HandlerTests
     }
 
     [Fact]
+    public async Task The_health_check_reports_a_partition_callback_that_may_be_stuck()
+    {
+        await using var broker = await StartBrokerAsync("one");
+        var (journal, release) = (new Journal(), new TaskCompletionSource());
+        var called = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, o =>
+        {
+            o.StuckAfter = TimeSpan.FromTicks(1);
+            o.OnPartitionsAssigned = async (_, ct) =>
+            {
+                called.TrySetResult();
+                await release.Task.WaitAsync(ct);
+            };
+        });
+        await called.Task;
+
+        var health = await application.CheckHealthAsync();
+        release.SetResult();
+
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("working on a partition callback for", health.Description, StringComparison.Ordinal);
+        await journal.HasAsync("one");
+        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Healthy);
+    }
+
+    [Fact]
     public async Task A_record_rejected_by_the_dead_letter_topic_is_not_skipped()
     {
         await using var broker = await StartBrokerAsync("bad", "good");

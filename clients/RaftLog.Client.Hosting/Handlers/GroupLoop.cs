@@ -182,11 +182,13 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         var token = linked.Token;
 
         // The callback may block its thread.
+        _handler.Status.BeginCallback(change);
         var running = Task.Run(() => callback(change, token).AsTask(), CancellationToken.None);
         await running.WaitAsync(shutdownTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await running
             .WaitAsync(CallbackGracePeriod, _client.Options.TimeProvider, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _handler.Status.EndCallback(change);
         if (shutdownTimeout.IsCancellationRequested && running is { IsCompleted: false } or { IsCanceled: true })
             HandlerLog.CallbackTimedOut(_handler.Log, _handler.Status.Handler);
         else

@@ -10,6 +10,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
 {
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), string> _stalled = new();
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), long> _begun = new();
+    private readonly ConcurrentDictionary<PartitionsChange, long> _callbacks = new();
     private readonly ConcurrentDictionary<string, bool> _missing = new();
     private readonly ConcurrentDictionary<object, string> _commitFailures = new();
     private volatile ConsumeFailure? _consumeFailure;
@@ -17,13 +18,18 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
 
     internal string Handler => handler;
 
-    /// <summary>The duration after which an attempt is reported as possibly stuck.</summary>
+    /// <summary>The duration after which an attempt or a partition callback is reported as possibly stuck.</summary>
     internal TimeSpan StuckAfter { get; set; } = TimeSpan.MaxValue;
 
     public void BeginProcessing(TopicPartition partition, long offset) =>
         _begun[(partition, offset)] = client.Options.TimeProvider.GetTimestamp();
 
     public void EndProcessing(TopicPartition partition, long offset) => _begun.TryRemove((partition, offset), out _);
+
+    internal void BeginCallback(PartitionsChange change) =>
+        _callbacks[change] = client.Options.TimeProvider.GetTimestamp();
+
+    internal void EndCallback(PartitionsChange change) => _callbacks.TryRemove(change, out _);
 
     public void SetStalled(TopicPartition partition, long offset, string reason) =>
         _stalled[(partition, offset)] = reason;
@@ -77,22 +83,23 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
             : $"{handler}: missing topic {string.Join(", ", _missing.Keys.Order(StringComparer.Ordinal))}";
 
     /// <summary>
-    /// Names the records that the handler has been working on for too long, the oldest first; null when there are none.
+    /// Names the records and partition callbacks that have been running for too long, the oldest first; null when there
+    /// are none.
     /// </summary>
     internal string? DescribeSlow()
     {
         const int NamedMax = 5;
         var slow = _begun
-            .Select(b => (Record: b.Key, Time: client.Options.TimeProvider.GetElapsedTime(b.Value)))
+            .Select(static b => (Name: $"{b.Key.Partition} at offset {b.Key.Offset}", Since: b.Value))
+            .Concat(_callbacks.Select(static c => (Name: "a partition callback", Since: c.Value)))
+            .Select(b => (b.Name, Time: client.Options.TimeProvider.GetElapsedTime(b.Since)))
             .Where(b => b.Time > StuckAfter)
             .OrderByDescending(static b => b.Time)
             .ToList();
         if (slow.Count == 0)
             return null;
         var names = slow.Take(NamedMax)
-            .Select(static b =>
-                $"{b.Record.Partition} at offset {b.Record.Offset} for {TimeSpan.FromSeconds((long)b.Time.TotalSeconds)}"
-            );
+            .Select(static b => $"{b.Name} for {TimeSpan.FromSeconds((long)b.Time.TotalSeconds)}");
         var others = slow.Count > NamedMax ? $", and {slow.Count - NamedMax} others" : "";
         return $"{handler} may be stuck. It has been working on {string.Join(", ", names)}{others}";
     }
