@@ -20,19 +20,10 @@ internal static class AvroSchemas
     /// <summary>Parses the last text, which can use the named types of the texts before it.</summary>
     internal static Schema Parse(List<string> texts)
     {
-        var fields = texts.Select(static (text, index) => $$"""{"name":"f{{index}}","type":{{text}}}""");
-        try
-        {
-            var all = Schema.Parse(
-                $$"""{"type":"record","name":"__References","fields":[{{string.Join(',', fields)}}]}"""
-            );
-            return ((RecordSchema)all).Fields[^1].Schema;
-        }
-        catch (AvroException e)
-        {
-            // The registry accepted the schema, so its records may be valid. An AvroException would mark them invalid.
-            throw new NotSupportedException($"Apache.Avro cannot parse a registered schema: {e.Message}");
-        }
+        // The registry accepted the schema, so its records may be valid. A parser's exception would mark them invalid.
+        return TryParse(texts, out _)
+            ?? TryParse(texts.Select(WithoutInvalidLogicalTypes), out var problem)
+            ?? throw new NotSupportedException($"Apache.Avro cannot parse a registered schema: {problem}");
     }
 
     /// <summary>
@@ -44,26 +35,11 @@ internal static class AvroSchemas
         var text = schema.ToString();
         if (!text.Contains("\"fixed\"", StringComparison.Ordinal))
             return text;
-        var root = JsonNode.Parse(text, documentOptions: new() { MaxDepth = int.MaxValue });
-        Unwrap(root);
-        return root?.ToJsonString(Unlimited) ?? text;
-
-        static void Unwrap(JsonNode? type)
+        return Rewrite(text, static type =>
         {
-            foreach (var branch in type as JsonArray ?? [])
-                Unwrap(branch);
-            if (type is not JsonObject attributes)
-                return;
-            if (attributes["type"] is JsonObject wrapped)
-            {
-                foreach (var (name, value) in wrapped)
-                    attributes[name] = value?.DeepClone();
-            }
-
-            Unwrap(attributes["items"] ?? attributes["values"]);
-            foreach (var field in attributes["fields"] as JsonArray ?? [])
-                Unwrap(field?["type"]);
-        }
+            foreach (var (name, value) in type["type"] as JsonObject ?? [])
+                type[name] = value?.DeepClone();
+        });
     }
 
     /// <summary>Returns the schema of the generated class with a record's name.</summary>
@@ -113,6 +89,52 @@ internal static class AvroSchemas
         var value = conversion.Read<object?>(null, new BinaryDecoder(encoded));
         new DefaultWriter(conversion.ReaderSchema).Write(value, new BinaryEncoder(converted));
         return converted.ToArray();
+    }
+
+    private static Schema? TryParse(IEnumerable<string> texts, out string? problem)
+    {
+        problem = null;
+        var fields = texts.Select(static (text, index) => $$"""{"name":"f{{index}}","type":{{text}}}""");
+        try
+        {
+            var all = Schema.Parse(
+                $$"""{"type":"record","name":"__References","fields":[{{string.Join(',', fields)}}]}"""
+            );
+            return ((RecordSchema)all).Fields[^1].Schema;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // Apache.Avro reports some invalid attributes with general exceptions, such as a FormatException.
+            problem = e.Message;
+            return null;
+        }
+    }
+
+    /// <summary>The specification says to ignore the logical types that Apache.Avro rejects.</summary>
+    private static string WithoutInvalidLogicalTypes(string text) => Rewrite(text, static type =>
+        {
+            if (type.ContainsKey("logicalType") && TryParse([type.ToJsonString(Unlimited)], out _) is null)
+                type.Remove("logicalType");
+        });
+
+    /// <summary>Applies a change to each type of a schema that is written as a JSON object.</summary>
+    private static string Rewrite(string text, Action<JsonObject> change)
+    {
+        var root = JsonNode.Parse(text, documentOptions: new() { MaxDepth = int.MaxValue });
+        Visit(root);
+        return root?.ToJsonString(Unlimited) ?? text;
+
+        void Visit(JsonNode? type)
+        {
+            foreach (var branch in type as JsonArray ?? [])
+                Visit(branch);
+            if (type is not JsonObject attributes)
+                return;
+            change(attributes);
+            Visit(attributes["items"] ?? attributes["values"]);
+            foreach (var field in attributes["fields"] as JsonArray ?? [])
+                Visit(field?["type"]);
+        }
     }
 
     /// <summary>Returns the fields, enum symbols and logical types that schema resolution would lose.</summary>

@@ -113,6 +113,25 @@ public class RegisteredSchemaTests : BrokerTest
         Assert.Equal(bytes, Convert.ToHexString((await LastAsync("t", Serdes.ByteArray)).AsSpan(6)));
     }
 
+    [Theory]
+    [InlineData("{'type':'fixed','name':'F','size':2,'logicalType':'uuid'}")]
+    [InlineData("{'type':'bytes','logicalType':'decimal'}")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':'many'}")]
+    [InlineData("{'type':'string','logicalType':'date'}")]
+    [InlineData("['null',{'type':'int','logicalType':'timestamp-millis'}]")]
+    public async Task Avro_ignores_an_invalid_logical_type_and_keeps_the_others(string type)
+    {
+        var id = await RegisterAsync(
+            "t-value",
+            SchemaFormat.Avro,
+            OrderOf($"{{'name':'a','type':{type}}},{{'name':'b','type':{{'type':'int','logicalType':'date'}}}}")
+        );
+
+        var read = await DecodeAsync<GenericRecord>(id, "024102");
+
+        Assert.Equal(System.DateTime.UnixEpoch.AddDays(1), read["b"]);
+    }
+
     [Fact]
     public async Task Avro_writes_the_value_of_a_renamed_field()
     {
@@ -285,6 +304,13 @@ public class RegisteredSchemaTests : BrokerTest
         record.Add("item", item);
         return record;
     }
+
+    private ValueTask<T> DecodeAsync<T>(int id, string hex) =>
+        new AvroSerde<T>(Registry).DeserializeAsync(
+            Convert.FromHexString($"00{id:X8}{hex}"),
+            new("t", IsKey: false),
+            Cancel
+        );
 }
 
 internal sealed class Renamed : ISpecificRecord
