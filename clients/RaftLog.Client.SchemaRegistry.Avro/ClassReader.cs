@@ -6,10 +6,11 @@ using Avro.Specific;
 namespace RaftLog.Client.SchemaRegistry;
 
 /// <summary>
-/// Reads generated classes. Apache.Avro's reader gives a decimal the class's scale instead of the written scale, and
-/// fails for a decimal in a <c>fixed</c>, which has no generated class.
+/// Reads generated classes. Apache.Avro's reader gives a decimal the class's scale instead of the written scale. It
+/// fails for a decimal in a <c>fixed</c>, which has no generated class, and for a time that has changed its unit.
 /// </summary>
-internal sealed class ClassReader(Schema written, Schema own) : SpecificDefaultReader(written, own)
+internal sealed class ClassReader(Schema written, Schema own)
+    : SpecificDefaultReader(WrittenSchema.For(written, own), own)
 {
     protected override object ReadRecord(object reuse, RecordSchema writerSchema, Schema readerSchema, Decoder dec)
     {
@@ -25,7 +26,7 @@ internal sealed class ClassReader(Schema written, Schema own) : SpecificDefaultR
 
     protected override object ReadLogical(object reuse, LogicalSchema writerSchema, Schema readerSchema, Decoder d)
     {
-        if (writerSchema.LogicalTypeName != "decimal")
+        if (writerSchema.LogicalTypeName is not ("decimal" or "time-millis"))
             return base.ReadLogical(reuse, writerSchema, readerSchema, d);
         if (writerSchema.BaseSchema is not FixedSchema size)
             return base.ReadLogical(reuse, writerSchema, writerSchema, d);

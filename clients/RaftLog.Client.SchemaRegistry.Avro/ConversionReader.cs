@@ -15,4 +15,13 @@ internal sealed class ConversionReader(Schema own, Schema selected) : DefaultRea
             record.Add(position, values[position]);
         return record;
     }
+
+    /// <summary>Apache.Avro fails to read <c>time-millis</c> as <c>time-micros</c>.</summary>
+    protected override object ReadLogical(object reuse, LogicalSchema writerSchema, Schema readerSchema, Decoder d) =>
+        base.ReadLogical(
+            reuse,
+            writerSchema,
+            writerSchema.LogicalTypeName == "time-millis" ? writerSchema : readerSchema,
+            d
+        );
 }

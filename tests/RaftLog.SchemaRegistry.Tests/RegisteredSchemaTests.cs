@@ -132,6 +132,59 @@ public class RegisteredSchemaTests : BrokerTest
         Assert.Equal(System.DateTime.UnixEpoch.AddDays(1), read["b"]);
     }
 
+    [Theory]
+    [InlineData("day", "'int'", "02", "1970-01-02")]
+    [InlineData("count", "{'type':'long','logicalType':'timestamp-millis'}", "02", "1")]
+    [InlineData("time", "{'type':'int','logicalType':'time-millis'}", "D00F", "00:00:01")]
+    [InlineData("text", "['bytes','string']", "000241", "A")]
+    [InlineData("oldText", "{'type':'string','logicalType':'uuid'}", "0241", "A")]
+    [InlineData("list", "{'type':'array','items':'bytes'}", "02024100", "A")]
+    [InlineData("map", "{'type':'map','values':'bytes'}", "02026B024100", "A")]
+    [InlineData("next", "['bytes','" + Retyped.FullName + "']", "02000241", "A")]
+    public async Task Avro_reads_an_old_record_into_a_class_whose_field_has_a_compatible_type(
+        string field,
+        string type,
+        string hex,
+        string expected
+    )
+    {
+        var id = await RegisterAsync(
+            "t-value",
+            SchemaFormat.Avro,
+            Retyped.TextOf($"{{'name':'{field}','type':{type}}}")
+        );
+
+        Assert.Equal(expected, Describe(await DecodeAsync<Retyped>(id, hex)));
+
+        string Describe(object? value) =>
+            value switch
+            {
+                Retyped record => Describe(
+                    record.Values[record.Schema.TryGetFieldAlias(field, out var own) ? own.Pos : -1]
+                ),
+                IList<string> items => items.Single(),
+                IDictionary<string, string> entries => entries["k"],
+                System.DateTime day => FormattableString.Invariant($"{day:yyyy-MM-dd}"),
+                _ => $"{value}",
+            };
+    }
+
+    [Fact]
+    public async Task Avro_writes_a_time_with_the_finer_unit_of_the_selected_schema()
+    {
+        const string Millis = "{'name':'item','type':{'type':'int','logicalType':'time-millis'}}";
+        const string Micros = "{'name':'item','type':{'type':'long','logicalType':'time-micros'}}";
+        await RegisterAsync("t-value", SchemaFormat.Avro, OrderOf(Micros));
+
+        await ProduceAsync(
+            "t",
+            new AvroSerde<GenericRecord>(Registry, new() { UseLatestVersion = true }),
+            ValueOf(Millis, TimeSpan.FromSeconds(1))
+        );
+
+        Assert.Equal(TimeSpan.FromSeconds(1), (await LastAsync("t", new AvroSerde<GenericRecord>(Registry)))["item"]);
+    }
+
     [Fact]
     public async Task Avro_writes_the_value_of_a_renamed_field()
     {
@@ -327,6 +380,32 @@ internal sealed class Renamed : ISpecificRecord
 
     internal static Schema SchemaOf(string fields) =>
         Schema.Parse(Quoted($"{{'type':'record','name':'{typeof(Renamed)}','fields':[{fields}]}}"));
+}
+
+internal sealed class Retyped : ISpecificRecord
+{
+    internal const string FullName = "RaftLog.SchemaRegistry.Tests.Retyped";
+
+    private const string Fields =
+        "{'name':'day','type':{'type':'int','logicalType':'date'},'default':0},"
+        + "{'name':'count','type':'long','default':0},"
+        + "{'name':'time','type':{'type':'long','logicalType':'time-micros'},'default':0},"
+        + "{'name':'text','aliases':['oldText'],'type':['null','string'],'default':null},"
+        + "{'name':'list','type':{'type':'array','items':'string'},'default':[]},"
+        + "{'name':'map','type':{'type':'map','values':'string'},'default':{}},"
+        + "{'name':'next','type':['null','string','Retyped'],'default':null}";
+
+    internal RecordSchema Schema { get; } = (RecordSchema)Avro.Schema.Parse(Quoted(TextOf(Fields)));
+
+    Schema ISpecificRecord.Schema => Schema;
+
+    internal object[] Values { get; } = new object[7];
+
+    public object Get(int fieldPos) => Values[fieldPos];
+
+    public void Put(int fieldPos, object fieldValue) => Values[fieldPos] = fieldValue;
+
+    internal static string TextOf(string fields) => $"{{'type':'record','name':'{FullName}','fields':[{fields}]}}";
 }
 
 internal abstract record DecimalRecord : ISpecificRecord

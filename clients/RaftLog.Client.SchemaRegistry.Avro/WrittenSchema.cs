@@ -1,0 +1,78 @@
+using Avro;
+
+namespace RaftLog.Client.SchemaRegistry;
+
+/// <summary>
+/// Adapts a writer's schema to a class. Apache.Avro cannot resolve a type that has gained or lost a logical type, or
+/// has changed between <c>string</c> and <c>bytes</c>. These changes keep the encoding, so the copy has the class's
+/// type in their place.
+/// </summary>
+internal sealed class WrittenSchema
+{
+    private readonly Dictionary<(string Written, string Own), RecordSchema> _copies = [];
+    private bool _isChanged;
+
+    /// <summary>Returns the same instance if Apache.Avro needs no change.</summary>
+    internal static Schema For(Schema written, Schema own)
+    {
+        // Top-level bytes have no length in front, so they are not encoded like a string.
+        if (written is not RecordSchema)
+            return written;
+        var adapter = new WrittenSchema();
+        var copy = adapter.Adapt(written, own);
+        return adapter._isChanged ? copy : written;
+    }
+
+    private static Schema BaseOf(Schema schema) => (schema as LogicalSchema)?.BaseSchema ?? schema;
+
+    private static bool IsEncodedAs(Schema written, Schema own) =>
+        (written.Tag, own.Tag) switch
+        {
+            (Schema.Type.String or Schema.Type.Bytes, Schema.Type.String or Schema.Type.Bytes) => true,
+            (Schema.Type.Int, Schema.Type.Int) or (Schema.Type.Int or Schema.Type.Long, Schema.Type.Long) => true,
+            (Schema.Type.Fixed, Schema.Type.Fixed) => own.CanRead(written),
+            _ => false,
+        };
+
+    private Schema Adapt(Schema written, Schema own)
+    {
+        var branches = (own as UnionSchema)?.Schemas ?? [own];
+        switch (written)
+        {
+            case UnionSchema union:
+                // Two branches may get the same type, which the constructor would reject.
+                var copy = UnionSchema.Create([]);
+                foreach (var branch in union.Schemas)
+                    copy.Schemas.Add(Adapt(branch, own));
+                return copy;
+            case ArraySchema array when branches.OfType<ArraySchema>().FirstOrDefault() is { } target:
+                return ArraySchema.Create(Adapt(array.ItemSchema, target.ItemSchema));
+            case MapSchema map when branches.OfType<MapSchema>().FirstOrDefault() is { } target:
+                return MapSchema.CreateMap(Adapt(map.ValueSchema, target.ValueSchema));
+            case RecordSchema record:
+                var records = branches.OfType<RecordSchema>().ToList();
+                var match = records is [var only] ? only : records.Find(each => each.Fullname == record.Fullname);
+                return match is null ? record : AdaptFields(record, match);
+            default:
+                if (own.CanRead(written))
+                    return written;
+                var adapted = branches.FirstOrDefault(each => IsEncodedAs(BaseOf(written), BaseOf(each)))
+                    ?? BaseOf(written);
+                _isChanged |= !ReferenceEquals(adapted, written);
+                return adapted;
+        }
+    }
+
+    private RecordSchema AdaptFields(RecordSchema written, RecordSchema own)
+    {
+        if (_copies.TryGetValue((written.Fullname, own.Fullname), out var copy))
+            return copy;
+        _copies[(written.Fullname, own.Fullname)] = copy = RecordSchema.Create(written.Name, [], written.Namespace);
+        copy.Fields = written.Fields.ConvertAll(field => new Field(
+            own.TryGetFieldAlias(field.Name, out var target) ? Adapt(field.Schema, target.Schema) : field.Schema,
+            field.Name,
+            field.Pos
+        ));
+        return copy;
+    }
+}
