@@ -46,6 +46,7 @@ internal sealed class AdmissionQueues(ClientCore client, ProducerSettings settin
         CancellationToken ct
     )
     {
+        record.CopyHeaders();
         var admission = new Admission(record, options, send, ct);
         Queue<Admission>? queue;
         bool isFirst;

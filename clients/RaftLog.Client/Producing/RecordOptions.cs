@@ -12,7 +12,7 @@ public readonly record struct RecordOptions
     /// <summary>The record timestamp; null for the current time.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
-    /// <summary>The headers. Their order is preserved.</summary>
+    /// <summary>The headers, in order. The list and its bytes may be reused as soon as the call returns.</summary>
     public IReadOnlyList<RecordHeader>? Headers { get; init; }
 
     /// <summary>

@@ -9,6 +9,9 @@ namespace RaftLog.Client.Serialization;
 internal sealed class SerializedRecord
 {
     private readonly ArrayBufferWriter<byte> _bytes = new();
+
+    /// <summary>A pending async serializer may add a header while the calling thread copies the headers.</summary>
+    private readonly Lock _headersGate = new();
     private List<RecordHeader>? _ownHeaders;
     private int _keyLength;
     private int _valueLength;
@@ -41,11 +44,24 @@ internal sealed class SerializedRecord
     /// <summary>Appends a header. Copies the caller's list first, because other records may share it.</summary>
     internal void AddHeader(RecordHeader header)
     {
-        _ownHeaders ??= [];
-        if (!ReferenceEquals(Headers, _ownHeaders))
-            _ownHeaders.AddRange(Headers ?? []);
-        _ownHeaders.Add(header);
-        Headers = _ownHeaders;
+        lock (_headersGate)
+        {
+            _ownHeaders ??= [];
+            if (!ReferenceEquals(Headers, _ownHeaders))
+                _ownHeaders.AddRange(Headers ?? []);
+            _ownHeaders.Add(header);
+            Headers = _ownHeaders;
+        }
+    }
+
+    /// <summary>Copies the headers and their bytes, which the caller may reuse while the record waits.</summary>
+    internal void CopyHeaders()
+    {
+        lock (_headersGate)
+        {
+            if (Headers is { } headers)
+                Headers = _ownHeaders = [.. headers.Select(static each => each with { Value = each.Value?.ToArray() })];
+        }
     }
 
     /// <summary>Releases the headers before the record returns to the pool.</summary>

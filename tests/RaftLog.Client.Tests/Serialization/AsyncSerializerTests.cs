@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Client.Tests.Transactions;
 using RaftLog.Protocol;
+using RaftLog.Records;
 
 namespace RaftLog.Client.Tests.Serialization;
 
@@ -36,6 +37,30 @@ public abstract class AsyncSerializerTests : TransactionTestBase
         var read = await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct);
         Assert.Equal(records, read.Select(static r => (r.Key, r.Value!)));
         Assert.Equal(["slower", "a", "b"], read.Select(static r => r.Headers.GetText("schema")));
+    }
+
+    [Fact]
+    public async Task Waiting_records_keep_their_headers_when_the_caller_reuses_the_list_and_the_bytes()
+    {
+        await using var producer = Client.CreateProducer(Options);
+        var (bytes, headers, sends) = (new byte[1], new List<RecordHeader>(), new List<Task>());
+        foreach (var value in (string[])["slow", "behind"])
+        {
+            bytes[0] = (byte)value[0];
+            headers.Add(new("initial", bytes));
+            sends.Add(producer.SendAsync(Name, "k", value, First with { Headers = headers }, Ct).AsTask());
+            headers.Clear();
+        }
+
+        _gates.Open("slow");
+        await Task.WhenAll(sends);
+
+        await using var reader = Client.CreateReader<string, string>(Name);
+        var read = await reader.ReadAsync(Position.Earliest, Position.End, Ct).ToListAsync(Ct);
+        Assert.Equal(
+            ["s slow", "b behind"],
+            read.Select(static r => string.Join(' ', r.Headers.Select(static h => h.GetText())))
+        );
     }
 
     [Theory]
