@@ -22,6 +22,10 @@ internal static class OffsetLookup
         var view = partitions is null
             ? await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)
             : await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
+
+        // Another client may have added a partition that the cached topic lacks.
+        if (partitions is not null && position.Offsets?.Keys.Any(p => p >= view.Partitions.Length) == true)
+            view = await client.Metadata.GetCurrentTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
         var wanted = partitions ?? [.. Enumerable.Range(0, view.Partitions.Length)];
         if (position.Offsets is not null)
         {

@@ -31,6 +31,23 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_seek_accepts_an_offset_in_a_partition_that_another_client_has_added()
+    {
+        await using var client = broker.Connect();
+        await using var other = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, []);
+        await other.Admin.CreatePartitionsAsync(topic, 2, Ct);
+        await using var producer = other.CreateProducer<string, int>();
+        await producer.SendAsync(topic, "k", 0, new() { Partition = 1 }, Ct);
+        await producer.SendAsync(topic, "k", 1, new() { Partition = 1 }, Ct);
+        await using var consumer = client.CreateConsumer(Options(topic) with { Partitions = [new(topic, 1)] });
+
+        await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [1] = 1 }), Ct);
+
+        Assert.Equal(1, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Value);
+    }
+
+    [Fact]
     public async Task An_empty_partition_list_does_not_replace_the_subscription()
     {
         await using var client = broker.Connect();
