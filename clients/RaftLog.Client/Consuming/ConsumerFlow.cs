@@ -37,6 +37,11 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// </summary>
     private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
 
+    /// <summary>
+    /// The manually assigned partitions that were paused before the first read. Guarded by <see cref="_earlySeeks"/>.
+    /// </summary>
+    private readonly HashSet<TopicPartition> _earlyPauses = [];
+
     /// <summary>Copy-on-write. Replaced only while holding <c>_pollLock</c>.</summary>
     private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned =
         new Dictionary<TopicPartition, OwnedPartition>();
@@ -302,8 +307,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     {
         foreach (var partition in partitions)
         {
-            if (_owned.TryGetValue(partition, out var owned))
-                owned.IsPaused = isPaused;
+            lock (_earlySeeks)
+            {
+                if (_owned.TryGetValue(partition, out var owned))
+                    owned.IsPaused = isPaused;
+                else if (_settings.Partitions is not null)
+                    _ = isPaused ? _earlyPauses.Add(partition) : _earlyPauses.Remove(partition);
+            }
         }
 
         if (!isPaused)
@@ -586,6 +596,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 {
                     if (_earlySeeks.Remove(partition.Id.Name, out var offset))
                         partition.ResetTo(offset);
+                    partition.IsPaused = _earlyPauses.Remove(partition.Id.Name);
                 }
 
                 _owned = _owned.Values.Concat(started).ToDictionary(static p => p.Id.Name);

@@ -31,6 +31,20 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
     }
 
     [Fact]
+    public async Task A_manually_assigned_partition_can_be_paused_before_the_first_read()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(2, [0, 1]);
+        TopicPartition[] both = [new(topic, 0), new(topic, 1)];
+        await using var consumer = client.CreateConsumer(Options(topic) with { Partitions = both });
+
+        consumer.Pause(both);
+        consumer.Resume([both[1]]);
+
+        Assert.Equal([1, 1], await consumer.ReadAsync(Ct).Take(2).Select(static r => r.Partition).ToListAsync(Ct));
+    }
+
+    [Fact]
     public async Task A_seek_accepts_an_offset_in_a_partition_that_another_client_has_added()
     {
         await using var client = broker.Connect();
