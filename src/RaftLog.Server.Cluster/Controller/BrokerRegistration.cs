@@ -60,23 +60,24 @@ internal sealed class BrokerRegistration(
 
     /// <summary>
     /// Registers the broker. Waits indefinitely for a controller. If another process is registered with the same broker
-    /// id, waits a limited time for that process's session to expire.
+    /// id, waits a limited time for that process's session to expire. That wait starts again with each controller,
+    /// because a new controller renews every session.
     /// </summary>
     /// <exception cref="BrokerStartException">The cluster rejects this broker.</exception>
     internal async Task RegisterAsync(BrokerImage broker, CancellationToken cancellationToken)
     {
         _broker = broker;
-        long? rejectedSince = null;
+        var (rejectedBy, rejectedSince) = (NodeId.None, 0L);
         while (true)
         {
-            var result = await TryRegisterAsync(cancellationToken);
+            var (result, controller) = await TryRegisterAsync(cancellationToken);
             if (result.Succeeded)
                 return;
-            if (result.Error == ErrorCode.DuplicateBrokerRegistration)
-                rejectedSince ??= time.GetTimestamp();
-            else if (result.Error != ErrorCode.NotController)
+            if (result.Error is not (ErrorCode.DuplicateBrokerRegistration or ErrorCode.NotController))
                 throw RejectionError(result);
-            if (rejectedSince is { } since && time.GetElapsedTime(since) > options.DuplicateRegistrationTimeout)
+            if (controller.IsNone || controller != rejectedBy)
+                (rejectedBy, rejectedSince) = (controller, time.GetTimestamp());
+            else if (time.GetElapsedTime(rejectedSince) > options.DuplicateRegistrationTimeout)
                 throw RejectionError(result);
             await Task.Delay(options.RetryInterval, time, cancellationToken);
         }
@@ -154,7 +155,7 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    private async Task<MetadataResult> TryRegisterAsync(CancellationToken cancellationToken)
+    private async Task<(MetadataResult Result, NodeId Controller)> TryRegisterAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -172,12 +173,12 @@ internal sealed class BrokerRegistration(
                 RegisteredAt = response.Index;
             if (result.Error == ErrorCode.DuplicateBrokerRegistration)
                 ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
-            return result;
+            return (result, response.Controller);
         }
         catch (MetadataUnavailableException e)
         {
             ControllerLog.NoController(logger, e.Error);
-            return new MetadataResult(ErrorCode.NotController, e.Message);
+            return (new MetadataResult(ErrorCode.NotController, e.Message), NodeId.None);
         }
     }
 

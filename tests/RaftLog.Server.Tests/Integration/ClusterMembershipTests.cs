@@ -245,6 +245,30 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
+    public async Task A_wiped_broker_that_loses_the_controller_while_its_old_session_expires_keeps_waiting()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await cluster.StartAsync(4);
+        await cluster.KillAsync(4);
+        cluster.Wipe(4);
+        var start = cluster.StartAsync(4);
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("Broker registration rejected"));
+        var before = cluster.Log.Lines.Count();
+
+        cluster.Network.Isolate(4, 1, 2, 3);
+        await TestCluster.EventuallyAsync(() =>
+            cluster
+                .Log.Lines.Skip(before)
+                .Any(static line => line.Contains("No controller is reachable", StringComparison.Ordinal))
+        );
+        await cluster.DecideAsync(static machine => machine.DecideUnregisterBroker(new NodeId(4)));
+        cluster.Network.Heal();
+
+        var broker = await start.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken);
+        Assert.True(broker.Member.IsUnfenced);
+    }
+
+    [Fact]
     public async Task A_second_process_with_the_id_of_a_live_broker_causes_no_election()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
