@@ -37,7 +37,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
             {
                 IsInternal = TopicNames.IsInternal(partition.Name.Topic),
                 LastStableOffset = status.LastStableOffset.Value,
-                IsRefilling = partition.IsRefilling,
+                IsRefilling = replicaHealth.IsRecovering(partition),
                 IsDamaged = partition.Corruption is not null && status.Health < ReplicaHealth.Failed,
             };
         }

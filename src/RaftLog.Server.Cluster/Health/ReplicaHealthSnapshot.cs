@@ -62,6 +62,14 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     }
 
     /// <summary>
+    /// True if the replica may have lost records. A replica that a reassignment returns to this broker is suspect too,
+    /// but has lost nothing.
+    /// </summary>
+    internal bool IsRecovering(Partition partition) =>
+        partition.IsRefilling
+        && !(_image.TryGetPartition(partition.Id, out var known) && known.Adding.Contains(member.Metadata.SelfId));
+
+    /// <summary>
     /// Describes replicas that are out of service or may lack records, with one entry per kind of problem. Empty if all
     /// are healthy.
     /// </summary>
@@ -144,7 +152,7 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
                 );
             if (isInUse && partition.Corruption is not null)
                 found.Add((partition.Name, ReplicaProblem.CorruptRecords));
-            if (isInUse && partition.IsRefilling)
+            if (isInUse && IsRecovering(partition))
                 found.Add((partition.Name, ReplicaProblem.Refilling));
             if (LeaderOf(partition, status).IsNone)
                 found.Add((partition.Name, ReplicaProblem.Leaderless));

@@ -328,6 +328,24 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
+    public async Task A_replica_that_is_reassigned_back_to_its_broker_is_no_storage_problem()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.StartAllAsync(4, 5);
+        await cluster.CreateAsync("orders", 4);
+        await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [5])], true));
+        await cluster.EverywhereAsync("orders", static partition => !partition.HasReplicaOn(new NodeId(4)));
+        await TestCluster.EventuallyAsync(() => !cluster[4].Node.Host.Partitions.Any());
+        cluster.Network.Isolate(4, 5);
+
+        await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [5, 4])], true));
+
+        await TestCluster.EventuallyAsync(() => cluster[4].Node.Host.Partitions.Any(static each => each.IsRefilling));
+        Assert.Empty(new ReplicaHealthSnapshot(cluster[4].Node, cluster[4].Member).StorageProblems());
+        Assert.Equal("0", await HealthTests.GaugeAsync(cluster[4], "raftlog_partitions_refilling"));
+    }
+
+    [Fact]
     public async Task A_call_from_any_broker_is_handled_only_by_the_controller()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
