@@ -55,6 +55,7 @@ internal sealed record ClusterStateSnapshot(
         {
             IsDown = IsDown(broker),
             IsExcluded = Status?.Excluded?.Contains(broker.Id) == true,
+            IsInMaintenance = broker.Id == BrokerInMaintenance,
             MayStopSoon = broker.Id == BrokerInMaintenance || Status.FindBroker(broker.Id)?.HasJustStarted == true,
         });
 

@@ -336,12 +336,13 @@ internal sealed class Placement
 
     /// <summary>
     /// Lists the brokers that can get a new replica: first those that let the witness stay, then the least loaded. The
-    /// witness's broker is last, because a replica there can cost the partition a vote during the copy.
+    /// witness's broker is last, because a replica there can cost the partition a vote during the copy. Just before it
+    /// comes a broker in maintenance mode, which is about to stop and accepts no leadership.
     /// </summary>
     private IEnumerable<int> Receivers(Slot slot, double usageMax) =>
         from broker in _eligible
         where CanReceive(slot, broker, usageMax)
-        orderby slot.Before.Witness == broker, slot.Witness is { } witness
+        orderby slot.Before.Witness == broker, _brokers[broker].IsInMaintenance, slot.Witness is { } witness
             && _racks.RackMates(broker, [witness]) > 0, LoadOf(broker), slot.TopicLoad.GetValueOrDefault(broker)
         select broker;
 

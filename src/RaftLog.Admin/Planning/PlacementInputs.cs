@@ -7,6 +7,8 @@ internal sealed record PlacementBroker(int Id, string? Rack = null)
 {
     internal bool IsExcluded { get; init; }
 
+    internal bool IsInMaintenance { get; init; }
+
     /// <summary>True if the broker is in maintenance mode, or has just started and so may be in a crash loop.</summary>
     internal bool MayStopSoon { get; init; }
 

@@ -1,3 +1,5 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Cli.Tests.Operating;
 
 [Slow(SlowBecause.RealTime)]
@@ -79,6 +81,26 @@ public class MaintenanceTests
         );
 
         Assert.Contains($"offline: {scene.Payments}-", check.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_restart_check_warns_of_a_single_replica_whose_reassignment_waits_for_maintenance_mode()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders -p 1 -r 1");
+        var to = ((await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions[0].Replicas[0] % 3) + 1;
+        await OperatorScenario.ChangeAsync(scene, $"cluster maintenance enable {to} --wait");
+        await live.Client.Admin.ReassignPartitionsAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(scene.Orders, 0)] = [to] },
+            Ct
+        );
+
+        var check = await scene.Shell.UntilAsync($"cluster restart-check {to} -o json", static outcome =>
+            outcome.ExitCode == ExitCode.Success && outcome.Items[0].GetProperty("offlinePartitions").GetInt32() == 1
+        );
+
+        Assert.Contains($"offline: {scene.Orders}-0", check.Error, StringComparison.Ordinal);
     }
 
     [Fact]

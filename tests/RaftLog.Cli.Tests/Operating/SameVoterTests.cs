@@ -81,6 +81,19 @@ public class SameVoterTests
         Assert.Equal(stuck, placement.Drain(1, 2, 3, 5).Count);
     }
 
+    [Theory]
+    [InlineData("ready", 4)]
+    [InlineData("unstable", 4)]
+    [InlineData("in maintenance", 5)]
+    public void A_drain_prefers_brokers_that_are_not_in_maintenance_mode(string fourth, int receiver)
+    {
+        var placement = new Model("aaaaa", fourth, Lost: []).ForCli().NewPlacement();
+
+        placement.Drain(1, 2, 3);
+
+        Assert.Equal(receiver, Assert.Single(Assert.Single(placement.Reassignments).To));
+    }
+
     [Fact]
     public async Task The_CLI_learns_that_a_broker_has_just_started()
     {

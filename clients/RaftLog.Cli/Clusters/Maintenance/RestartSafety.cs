@@ -40,8 +40,13 @@ internal sealed record RestartSafety(
             .UserTopicsFirst(static p => p.Name)
             .ToList();
 
-        // Two replicas survive the loss of one only with a witness, which needs a third broker.
-        var unprotected = hosted.FindAll(p => p.Replicas == 1 || snapshot.Cluster.Brokers.Count == 2);
+        // Two replicas survive the loss of one only with a witness, which needs a third broker. A partition that is
+        // being reassigned to one replica gets none.
+        var unprotected = hosted.FindAll(p =>
+            p.Replicas == 1
+            || snapshot.Cluster.Brokers.Count == 2
+            || snapshot.Reassignments?.GetValueOrDefault(p.Name) is { Replicas.Count: 2, Removing.Count: 1 }
+        );
         var underMinInSync = hosted
             .Except(unprotected)
             .Where(p => status.InSyncMins?.GetValueOrDefault(p.Name.Topic) >= p.Replicas);
