@@ -1,0 +1,275 @@
+using RaftLog.Testing;
+using static RaftLog.Cli.Tests.Operating.RestoreSteps;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>Restores clusters from backups that are old, corrupt or shared.</summary>
+public class ClusterRestoreTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_lost_object_rejects_the_restore_until_it_is_accepted_and_then_costs_only_its_records()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            foreach (var value in (string[])["middle\n", "later\n"])
+            {
+                await scene.DoAsync("produce orders --partition 0", value);
+                await BackupTests.BackUpAsync(scene);
+            }
+        });
+        store.Store.Objects.TryRemove(KeysWith(store, "middle").Single(), out _);
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+
+        (await shell.RunAsync("cluster restore --dry-run")).Fails(ExitCode.Failed, "1 object is missing");
+        (await shell.RunAsync("cluster restore")).Fails(ExitCode.Conflict, $"--accept {lost.Orders}-0");
+        await shell.DoAsync(lost.Own("cluster restore --accept orders-0"));
+
+        Assert.Equal(
+            FirstPartition + "later\n",
+            (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out
+        );
+    }
+
+    /// <summary>A replicated bucket can receive a manifest before the object that it lists.</summary>
+    [Fact]
+    public async Task A_restore_uses_the_previous_manifest_if_only_the_last_upload_is_incomplete()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("produce orders --partition 0", "not replicated\n");
+            await BackupTests.BackUpAsync(scene);
+        });
+        store.Store.Objects.TryRemove(KeysWith(store, "not replicated").Single(), out _);
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+
+        var restored = await shell.DoAsync("cluster restore");
+
+        Assert.Contains("falls back to the manifest", restored.Out + restored.Error, StringComparison.Ordinal);
+        await shell.DoAsync(lost.Own("produce orders --partition 0"), "new\n");
+        Assert.Equal(FirstPartition + "new\n", (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+    }
+
+    [Fact]
+    public async Task A_corrupt_object_fails_the_check_of_a_restore_until_it_is_accepted_and_then_is_skipped()
+    {
+        var (store, lost) = await LoseAsync();
+        store.Store.Objects[KeysWith(store, "order 0").Single()][70] ^= 1;
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+
+        (await shell.RunAsync("cluster restore")).Fails(ExitCode.Failed, "1 object is corrupt", "skip-lost");
+        await shell.DoAsync(lost.Own("cluster restore --accept orders"));
+
+        await shell.DoAsync(lost.Own("produce orders --partition 0"), "new\n");
+        Assert.Equal("new\n", (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+    }
+
+    [Fact]
+    public async Task A_lost_newest_manifest_is_noticed_although_an_older_one_is_intact()
+    {
+        var (store, _) = await LoseAsync();
+        var folder = Path.GetDirectoryName(KeysWith(store, "order 0").Single())!;
+        var manifests = store.Store.Objects.Keys.Where(key =>
+            Path.GetDirectoryName(key) == folder && Path.GetExtension(key) == ".manifest"
+        );
+        store.Store.Objects.TryRemove(manifests.Max(StringComparer.Ordinal)!, out _);
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        (await live.Administrator().RunAsync("cluster restore")).Fails(ExitCode.Conflict, "manifest");
+    }
+
+    [Fact]
+    public async Task A_detached_cluster_reads_everything_without_the_folder_of_its_source()
+    {
+        var (store, lost) = await LoseAsync();
+        var source = store.Store.Objects.Keys.First().Split('/')[0];
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+        await shell.DoAsync("cluster restore");
+        Assert.Single(await NeededByAsync());
+
+        await shell.DoAsync("cluster detach");
+
+        Assert.Empty(await NeededByAsync());
+        foreach (var key in store.Store.Objects.Keys.Where(key => key.StartsWith(source, StringComparison.Ordinal)))
+            store.Store.Objects.TryRemove(key, out _);
+        Assert.Equal(FirstPartition, (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+        await shell.DoAsync("cluster verify");
+
+        async Task<IEnumerable<System.Text.Json.JsonElement>> NeededByAsync() =>
+            (await shell.DoAsync("cluster backups -o json"))
+                .Items.Single(each => each.GetProperty("id").GetString() == source)
+                .GetProperty("neededBy")
+                .EnumerateArray();
+    }
+
+    [Fact]
+    public async Task A_running_cluster_that_is_taken_over_continues_in_a_new_folder()
+    {
+        var store = new TestObjectStore();
+        await using var production = await LiveCluster.StartAsync(1, store: store);
+        var scene = await BackedUpAsync(production);
+        var before = await IdAsync();
+        await using (var scratch = await LiveCluster.StartAsync(1, store: store))
+            await scratch.Administrator().DoAsync("cluster restore --take-over --yes");
+
+        Assert.NotEqual(before, await IdAsync());
+        (await scene.RunAsync("topic restore payments")).Fails(ExitCode.NotFound, $"--from {before}");
+        await scene.DoAsync("cluster verify");
+
+        async Task<string?> IdAsync() =>
+            (await scene.DoAsync("cluster backup -o json")).Items.Single().GetProperty("id").GetString();
+    }
+
+    [Theory]
+    [InlineData("", false, 3, "rewinds 1 group")]
+    [InlineData("--keep-positions", false, 4, "")]
+    [InlineData("--dry-run", true, 4, "offsets 3 to 3 may be missing, but they were trimmed")]
+    public async Task A_group_is_rewound_to_the_last_transaction_whose_output_is_restored(
+        string option,
+        bool trims,
+        long expected,
+        string report
+    )
+    {
+        var (store, lost) = await LoseAsync(async scene =>
+        {
+            await scene.CreateAsync(scene.Payments);
+            await scene.DoAsync("group delete billing --yes");
+            await scene.DoAsync("topic trim orders --before end --yes");
+            await using var producer = scene.Live.Client.CreateProducer<string, string>(
+                new() { TransactionalId = scene.Payments }
+            );
+            await using var consumer = scene.Live.Client.CreateConsumer<string, string>(
+                new()
+                {
+                    GroupId = scene.Billing,
+                    Topics = [scene.Orders],
+                    AckMode = AckMode.Transactional,
+                }
+            );
+            await using var batches = consumer.ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+            await TransformAsync();
+            await BackupTests.BackUpAsync(scene);
+
+            // Of the second transaction, only the input and the offsets are uploaded.
+            await TransformAsync();
+            if (trims)
+                await scene.DoAsync("topic trim orders --before end --yes");
+            await UploadAsync(scene, scene.Orders);
+            await UploadAsync(scene, "__consumer_offsets");
+
+            async Task TransformAsync()
+            {
+                await scene.DoAsync("produce orders --partition 0", "order\n");
+                Assert.True(await batches.MoveNextAsync());
+                await using var transaction = await producer.BeginTransactionAsync(Ct);
+                await transaction.SendAsync(scene.Payments, "key", "paid", ct: Ct);
+                await transaction.SendOffsetsAsync(batches.Current, Ct);
+                await transaction.CommitAsync(Ct);
+
+                // This call waits for the transaction's marker.
+                await scene.Live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct);
+            }
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var outcome = await live.Administrator().DoAsync($"cluster restore {option}");
+        await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Equal(expected, (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct))[new(lost.Orders, 0)]);
+        Assert.Contains(report, outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rewound_offset_loses_its_metadata()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await CommitAsync(scene, (1, "kept"), (5, "beyond the end"));
+            await BackupTests.BackUpAsync(scene);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Equal([(1, "kept"), (2, ""), (1, "")], await ListCommitsAsync(live, lost));
+    }
+
+    [Fact]
+    public async Task A_new_topic_without_an_upload_counts_as_complete_until_the_previous_metadata()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var (backup, before) = (live.Cluster[1].Server!.Member.Backup!, DateTimeOffset.UtcNow.AddMinutes(-1));
+        var previous = await backup.Progress.CollectAsync(null, Ct);
+        await scene.CreateAsync(scene.Payments);
+
+        // No leader responds.
+        backup.Peers = null;
+        var progress = await backup.Progress.CollectAsync(previous, Ct);
+
+        Assert.DoesNotContain(progress.Partitions.Values, each => each.CompleteMs < before.ToUnixTimeMilliseconds());
+    }
+
+    [Fact]
+    public async Task A_rejected_record_is_delivered_again_if_its_dead_letter_was_not_uploaded()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("queue create mailers orders");
+            await BackupTests.BackUpAsync(scene);
+            await TakeAsync(scene.Live, scene, static job => job.RejectAsync());
+            await scene.Shell.UntilAsync(scene.Own("consume dlq.mailers --until end"), static outcome =>
+                outcome.Lines.Length == 6
+            );
+            await UploadAsync(scene, scene.Orders);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.Administrator().DoAsync("cluster restore");
+
+        await TakeAsync(live, lost, static job => job.AcceptAsync());
+    }
+
+    [Theory]
+    [InlineData("", false, 6)]
+    [InlineData("--offset 1", false, 6)]
+    [InlineData("--offset 1", true, 3)]
+    public async Task A_redrive_is_undone_unless_its_records_were_uploaded(string selection, bool uploads, int unsent)
+    {
+        var (store, lost) = await LoseAsync(async scene =>
+        {
+            await scene.DoAsync("topic create dlq.mailers --partitions 1");
+            await scene.DoAsync("queue create mailers orders");
+            await TakeAsync(scene.Live, scene, static job => job.RejectAsync());
+            await scene.DoAsync("consume dlq.mailers -n 6");
+            await BackupTests.BackUpAsync(scene);
+            await scene.DoAsync($"queue redrive mailers {selection} --yes");
+            await (uploads ? BackupTests.BackUpAsync(scene) : UploadAsync(scene, "__consumer_offsets"));
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        await live.Administrator().DoAsync("cluster restore");
+
+        var outcome = await live.Administrator().DoAsync(lost.Own("queue redrive mailers --yes"));
+
+        Assert.Contains($"{unsent} dead letters", outcome.Out, StringComparison.Ordinal);
+    }
+
+    private static async Task UploadAsync(CliScenario scene, string topic)
+    {
+        var member = scene.Live.Cluster[1].Server!.Member;
+        var image = member.Metadata.Image.TopicsByName[topic];
+        var partitions = image.Partitions.Select(each => new Server.Cluster.PartitionId(image.Id, each.Index));
+        Assert.Empty((await member.Backup!.BackUpAsync(new(Partitions: [.. partitions]), Ct)).Incomplete);
+    }
+
+    private static IEnumerable<string> KeysWith(TestObjectStore store, string value) =>
+        from each in store.Store.Objects
+        where each.Value.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(value)) >= 0
+        select each.Key;
+}

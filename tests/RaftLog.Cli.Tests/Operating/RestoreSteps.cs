@@ -1,0 +1,72 @@
+using RaftLog.Cli.Backups;
+using RaftLog.Primitives;
+using RaftLog.Testing;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>The steps that the tests of topic restores and cluster restores share.</summary>
+internal static class RestoreSteps
+{
+    internal const string FirstPartition = "order 0\norder 3\n";
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    internal static async Task TakeAsync(
+        LiveCluster live,
+        CliScenario scene,
+        Func<ShareDelivery<string, string>, Task> finish,
+        string topic = "orders"
+    )
+    {
+        await using var consumer = live.Client.CreateShareConsumer<string, string>(
+            new() { GroupId = scene.Own("mailers"), Topics = [scene.Own(topic)] }
+        );
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        deadline.CancelAfter(RunningCommand.WaitTimeout);
+        HashSet<string?> keys = [];
+        await foreach (var job in consumer.ReadAsync(deadline.Token))
+        {
+            await finish(job);
+            if (keys.Add(job.Record.Key) && keys.Count == 6)
+                break;
+        }
+
+        Assert.Equal(6, keys.Count);
+    }
+
+    /// <summary>Commits for the group billing in the first partitions of the topic orders.</summary>
+    internal static Task CommitAsync(CliScenario scene, params (long Offset, string Metadata)[] commits) =>
+        new GroupCommits(scene.Live.Client, scene.Billing).AlterAsync(
+            commits.Index().ToDictionary(each => new TopicPartition(scene.Orders, each.Index), each => each.Item),
+            Ct
+        );
+
+    internal static async Task<List<(long Offset, string? Metadata)>> ListCommitsAsync(
+        LiveCluster live,
+        CliScenario scene
+    ) =>
+        [
+            .. from commit in await new GroupCommits(live.Client, scene.Billing).ListAsync(Ct)
+            orderby commit.Key.Partition
+            select commit.Value,
+        ];
+
+    internal static async Task<CliScenario> BackedUpAsync(LiveCluster live)
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await BackupTests.BackUpAsync(scene);
+        return scene;
+    }
+
+    internal static async Task<(TestObjectStore Store, CliScenario Scene)> LoseAsync(
+        Func<CliScenario, Task>? more = null
+    )
+    {
+        // A periodic upload would add what the test means to lose.
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store, uploadInterval: TimeSpan.FromDays(1));
+        var scene = await BackedUpAsync(live);
+        await (more?.Invoke(scene) ?? Task.CompletedTask);
+        return (store, scene);
+    }
+}

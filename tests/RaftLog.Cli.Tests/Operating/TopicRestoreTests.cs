@@ -1,0 +1,270 @@
+using RaftLog.Primitives;
+using RaftLog.Testing;
+using static RaftLog.Cli.Tests.Operating.RestoreSteps;
+
+namespace RaftLog.Cli.Tests.Operating;
+
+/// <summary>Restores single topics that were deleted, trimmed or lost into a running cluster.</summary>
+public class TopicRestoreTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_deleted_topic_comes_back_although_a_producer_has_created_it_again()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var id = (await scene.DoAsync("cluster verify -o json")).Item.GetProperty("id").GetString();
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.DoAsync("topic create orders");
+
+        (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "2 topics", topicId);
+        (await scene.RunAsync($"topic restore orders --id={topicId}")).Fails(ExitCode.Conflict, "--replace");
+        var preview = await scene.DoAsync($"topic restore orders --id={topicId} --replace --dry-run");
+        Assert.Contains("may refer to other records", preview.Error, StringComparison.Ordinal);
+        await scene.DoAsync($"topic restore orders --id={topicId} --as payments --from={id}");
+
+        await scene.DoAsync("produce payments --partition 0", "new\n");
+        Assert.Equal(FirstPartition + "new\n", (await scene.DoAsync("consume payments -p 0 --until end")).Out);
+    }
+
+    [Fact]
+    public async Task A_trim_is_undone_in_place_and_the_groups_keep_their_offsets()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var before = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync("topic trim orders --before end --yes");
+        await BackupTests.BackUpAsync(scene);
+
+        (await scene.RunAsync("topic restore orders --replace --yes")).Fails(ExitCode.Failed, "no records");
+        await scene.DoAsync($"topic restore orders --replace --before {before} --yes");
+
+        Assert.Equal(FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+        Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values);
+    }
+
+    [Fact]
+    public async Task The_retention_that_would_delete_restored_records_again_must_be_replaced()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var before = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync("produce orders --partition 0", "recent\n");
+        await scene.DoAsync("topic config set orders retention.ms=1h --yes");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic delete orders --yes");
+
+        (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "--config retention.ms=-1");
+        await scene.DoAsync($"topic restore orders --before {before} --config retention.ms=-1");
+
+        Assert.Equal(FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+    }
+
+    [Fact]
+    public async Task A_size_limit_rejects_a_restore_only_if_it_deletes_an_object()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new(), uploadInterval: TimeSpan.FromDays(1));
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic config set orders retention.bytes=1 --yes");
+
+        await scene.DoAsync("topic restore orders --as payments --dry-run");
+
+        await scene.DoAsync("produce orders --partition 0", "second object\n");
+        (await scene.RunAsync("topic restore orders --as payments")).Fails(ExitCode.Conflict, "retention.bytes");
+    }
+
+    [Fact]
+    public async Task A_replacement_that_went_back_too_far_is_corrected_with_a_later_time()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var early = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync("produce orders --partition 0", "later\n");
+        await BackupTests.BackUpAsync(scene);
+        var late = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync($"topic restore orders --replace --before {early} --yes");
+
+        await scene.DoAsync($"topic restore orders --replace --before {late} --yes");
+
+        Assert.Equal(FirstPartition + "later\n", (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+        Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values);
+    }
+
+    [Fact]
+    public async Task The_offsets_of_a_topic_that_was_created_again_skip_no_restored_record()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.DoAsync("topic create orders");
+        await scene.DoAsync("produce orders", "new\nnew\n");
+        await CommitAsync(scene, (2, "of the new topic"));
+
+        await scene.DoAsync($"topic restore orders --id={topicId} --replace --yes");
+
+        Assert.Equal([(0, "")], await ListCommitsAsync(live, scene));
+    }
+
+    [Fact]
+    public async Task A_replacement_keeps_the_metadata_that_describes_restored_records()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var redriven = new Cli.Queues.Redrive.FinishedLetters();
+        redriven.Add(1, 3);
+        await CommitAsync(scene, (1, "kept"), (5, "beyond the end"), redriven.ToCommit());
+
+        await scene.DoAsync("topic restore orders --replace --yes");
+
+        Assert.Equal([(1, "kept"), (2, ""), (0, "")], await ListCommitsAsync(live, scene));
+    }
+
+    [Fact]
+    public async Task The_offsets_that_a_replacement_has_kept_survive_the_loss_of_the_cluster()
+    {
+        var (store, lost) = await LoseAsync(static scene => scene.DoAsync("topic restore orders --replace --yes"));
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
+    }
+
+    [Fact]
+    public async Task A_replaced_queue_keeps_its_position_and_a_deleted_queue_gets_a_warning()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders --from end");
+
+        await scene.DoAsync("topic restore orders --replace --yes");
+        await scene.DoAsync("queue create mailers orders");
+
+        var offsets = await live.Client.Admin.ListShareOffsetsAsync(scene.Own("mailers"), Ct);
+        Assert.Equal([2, 2, 2], offsets.Values.Select(static each => each.StartOffset));
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        await scene.DoAsync("topic delete orders --yes");
+        var preview = await scene.DoAsync($"topic restore orders --id={topicId} --dry-run");
+        Assert.Contains(scene.Own("in the backup: mailers"), preview.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_time_whose_manifests_are_swept_does_not_select_a_topic_that_was_deleted_earlier()
+    {
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store, uploadInterval: TimeSpan.FromDays(1));
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.DoAsync("topic create orders");
+        await BackupTests.BackUpAsync(scene);
+        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
+        foreach (var key in store.Store.Objects.Keys.Where(key => key.Contains(topicId, StringComparison.Ordinal)))
+            store.Store.Objects.TryRemove(key, out _);
+
+        var outcome = await scene.RunAsync(
+            $"topic restore orders --as payments --before {TimeAfter(TimeSpan.FromHours(1))}"
+        );
+
+        outcome.Fails(ExitCode.Conflict, "2 topics", "--id");
+    }
+
+    [Theory]
+    [InlineData("cleanup.policy=compact retention.ms=1h", "-c cleanup.policy=delete", "retention.ms", "30d")]
+    [InlineData(
+        "remote.storage.enable=false remote.log.delete.on.disable=true",
+        "",
+        "remote.log.delete.on.disable",
+        "false"
+    )]
+    public async Task A_restore_is_rejected_if_the_configs_of_the_new_topic_delete_its_records(
+        string stored,
+        string option,
+        string config,
+        string remedy
+    )
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync($"topic config set orders {stored} --yes");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic delete orders --yes");
+
+        (await scene.RunAsync($"topic restore orders {option}")).Fails(ExitCode.Conflict, $"--config {config}=");
+        (await scene.RunAsync("topic restore orders -c cleanup.policy=wrong")).Fails(ExitCode.Conflict, "wrong");
+        await scene.DoAsync($"topic restore orders {option} --config {config}={remedy}");
+
+        Assert.Equal(FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.Exhaustive)]
+    public async Task A_topic_is_replaced_only_if_the_operator_accepts_its_leaderless_partition()
+    {
+        await using var live = await LiveCluster.StartAsync(3, isSteady: true, new());
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders --partitions 3 -r 1");
+        var topic = await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct);
+        var index = topic.Partitions.ToList().FindIndex(static each => each.Replicas is [3]);
+        await scene.DoAsync($"produce orders --partition {index}", "uploaded\n");
+        await BackupTests.BackUpAsync(scene);
+        await live.Cluster[3].StopAsync();
+
+        await scene.Shell.UntilAsync(scene.Own("topic restore orders --replace --dry-run"), outcome =>
+            outcome.ExitCode == ExitCode.Failed
+            && outcome.Error.Contains($"{scene.Orders}-{index}: It has no leader", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_finished_queue_delivers_all_records_and_a_replacement_stays_finished()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        await TakeAsync(live, scene, static job => job.AcceptAsync());
+        await BackupTests.BackUpAsync(scene);
+
+        await scene.DoAsync("topic restore orders --as payments");
+        await scene.DoAsync("topic restore orders --replace --yes");
+
+        await TakeAsync(live, scene, static job => job.AcceptAsync(), "payments");
+        await scene.DoAsync("produce orders --format %k=%v", "a=new\nb=new\nc=new\nd=new\ne=new\nf=new\n");
+        await TakeAsync(live, scene, static job =>
+        {
+            Assert.Equal("new", job.Record.Value);
+            return job.AcceptAsync();
+        });
+    }
+
+    /// <summary>Clusters assign the same producer ids, so a restored producer would cause false duplicates.</summary>
+    [Fact]
+    public async Task A_new_replica_of_a_restored_compacted_topic_has_its_records_but_not_its_producers()
+    {
+        await using var live = await LiveCluster.StartAsync(2, isSteady: true, new());
+        var (scene, admin) = (new CliScenario(live), live.Client.Admin);
+        await scene.DoAsync("topic create orders --partitions 1 -r 1 --config cleanup.policy=compact");
+        await scene.DoAsync("produce orders --format %k=%v", "a=idempotent\n");
+        await using (var producer = live.Client.CreateProducer<string, string>(new() { TransactionalId = "checkout" }))
+        {
+            var transaction = await producer.BeginTransactionAsync(Ct);
+            await transaction.SendAsync(scene.Orders, "b", "committed", ct: Ct);
+            await transaction.CommitAsync(Ct);
+        }
+
+        await scene.DoAsync("consume orders -n 2");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic restore orders --as payments");
+        var restoredOn = (await admin.DescribeTopicAsync(scene.Payments, Ct)).Partitions[0].Replicas[0];
+
+        await scene.Shell.DoAsync($"partition reassign {scene.Payments}-0 --to {3 - restoredOn} --yes");
+
+        Assert.Empty((await admin.DescribeProducersAsync(scene.Payments, Ct))[0]);
+        Assert.Equal("idempotent\ncommitted\n", (await scene.DoAsync("consume payments --until end")).Out);
+    }
+
+    private static string TimeAfter(TimeSpan span) =>
+        (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
+}
