@@ -17,13 +17,14 @@ internal sealed record GroupRewind(string Group, string Topic, int Partition, lo
 
 /// <summary>
 /// Moves back the committed offsets that would make a group skip records after a restore: those beyond the restored end
-/// of their partition, and those of transactions and redrives whose output may be missing. Deterministic, because each
-/// replica of the offsets topic runs it.
+/// of their partition, those of another topic with the same name, and those of transactions and redrives whose output
+/// may be missing. Deterministic, because each replica of the offsets topic runs it.
 /// </summary>
 internal sealed class GroupOffsetRewind
 {
     private const int DecompressedBytesMax = 64 << 20;
     private const int RecordsPerBatch = 100;
+    private const string OtherTopicReason = "The topic was created again, and the offset belongs to another topic id.";
 
     private readonly RestorePlan _plan;
     private readonly long _timeMs;
@@ -53,10 +54,18 @@ internal sealed class GroupOffsetRewind
             if (last?.Record is not { Committed: { } committed } record)
                 continue;
 
-            // Without an earlier commit, deleting the offset would let auto.offset.reset skip the input.
             var partition = partitions.GetValueOrDefault((topic, index));
-            var processed = safe?.Record.Committed?.Position ?? partition?.StartOffset ?? 0;
             var (start, end) = (partition?.StartOffset ?? 0, partition?.EndOffset ?? 0);
+
+            // The coordinator would delete this offset, and auto.offset.reset could then skip the restored records.
+            if (partition?.Group.TopicId is { } id && committed.TopicId != Guid.Empty && committed.TopicId != id)
+            {
+                yield return Move(record, committed with { TopicId = id }, start, OtherTopicReason);
+                continue;
+            }
+
+            // Without an earlier commit, deleting the offset would let auto.offset.reset skip the input.
+            var processed = safe?.Record.Committed?.Position ?? start;
             var wanted = Math.Min(processed, end);
 
             // A redrive's metadata lists more finished letters above its offset.
@@ -73,13 +82,7 @@ internal sealed class GroupOffsetRewind
                 : ShareConfigs.IsRedriveGroup(group) ? "The records of its last redrive may be missing."
                 : position == processed ? "The output of its last transactions may be missing."
                 : "The later records are not in the backup.";
-            yield return (
-                new GroupRewind(group, topic, index, committed.Position, position, reason),
-                record with
-                {
-                    Committed = committed with { Position = position, LeaderEpoch = -1, Metadata = "" },
-                }
-            );
+            yield return Move(record, committed, position, reason);
         }
     }
 
@@ -94,6 +97,20 @@ internal sealed class GroupOffsetRewind
             yield return batch.ToArray();
         }
     }
+
+    private static (GroupRewind Change, OffsetRecord Record) Move(
+        OffsetRecord record,
+        CommittedOffset committed,
+        long position,
+        string reason
+    ) =>
+        (
+            new GroupRewind(record.GroupId, record.Topic, record.Partition, committed.Position, position, reason),
+            record with
+            {
+                Committed = committed with { Position = position, LeaderEpoch = -1, Metadata = "" },
+            }
+        );
 
     private static OffsetRecord? ReadOffset(in RecordView record)
     {

@@ -201,6 +201,24 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task A_group_whose_offsets_belong_to_an_earlier_topic_starts_at_the_first_restored_record()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("topic delete orders --yes");
+            await scene.DoAsync("topic create orders --partitions 3");
+            await scene.DoAsync("produce orders --partition 0", "new\nnew\n");
+            await UploadAsync(scene, scene.Orders);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var outcome = await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Equal([0, 0, 0], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
+        Assert.Contains("created again", outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_new_topic_without_an_upload_counts_as_complete_until_the_previous_metadata()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
