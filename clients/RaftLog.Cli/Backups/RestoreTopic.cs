@@ -51,17 +51,9 @@ internal sealed class RestoreTopic : RestoreVerb
     {
         var api = await BackupApi.OpenForRestoreAsync(run);
         var (id, topic) = (api.Choose(run.Get(_from), static backup => backup.IsOwn), run.Get(_topic));
-        var (name, replaces) = (run.Get(_as) ?? topic, run.Get(_replace));
+        var (name, replaces, accepted) = (run.Get(_as) ?? topic, run.Get(_replace), AcceptedOf(run));
         var configs = run.Get(_configs).Reverse().DistinctBy(static each => each.Key).ToDictionary();
-        var request = new TopicRestoreRequest(
-            topic,
-            name,
-            run.Get(_id),
-            run.Get(_before),
-            replaces,
-            configs,
-            AcceptedOf(run)
-        );
+        TopicRestoreRequest request = new(topic, name, run.Get(_id), run.Get(_before), replaces, configs, accepted);
         var row = new Row
         {
             { "id", id },
@@ -81,14 +73,18 @@ internal sealed class RestoreTopic : RestoreVerb
             RestoreAsync
         );
         await (replaces ? run.ConfirmAndApplyAtAsync(api.Url.ToString(), Kind, change) : run.ApplyAsync(Kind, change));
-        if (planned is not null)
+        if (planned is not null && run.IsDryRun)
+        {
             RequireAccepted(planned);
+            await ReadOffsetsAsync();
+        }
+
+        async Task<ReplacedOffsets?> ReadOffsetsAsync() =>
+            replaces ? await ReplacedOffsets.ReadAsync(run, name, planned?.Contents?.Partitions ?? []) : null;
 
         async Task RestoreAsync()
         {
-            var offsets = replaces
-                ? await ReplacedOffsets.ReadAsync(run, name, planned?.Contents?.Partitions ?? [])
-                : null;
+            var offsets = await ReadOffsetsAsync();
             var receipt = await SendAsync(request, describes: planned is null);
             if (offsets is null)
                 run.Terminal.WriteInfo(

@@ -46,6 +46,21 @@ public class TopicRestoreTests
     }
 
     [Fact]
+    public async Task An_active_group_rejects_a_replacement_and_its_dry_run()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        await using var consumer = live.Client.CreateConsumer<string, string>(
+            new() { GroupId = scene.Billing, Topics = [scene.Orders] }
+        );
+        await using var batches = consumer.ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+        Assert.True(await batches.MoveNextAsync());
+
+        (await scene.RunAsync("topic restore orders --replace --dry-run")).Fails(ExitCode.Conflict, "is active");
+        (await scene.RunAsync("topic restore orders --replace --yes")).Fails(ExitCode.Conflict, "is active");
+    }
+
+    [Fact]
     public async Task The_retention_that_would_delete_restored_records_again_must_be_replaced()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
