@@ -20,6 +20,11 @@ internal sealed class ReplacedOffsets
     private ReplacedOffsets(Invocation run, RaftLogClient client, string topic) =>
         (_run, _client, _topic) = (run, client, topic);
 
+    internal bool HasCommits => _commits.Count > 0;
+
+    /// <summary>The share groups that read the existing topic.</summary>
+    internal IReadOnlyList<string> ShareGroups => _shareGroups;
+
     /// <param name="run">The invocation.</param>
     /// <param name="topic">The existing topic.</param>
     /// <param name="planned">The partitions that will replace it.</param>
@@ -60,20 +65,6 @@ internal sealed class ReplacedOffsets
             group (commit.Partition, (offset, keepsMetadata ? commit.Metadata : "")) by commit.Group;
         foreach (var group in kept)
             await new GroupCommits(_client, group.Key).AlterAsync(group.ToDictionary(), _run.Token);
-    }
-
-    /// <summary>Subscribes the share groups to the restored topic, and backs up the groups' new records.</summary>
-    internal async Task FinishAsync(BackupApi api)
-    {
-        foreach (var group in _shareGroups)
-            await _client.Admin.Shares.AddTopicAsync(group, _topic, _run.Token);
-        if (_commits.Count + _shareGroups.Count == 0)
-            return;
-
-        // The backup's offsets name the old topic id, so a restored cluster would ignore them.
-        var request = new BackupRequest(Topics: [Coordination.Metadata.TopicNames.ConsumerOffsets]);
-        if ((await api.BackUpAsync(request)).Incomplete is [var first, ..])
-            _run.Terminal.WriteLines($"Warning: the groups' offsets are not backed up yet. {first.Problem}");
     }
 
     private async Task ReadShareGroupAsync(GroupListing group)

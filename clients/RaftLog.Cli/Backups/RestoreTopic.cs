@@ -93,7 +93,7 @@ internal sealed class RestoreTopic : RestoreVerb
             else
                 await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
             await api.WaitForRestoreAsync(name);
-            await (offsets?.FinishAsync(api) ?? Task.CompletedTask);
+            await new RestoredGroups(api, name, offsets).ConnectAsync(receipt.ShareGroups ?? []);
             await CheckAsync(api, name);
         }
 

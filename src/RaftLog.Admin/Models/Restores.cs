@@ -50,6 +50,10 @@ internal sealed record TopicRestoreRequest(
 /// <param name="KeptDefaults">The source's topic defaults that differ here, and become configs of the topics.</param>
 /// <param name="Rewinds">The groups that start earlier than the backup says.</param>
 /// <param name="Warnings">Further facts that the operator should know, as sentences.</param>
+/// <param name="ShareGroups">
+/// After the restore of one topic, the share groups that have state in it. A group's coordinator knows of that state
+/// only after a member has subscribed to the topic.
+/// </param>
 internal sealed record RestoreReceipt(
     bool IsApplied,
     int Brokers,
@@ -57,7 +61,8 @@ internal sealed record RestoreReceipt(
     IReadOnlyList<BackupProblem>? Unaccepted = null,
     IReadOnlyDictionary<string, string>? KeptDefaults = null,
     IReadOnlyList<RestoreRewind>? Rewinds = null,
-    IReadOnlyList<string>? Warnings = null
+    IReadOnlyList<string>? Warnings = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? ShareGroups = null
 );
 
 /// <summary>A group that a restore moves back in one partition, so that it skips no record.</summary>

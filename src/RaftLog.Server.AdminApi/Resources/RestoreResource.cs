@@ -8,6 +8,7 @@ using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Backup;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -66,7 +67,7 @@ internal static class RestoreResource
         );
     }
 
-    private static Task<RestoreReceipt> RestoreTopicAsync(ApiRequest request, TopicRestoreRequest body)
+    private static async Task<RestoreReceipt> RestoreTopicAsync(ApiRequest request, TopicRestoreRequest body)
     {
         var (calls, topicId) = (BackupResource.Authorize(request, ApiKey.CreateTopics), Guid.Empty);
         if (body.TopicId is { } text && !KafkaUuid.TryParse(text, out topicId))
@@ -87,7 +88,24 @@ internal static class RestoreResource
             body.DryRun
         );
         var change = $"restore topic {order.Topic} as {order.NewName}{(order.Replaces ? ", replacing it" : "")}";
-        return StartAsync(request, calls, new BackupStep(TopicRestore: order), body.DryRun ? null : change);
+        var receipt = await StartAsync(
+            request,
+            calls,
+            new BackupStep(TopicRestore: order),
+            body.DryRun ? null : change
+        );
+        if (body.DryRun)
+            return receipt;
+        try
+        {
+            var restore = new TopicRestore(calls.RequireStore(), request.Services.Cluster, request.Services.Time);
+            return receipt with { ShareGroups = await restore.ReadShareGroupsAsync(order.NewName) };
+        }
+        catch (ObjectStoreException)
+        {
+            // The topic exists, so the caller must not take the restore for rejected.
+            return receipt;
+        }
     }
 
     /// <summary>Runs a restore on the controller. Without a description of its change, it is a dry run.</summary>

@@ -4,6 +4,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
 using RaftLog.Replication.Shares;
+using RaftLog.Replication.Tiering;
 
 namespace RaftLog.Server.Cluster.Backup;
 
@@ -91,6 +92,23 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         return report with { Warnings = [.. report.Warnings, .. WarningsOf(order, points, isLive, existing)] };
     }
 
+    /// <summary>On any broker, returns the share groups whose state a restored topic starts with.</summary>
+    internal async Task<List<string>> ReadShareGroupsAsync(string name)
+    {
+        var image = cluster.Image;
+        if (!image.TryGetTopic(name, out var topic) || image.Backup?.PlanOf(topic.Id, 0) is not { } key)
+            return [];
+        var plan = await RestorePlan.ReadAsync(backup.Storage.Client, key);
+        return ShareGroupsOf(
+            await Concurrently.SelectAsync(plan.Partitions, item =>
+                PartitionBackup.ReadAsync(backup.Storage, plan.BackupId, item.Group, item.Manifest)
+            )
+        );
+    }
+
+    private static List<string> ShareGroupsOf(IEnumerable<PartitionBackup?> partitions) =>
+        [.. partitions.OfType<PartitionBackup>().SelectMany(ShareRewind.GroupsOf).Distinct()];
+
     private static IEnumerable<string> WarningsOf(
         TopicRestoreOrder order,
         RestorePoint[] points,
@@ -102,9 +120,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             yield return $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.";
         if (existing is not null && existing.Id != points[0].Topic.Id)
             yield return $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.";
-        var queues = points.SelectMany(static each => each.Backup is { } stored ? ShareRewind.GroupsOf(stored) : []);
-        if (existing?.Id != points[0].Topic.Id && queues.Distinct().ToList() is [_, ..] groups)
-            yield return $"These share groups continue from their state in the backup: {string.Join(", ", groups)}. Until a worker has joined, 'raftlog queue describe' may not show that state, and 'raftlog queue create' may reset it.";
+        var groups = ShareGroupsOf(points.Select(static each => each.Backup));
+        if (groups.Count > 0 && (!isLive || order.BeforeMs is not null))
+            yield return $"These share groups continue from their state in the backup: {string.Join(", ", groups)}. If one was deleted meanwhile, delete it again, because its state may hold back retention.";
     }
 
     /// <summary>

@@ -166,6 +166,27 @@ public class TopicRestoreTests
         Assert.Contains(scene.Own("in the backup: mailers"), preview.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_restored_state_of_a_share_group_can_be_described_and_deleted(bool wasGroupDeleted)
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new(), uploadInterval: TimeSpan.FromDays(1));
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders --from end");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic delete orders --yes");
+        if (wasGroupDeleted)
+            await scene.DoAsync("group delete mailers --yes");
+
+        await scene.DoAsync("topic restore orders");
+
+        var offsets = await live.Client.Admin.ListShareOffsetsAsync(scene.Own("mailers"), Ct);
+        Assert.Equal([2, 2, 2], offsets.Values.Select(static each => each.StartOffset));
+        await scene.DoAsync("group delete mailers --yes");
+        Assert.Empty(live.Cluster[1].Server!.Node.Host.Partitions.SelectMany(static each => each.Shares.Progress));
+    }
+
     [Fact]
     public async Task A_time_whose_manifests_are_swept_does_not_select_a_topic_that_was_deleted_earlier()
     {
