@@ -1,4 +1,5 @@
 using RaftLog.Admin.Planning;
+using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
@@ -78,7 +79,7 @@ internal sealed class ClusterRestore(
             where survey.Metadata.Defaults.Count == 0 && !point.Topic.Configs.ContainsKey(name)
             select $"The backup does not record its cluster's topic defaults, and this cluster's default {name} would delete restored records. Set it under topicDefaults."
         );
-        (survey, var safeMs, var rewinds, var hasTransactions) = await RewindAsync(survey, order.KeepsPositions);
+        (survey, var safeMs, var rewinds, var ofGroups) = await RewindAsync(survey, order.KeepsPositions);
         var topics = survey.Partitions.Select(static point => point.Topic).DistinctBy(static topic => topic.Id);
         var report = await start.RunAsync(
             survey,
@@ -97,7 +98,7 @@ internal sealed class ClusterRestore(
                 .. report.Warnings,
                 .. WarningsOf(source, histories),
                 .. WarningsOfRetention(survey),
-                .. hasTransactions ? WarningsOfOutputs(survey) : [],
+                .. ofGroups,
             ],
         };
     }
@@ -139,7 +140,7 @@ internal sealed class ClusterRestore(
     }
 
     /// <summary>Finds the groups that would skip work, because partitions end at different moments.</summary>
-    private async Task<(BackupSurvey Survey, long SafeMs, List<GroupRewind> Rewinds, bool HasTransactions)> RewindAsync(
+    private async Task<(BackupSurvey Survey, long SafeMs, List<GroupRewind> Rewinds, string[] Warnings)> RewindAsync(
         BackupSurvey survey,
         bool keepsPositions
     )
@@ -172,21 +173,45 @@ internal sealed class ClusterRestore(
         var plan = new RestorePlan([.. items], survey.Id, safeMs);
         var offsets = await Concurrently.SelectAsync(
             [
-                .. survey
-                    .Partitions.Where(static each => each.Topic.Name == TopicNames.ConsumerOffsets)
-                    .Select(static each => each.Backup)
-                    .OfType<PartitionBackup>(),
+                .. from point in survey.Partitions
+                let stored = point.Backup
+                where stored is not null && point.Topic.Name == TopicNames.ConsumerOffsets
+                select (Backup: stored, point.CompleteMs),
             ],
-            async each =>
+            async point =>
             {
-                var rewind = await GroupOffsetRewind.ReadAsync(plan, each);
+                var rewind = await GroupOffsetRewind.ReadAsync(plan, point.Backup);
                 return (
                     rewind.HasTransactions,
-                    Changes: rewind.ListChanges().Select(static each => each.Change).ToList()
+                    Changes: rewind.ListChanges().Select(static each => each.Change).ToList(),
+                    Overtaken: FindOvertaken(survey, rewind.ListOffsets(), point.CompleteMs).ToList()
                 );
             }
         );
         rewinds.AddRange(offsets.SelectMany(static each => each.Changes));
-        return (survey, safeMs, rewinds, offsets.Any(static each => each.HasTransactions));
+        string[] warnings = offsets.Any(static each => each.HasTransactions) ? [.. WarningsOfOutputs(survey)] : [];
+        if (offsets.SelectMany(static each => each.Overtaken).ToList() is [_, ..] groups)
+            warnings =
+            [
+                .. warnings,
+                $"These groups have offsets below the first restored record, so their auto.offset.reset may skip records: {string.Join(", ", groups)}. Set those offsets with 'raftlog group seek'.",
+            ];
+        return (survey, safeMs, rewinds, warnings);
     }
+
+    /// <summary>
+    /// Finds the groups whose offsets lie below the log start of a partition that was uploaded after the offsets. In
+    /// the lost cluster, such a group may have been past the deleted records.
+    /// </summary>
+    private static IEnumerable<string> FindOvertaken(
+        BackupSurvey survey,
+        IEnumerable<OffsetRecord> offsets,
+        long completeMs
+    ) =>
+        (
+            from offset in offsets
+            join point in survey.Partitions on (offset.Topic, offset.Partition) equals (point.Topic.Name, point.Index)
+            where offset.Committed?.Position < point.Backup?.StartOffset.Value && point.Backup?.TimeMs > completeMs
+            select $"{offset.GroupId} in {offset.Topic}"
+        ).Distinct();
 }

@@ -86,6 +86,10 @@ internal sealed class GroupOffsetRewind
         }
     }
 
+    /// <summary>Returns the last committed offsets, before the changes.</summary>
+    internal IEnumerable<OffsetRecord> ListOffsets() =>
+        _offsets.Values.Select(static each => each.Last?.Record).OfType<OffsetRecord>();
+
     /// <summary>Returns the batches to append to the log. Their offsets and leader epochs are set later.</summary>
     internal IEnumerable<byte[]> BuildBatches()
     {

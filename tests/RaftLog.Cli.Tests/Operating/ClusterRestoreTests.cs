@@ -218,6 +218,26 @@ public class ClusterRestoreTests
         Assert.Contains("created again", outcome.Out + outcome.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_offset_below_the_restored_records_is_reported_unless_it_is_current(bool isCurrent)
+    {
+        var (store, lost) = await LoseAsync(async scene =>
+        {
+            await scene.DoAsync("topic trim orders --before end --yes");
+            await scene.DoAsync("produce orders --partition 0", "unprocessed\n");
+            if (!isCurrent)
+                await CommitAsync(scene, (2, ""), (2, ""), (2, ""));
+            await (isCurrent ? BackupTests.BackUpAsync(scene) : UploadAsync(scene, scene.Orders));
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var outcome = await live.Administrator().DoAsync("cluster restore --dry-run");
+
+        Assert.Equal(!isCurrent, outcome.Error.Contains(lost.Own("billing in orders"), StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_new_topic_without_an_upload_counts_as_complete_until_the_previous_metadata()
     {
