@@ -86,7 +86,7 @@ internal sealed class RestoreTopic : RestoreVerb
         {
             var offsets = await ReadOffsetsAsync();
             var receipt = await SendAsync(request, describes: planned is null);
-            if (offsets is null)
+            if (offsets is not { HasCommits: true })
                 run.Terminal.WriteInfo(
                     $"Consumer groups have no offsets in {name}. Set them with 'raftlog group seek'."
                 );

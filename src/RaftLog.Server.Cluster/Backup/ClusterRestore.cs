@@ -92,7 +92,7 @@ internal sealed class ClusterRestore(
         );
         return report with
         {
-            Rewinds = rewinds,
+            Rewinds = rewinds.FindAll(each => !order.ExcludedTopics.Contains(each.Topic)),
             Warnings =
             [
                 .. report.Warnings,

@@ -239,6 +239,24 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task No_restore_claims_to_keep_the_offsets_of_an_excluded_topic()
+    {
+        var (store, lost) = await LoseAsync();
+        var source = store.Store.Objects.Keys.First().Split('/')[0];
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.Administrator();
+
+        var cluster = await shell.DoAsync(lost.Own("cluster restore --exclude orders"));
+        await shell.UntilAsync(lost.Own("group describe billing"), outcome =>
+            !outcome.Out.Contains(lost.Orders, StringComparison.Ordinal)
+        );
+        var topic = await shell.DoAsync($"topic restore {lost.Orders} --from={source} --replace --yes");
+
+        Assert.DoesNotContain(lost.Billing, cluster.Out, StringComparison.Ordinal);
+        Assert.Contains("have no offsets", topic.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_new_topic_without_an_upload_counts_as_complete_until_the_previous_metadata()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
