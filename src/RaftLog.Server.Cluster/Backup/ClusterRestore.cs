@@ -93,13 +93,7 @@ internal sealed class ClusterRestore(
         return report with
         {
             Rewinds = rewinds.FindAll(each => !order.ExcludedTopics.Contains(each.Topic)),
-            Warnings =
-            [
-                .. report.Warnings,
-                .. WarningsOf(source, histories),
-                .. WarningsOfRetention(survey),
-                .. ofGroups,
-            ],
+            Warnings = [.. report.Warnings, .. WarningsOf(source, histories), .. WarningsOfTopics(survey), .. ofGroups],
         };
     }
 
@@ -129,9 +123,13 @@ internal sealed class ClusterRestore(
             yield return $"Transactions have committed offsets, and these topics are not backed up: {string.Join(", ", topics)}. If a group's output went there, rewind it with 'raftlog group seek'.";
     }
 
-    /// <summary>The lost cluster would have deleted these records too, so they do not fail the restore.</summary>
-    private IEnumerable<string> WarningsOfRetention(BackupSurvey survey)
+    /// <summary>The topics' own configs cause these losses, so they do not fail the restore.</summary>
+    private IEnumerable<string> WarningsOfTopics(BackupSurvey survey)
     {
+        var paused = survey.Partitions.Where(static each => each is { IsUploaded: false, Backup: not null });
+        if (paused.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] names)
+            yield return $"The configs of these topics had disabled their uploads, so their later records are not in the backup: {string.Join(", ", names)}.";
+
         var expiring = survey.Partitions.Where(each =>
             survey.FindExpiringConfigs(each, cluster.Configs, backup.Metadata.NowMs).Any()
         );

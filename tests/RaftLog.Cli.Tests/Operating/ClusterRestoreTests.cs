@@ -257,6 +257,22 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task A_topic_whose_uploads_were_paused_is_reported_as_incomplete()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("topic config set orders remote.log.copy.disable=true");
+            await BackupTests.BackUpAsync(scene);
+            await scene.DoAsync("produce orders", "not uploaded\n");
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var outcome = await live.Administrator().DoAsync("cluster restore --dry-run");
+
+        Assert.Contains(lost.Own("are not in the backup: orders"), outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_new_topic_without_an_upload_counts_as_complete_until_the_previous_metadata()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
