@@ -49,7 +49,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             Name = topic.Name,
             Id = topic.Id,
             Partitions = topic.Partitions.Length,
-            ReplicationFactor = (short)topic.ReplicationFactor,
+            ReplicationFactor = (short)topic.Partitions.Max(static each => each.Assignment.CopyCount()),
             Configs = [.. topic.Configs.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value))],
         };
 

@@ -301,6 +301,21 @@ public class TopicRestoreTests
         Assert.Equal("idempotent\ncommitted\n", (await scene.DoAsync("consume payments --until end")).Out);
     }
 
+    [Fact]
+    public async Task A_first_partition_with_fewer_replicas_does_not_lower_the_restored_replication_factor()
+    {
+        await using var live = await LiveCluster.StartAsync(2, isSteady: true, new());
+        var scene = new CliScenario(live);
+        await scene.DoAsync("topic create orders --partitions 2 -r 2");
+        await scene.DoAsync("produce orders", "order\n");
+        await scene.DoAsync("partition reassign orders-0 --to 1 --yes");
+
+        await scene.DoAsync("topic restore orders --as payments");
+
+        var restored = await live.Client.Admin.DescribeTopicAsync(scene.Payments, Ct);
+        Assert.Equal([2, 2], restored.Partitions.Select(static each => each.Replicas.Count));
+    }
+
     private static string TimeAfter(TimeSpan span) =>
         (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 }
