@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.Cli.Groups;
 using RaftLog.Cli.Queues.Redrive;
 using RaftLog.Client.Reading;
 

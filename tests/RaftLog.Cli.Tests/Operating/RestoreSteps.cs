@@ -1,4 +1,4 @@
-using RaftLog.Cli.Backups;
+using RaftLog.Cli.Groups;
 using RaftLog.Primitives;
 using RaftLog.Testing;
 

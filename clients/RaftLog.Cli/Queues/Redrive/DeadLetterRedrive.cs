@@ -1,4 +1,4 @@
-using RaftLog.Client.Admin;
+using RaftLog.Cli.Groups;
 using RaftLog.Client.Reading;
 using RaftLog.Configs;
 using RaftLog.Records;
@@ -75,10 +75,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 
     private async Task<Dictionary<int, FinishedLetters>> ReadProgressAsync()
     {
-        var commits = await new GroupAdmin(client.Core, new AdminCalls(client.Core)).ListCommitsAsync(
-            ProgressGroup,
-            run.Token
-        );
+        var commits = await new GroupCommits(client, ProgressGroup).ListAsync(run.Token);
         var starts = await client.Admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
         var ends = await client.Admin.ListOffsetsAsync(topic, Position.End, run.Token);
         Dictionary<int, FinishedLetters> progress = [];

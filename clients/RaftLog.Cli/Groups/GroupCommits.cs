@@ -1,7 +1,7 @@
 using RaftLog.Client.Admin;
 using RaftLog.Client.Consuming;
 
-namespace RaftLog.Cli.Backups;
+namespace RaftLog.Cli.Groups;
 
 /// <summary>Reads and sets a consumer group's offsets together with their metadata.</summary>
 internal sealed class GroupCommits(RaftLogClient client, string group)
