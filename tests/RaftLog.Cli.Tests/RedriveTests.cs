@@ -1,5 +1,6 @@
 using RaftLog.Cli.Queues.Redrive;
 using RaftLog.Primitives;
+using RaftLog.Records;
 
 namespace RaftLog.Cli.Tests;
 
@@ -199,6 +200,30 @@ public class RedriveTests(LiveCluster live)
         Assert.Equal(["bad", "good", "good"], await ValuesAsync());
     }
 
+    [Theory]
+    [InlineData(CompressionCodec.None, 1)]
+    [InlineData(CompressionCodec.Zstd, 3)]
+    public async Task A_record_that_fits_its_topic_only_without_gzip_is_sent(CompressionCodec codec, int repetitions)
+    {
+        const int PartBytes = 60_000;
+        const int UncompressedOverheadBytes = 72;
+        var limit = PartBytes + (codec == CompressionCodec.None ? UncompressedOverheadBytes : 1000);
+        await _scene.CreateAsync(_scene.Orders);
+        await _scene.DoAsync($"topic config set orders max.message.bytes={limit}");
+        await _scene.DoAsync("queue create mailers orders");
+        await _scene.SettleAsync();
+        var part = new byte[PartBytes];
+        new Random(1).NextBytes(part);
+        byte[] value = [.. Enumerable.Repeat(part, repetitions).SelectMany(static bytes => bytes)];
+        await using var producer = live.Client.CreateProducer<byte[]?, byte[]?>(new() { Compression = codec });
+        await producer.SendAsync(_scene.Orders, null, value, new() { Partition = 0 }, Ct);
+        await RejectAsync(1);
+
+        await _scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Equal(2, (await live.Client.Admin.ListOffsetsAsync(_scene.Orders, Position.End, Ct))[0]);
+    }
+
     [Fact]
     public async Task A_run_with_a_count_does_not_advise_discarding_the_letters_that_it_has_not_reached()
     {
@@ -273,7 +298,7 @@ public class RedriveTests(LiveCluster live)
         }
     }
 
-    private static List<RaftLog.Records.RecordHeader> HeadersOf(string prefix, string[] pairs) =>
+    private static List<RecordHeader> HeadersOf(string prefix, string[] pairs) =>
         [.. pairs.Select(static pair => pair.Split('=')).Select(pair => RecordHeaders.Text(prefix + pair[0], pair[1]))];
 
     /// <summary>Writes letters as a hosted handler does, an hour apart. The odd letters report a timeout.</summary>
@@ -320,7 +345,7 @@ public class RedriveTests(LiveCluster live)
 
     private async Task RejectAsync(int count)
     {
-        await using var consumer = live.Client.CreateShareConsumer<string, string>(
+        await using var consumer = live.Client.CreateShareConsumer<byte[], byte[]>(
             new() { GroupId = _scene.Own("mailers"), Topics = [_scene.Orders] }
         );
         await foreach (var job in consumer.ReadAsync(Ct).Take(count))

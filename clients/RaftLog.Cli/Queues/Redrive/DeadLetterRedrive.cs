@@ -1,7 +1,6 @@
 using RaftLog.Cli.Groups;
 using RaftLog.Client.Reading;
 using RaftLog.Configs;
-using RaftLog.Records;
 
 namespace RaftLog.Cli.Queues.Redrive;
 
@@ -46,15 +45,13 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                 ),
             run.Token
         );
-        await using var producer = client.CreateProducer(
-            new ProducerOptions<byte[]?, byte[]?> { Compression = CompressionCodec.Gzip }
-        );
+        await using var producer = Sources is null ? null : new LetterProducer(client, Sources, run.Token);
         var (report, progress) = (new RedriveReport(), await ReadProgressAsync());
         await foreach (var chunk in ReadChunksAsync(progress, () => countMax - report.Finished))
         {
             CheckRoom(progress, chunk, report);
             await exclusive.ConfirmAsync(run.Token);
-            foreach (var result in Sources is null ? chunk : await SendAsync(producer, chunk))
+            foreach (var result in producer is null ? chunk : await producer.SendAsync(chunk))
             {
                 report.Add(result);
                 if (result is { Problem: null, Letter.Record: var letter })
@@ -69,9 +66,6 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 
         return report;
     }
-
-    private static bool IsRefusal(RaftLogException? e) =>
-        e?.ErrorCode is ErrorCode.InvalidRecord or ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge;
 
     private async Task<Dictionary<int, FinishedLetters>> ReadProgressAsync()
     {
@@ -184,45 +178,6 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                     $"Finished and unfinished letters alternate too often in {topic}-{offsets.Key} for an offset commit to store them.",
                     "Send or discard the older letters that remain, and repeat the command."
                 );
-        }
-    }
-
-    private async Task<List<ResolvedLetter>> SendAsync(Producer<byte[]?, byte[]?> producer, List<ResolvedLetter> chunk)
-    {
-        var failures = await Task.WhenAll(chunk.Select(TrySendAsync));
-        List<ResolvedLetter> results = [];
-        foreach (var (result, first) in chunk.Zip(failures))
-        {
-            // A broker refuses whole batches, so each refused record gets a second attempt alone.
-            if ((IsRefusal(first) ? await TrySendAsync(result) : first) is not { } failure)
-            {
-                results.Add(result);
-                continue;
-            }
-
-            var source = result.Letter.Source.GetValueOrDefault();
-            var problem = $"Writing to {source.Topic}-{source.Partition} failed: {failure.Problem.Description}";
-            results.Add(result with { Problem = problem });
-            if (!IsRefusal(failure))
-                Sources?.MarkFailed(source, problem);
-        }
-
-        return results;
-
-        async Task<RaftLogException?> TrySendAsync(ResolvedLetter result)
-        {
-            if (result is not { Problem: null, Letter.Source: { } source, Record: var record })
-                return null;
-            try
-            {
-                var options = new RecordOptions { Partition = source.Partition, Headers = record.Headers };
-                await producer.SendAsync(source.Topic, record.Key, record.Value, options, run.Token);
-                return null;
-            }
-            catch (RaftLogException e)
-            {
-                return e;
-            }
         }
     }
 }
