@@ -224,6 +224,50 @@ public class RedriveTests(LiveCluster live)
         Assert.Equal(2, (await live.Client.Admin.ListOffsetsAsync(_scene.Orders, Position.End, Ct))[0]);
     }
 
+    [Theory]
+    [InlineData("mailers", "billing")]
+    [InlineData("billing", "mailers")]
+    public async Task A_letter_waits_while_it_would_replace_an_unfinished_record(string lagging, string finished)
+    {
+        await CompactedQueueAsync("a=old", "b=other");
+        await _scene.DoAsync("queue create billing orders");
+        await RejectAsync(2);
+        await using var producer = live.Client.CreateProducer<string, string>();
+        await producer.SendAsync(_scene.Orders, "a", "new", new() { Partition = 0 }, Ct);
+        await _scene.DoAsync($"group seek {finished} --to end --yes");
+
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "1 of 2", "is compacted");
+        await _scene.DoAsync($"group seek {lagging} --to end --yes");
+        await _scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Equal(["old", "other", "new", "other", "old"], await ValuesAsync());
+    }
+
+    [Fact]
+    public async Task The_letters_of_one_key_return_to_a_compacted_topic_in_the_order_of_their_records()
+    {
+        await CompactedQueueAsync("a=old", "a=new");
+        await using (
+            var consumer = live.Client.CreateShareConsumer<string, string>(
+                new() { GroupId = _scene.Own("mailers"), Topics = [_scene.Orders] }
+            )
+        )
+        {
+            foreach (var job in await consumer.ReadAsync(Ct).Take(2).Reverse().ToListAsync(Ct))
+            {
+                Assert.True(await job.RejectAsync());
+                await _scene.Shell.UntilAsync(_scene.Own("queue describe mailers"), outcome =>
+                    outcome.Rows.Contains($"LAG {job.Record.Offset}")
+                );
+            }
+        }
+
+        _scene.Shell.IsTerminal = true;
+        await _scene.DoAsync("queue redrive mailers", "y\n");
+
+        Assert.Equal(["old", "new", "old", "new"], await ValuesAsync());
+    }
+
     [Fact]
     public async Task A_run_with_a_count_does_not_advise_discarding_the_letters_that_it_has_not_reached()
     {
@@ -341,6 +385,17 @@ public class RedriveTests(LiveCluster live)
         await _scene.DoAsync($"group config set mailers errors.deadletterqueue.copy.record.enable={copies}");
         await _scene.DoAsync("produce orders", value + "\n");
         await RejectAsync(1);
+    }
+
+    private async Task CompactedQueueAsync(params string[] records)
+    {
+        await _scene.CreateAsync(_scene.Orders);
+        await _scene.DoAsync("topic config set orders cleanup.policy=compact min.compaction.lag.ms=3600000 --yes");
+        await _scene.DoAsync("queue create mailers orders");
+        await _scene.SettleAsync();
+        await using var producer = live.Client.CreateProducer<string, string>();
+        foreach (var pair in records.Select(static record => record.Split('=')))
+            await producer.SendAsync(_scene.Orders, pair[0], pair[1], new() { Partition = 0 }, Ct);
     }
 
     private async Task RejectAsync(int count)

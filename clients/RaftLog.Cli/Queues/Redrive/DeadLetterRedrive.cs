@@ -124,6 +124,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             isolation: Isolation.ReadCommitted
         );
         var next = progress.ToDictionary(static p => p.Key, static p => p.Value.FirstUnfinished);
+        var compaction = Sources is null ? null : new CompactionCheck(run, client, group, Sources);
         List<DeadLetter> chunk = [];
         var (records, letters) = (0L, 0L);
         await using var reader = client.CreateReader<byte[], byte[]>(topic);
@@ -145,7 +146,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                 chunk.Add(letter);
             if (chunk.Count < Math.Min(LettersPerCommit, remaining()))
                 continue;
-            yield return await ResolveAsync(chunk);
+            yield return await ResolveAsync(chunk, compaction);
             chunk.Clear();
         }
 
@@ -154,13 +155,13 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                 $"Found no dead letter of group {group} among {DisplayFormat.Count(records, "record")} of {topic}. Check the group and --dead-letters."
             );
         if (chunk.Count > 0)
-            yield return await ResolveAsync(chunk);
+            yield return await ResolveAsync(chunk, compaction);
     }
 
-    private async Task<List<ResolvedLetter>> ResolveAsync(List<DeadLetter> letters) =>
-        Sources is null
+    private async Task<List<ResolvedLetter>> ResolveAsync(List<DeadLetter> letters, CompactionCheck? compaction) =>
+        Sources is null || compaction is null
             ? letters.ConvertAll(static letter => new ResolvedLetter(letter, default, null))
-            : await Sources.ResolveAsync(letters, run.Token);
+            : await compaction.ApplyAsync(await Sources.ResolveAsync(letters, run.Token));
 
     /// <summary>Fails before a chunk is sent whose progress could not be committed.</summary>
     private void CheckRoom(Dictionary<int, FinishedLetters> progress, List<ResolvedLetter> chunk, RedriveReport report)

@@ -78,7 +78,8 @@ internal sealed class LetterSources(
         return results;
     }
 
-    private bool IsRecreated(DeadLetter letter) =>
+    /// <summary>The letter's topic must exist.</summary>
+    internal bool IsRecreated(DeadLetter letter) =>
         letter is { TopicId: { } id, Source: { } source } && id != topics[source.Topic].Id;
 
     private bool NeedsOriginal(DeadLetter letter) => (!letter.HasCopy || letter.MayBeAborted) && !IsRecreated(letter);
