@@ -97,6 +97,32 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task It_is_the_advice_for_a_queue_that_is_stalled_at_the_corrupt_record()
+    {
+        await using var cluster = await CorruptAsync(brokers: 1);
+        await cluster[1].StartAgainAsync(Ct);
+        var shell = ShellOf(cluster);
+        await shell.DoAsync("queue create mailers orders");
+        await using var client = new RaftLogClient(cluster[1].BootstrapServers);
+        var consumer = client.CreateShareConsumer<string, string>(new() { GroupId = "mailers", Topics = ["orders"] });
+        var running = consumer.RunAsync(static (_, _) => default, Ct);
+        await using (consumer)
+        {
+            await shell.UntilAsync("queue describe mailers", static outcome => outcome.Rows.Contains("LAG 2"));
+
+            var explained = await ExplainOutput.UntilAsync(shell, "group mailers", static seen =>
+                seen.Codes.Length > 0
+            );
+
+            Assert.Equal(["damaged", "damaged"], explained.Codes);
+            Assert.Equal($"raftlog {Command}", explained.Causes[1].GetProperty("command").GetString());
+        }
+
+        await running;
+    }
+
+    [Fact]
     public async Task It_needs_a_partition_that_exists()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);

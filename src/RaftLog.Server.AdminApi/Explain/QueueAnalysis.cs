@@ -17,6 +17,10 @@ internal sealed class QueueAnalysis(
         (each.Topic, each.Partition)
     );
 
+    private bool? _hasDeliveries;
+
+    private bool HasDeliveries => _hasDeliveries ??= !after.Positions.All(IsIdle);
+
     internal Explanation<PositionTrend> Explain() =>
         snapshot.ToExplanation(
             _ => Summarize(),
@@ -48,19 +52,21 @@ internal sealed class QueueAnalysis(
     {
         foreach (
             var position in after
-                .Positions.Where(static each => each.EndOffset is null || each.Queue?.Unstable > 0)
+                .Positions.Where(each => each.EndOffset is null || each.Queue?.Unstable > 0 || IsStalled(each))
                 .Take(ListedMax)
         )
         {
-            if (
-                !snapshot.Image.TryGetTopic(position.Topic, out var topic)
-                || PartitionAnalysis.Of(snapshot, new PartitionId(topic.Id, position.Partition)) is not { } partition
-            )
+            if (PartitionOf(position) is not { } partition)
                 continue;
-            if (position.EndOffset is not null && TransactionCause.Of(partition) is { } blocked)
+            if (position.EndOffset is null || IsStalled(position))
+            {
+                foreach (var cause in PartitionCauses.Of(partition))
+                    yield return cause;
+            }
+            else if (TransactionCause.Of(partition) is { } blocked)
+            {
                 yield return blocked;
-            foreach (var cause in position.EndOffset is null ? PartitionCauses.Of(partition) : [])
-                yield return cause;
+            }
         }
     }
 
@@ -76,6 +82,22 @@ internal sealed class QueueAnalysis(
             static each => each.Queue is { DeadLetterFailure: not null } q ? q.PendingDeadLetters : 0,
             "Awaiting a dead letter",
             "Fix the dead-letter topic. The records are kept, but count as in flight, so delivery stops at share.partition.max.record.locks."
+        );
+        yield return Find(
+            Severity.Error,
+            "damaged",
+            "Delivery is stalled at a record that is corrupt or cannot be read from disk.",
+            each => IsStalled(each) && IsUnreadable(each) ? UnexplainedBacklog(each) : 0,
+            "Undelivered",
+            "If another replica has an intact copy, the partition recovers from it. Otherwise discard the corrupt range; see docs/operating/corruption.md."
+        );
+        yield return Find(
+            Severity.Warning,
+            "memberStuck",
+            "The members receive no records from partitions that have a backlog.",
+            each => IsStalled(each) && !IsUnreadable(each) ? UnexplainedBacklog(each) : 0,
+            "Undelivered",
+            "Check the workers' logs, ACLs and quotas."
         );
         yield return Find(
             Severity.Warning,
@@ -149,7 +171,7 @@ internal sealed class QueueAnalysis(
             Severity.Warning,
             "workersBehind",
             "The backlog is not shrinking.",
-            UnexplainedBacklog,
+            each => IsStalled(each) ? 0 : UnexplainedBacklog(each),
             "Undelivered",
             "Add workers or raise their concurrency. A share group can have more members than partitions."
         );
@@ -163,6 +185,30 @@ internal sealed class QueueAnalysis(
         && queue.Backlog > Rate(Written(position))
             ? queue.Backlog
             : 0;
+
+    /// <summary>True if a backlog stays for another reason than busy workers.</summary>
+    private bool IsStalled(GroupPosition position) =>
+        UnexplainedBacklog(position) > 0
+        && IsIdle(position)
+        && (IsUnreadable(position) || HasStoreProblem(position) || !HasDeliveries);
+
+    private bool IsIdle(GroupPosition position) =>
+        !(position.Queue?.InFlight > 0 || Earlier(position).Queue?.InFlight > 0)
+        && Growth(position, static q => q.Accepted + q.Redelivered + q.DeadLettered + q.Discarded) == 0;
+
+    /// <summary>The sample reads only at the start offset, which a delayed record keeps below the corruption.</summary>
+    private bool IsUnreadable(GroupPosition position) =>
+        PartitionOf(position)?.LeaderReplica
+            is { Trouble: ReplicaCondition.Damaged }
+                or { Led.Unread.IsUnreadable: true };
+
+    private bool HasStoreProblem(GroupPosition position) =>
+        PartitionOf(position)?.LeaderReplica?.Figures.Tiering?.Problem is not null;
+
+    private PartitionAnalysis? PartitionOf(GroupPosition position) =>
+        snapshot.Image.TryGetTopic(position.Topic, out var topic)
+            ? PartitionAnalysis.Of(snapshot, new PartitionId(topic.Id, position.Partition))
+            : null;
 
     /// <summary>Returns the cause if it affects any records.</summary>
     private Cause? Find(
