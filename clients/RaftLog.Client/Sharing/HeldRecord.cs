@@ -47,6 +47,9 @@ internal sealed class HeldRecord(GroupPartition partition, long offset, int deli
     /// <summary>The time of the acquisition or the last renewal.</summary>
     internal TimeSpan LockedAt { get; set; }
 
+    /// <summary>The group's lock duration at <see cref="LockedAt"/>. A change affects only later locks.</summary>
+    internal TimeSpan? LockDuration { get; set; }
+
     internal bool MayRenew { get; set; } = true;
 
     /// <summary>

@@ -69,7 +69,7 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
                 _sent.Add((record, record.Acknowledgement is { } settled ? (sbyte)settled.Outcome : Gap));
             else if (
                 record.MayRenew
-                && now - record.LockedAt > lockDuration / 3
+                && (now - record.LockedAt > lockDuration / 3 || now - record.LockedAt > record.LockDuration / 3)
                 && now - (record.BegunAt ?? now) < flow.ProcessingTimeMax
             )
                 _sent.Add((record, Renew));
@@ -116,7 +116,7 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
         {
             record.IsIsolated = concernsOneRecord && _sent.Count > 1;
             if (result.Code == ErrorCode.None && type == Renew)
-                record.LockedAt = flow.Now;
+                (record.LockedAt, record.LockDuration) = (flow.Now, null);
             else if (result.Code == ErrorCode.None)
                 Remove(record).Confirm();
             else if (_held.GetValueOrDefault(record.Offset) != record)
@@ -144,11 +144,14 @@ internal sealed class ShareLocks(ShareFlow flow, GroupPartition partition)
         _sent.Clear();
     }
 
+    /// <summary>Gives the new and renewed locks the current duration, and loses the expired locks.</summary>
     internal void Expire(TimeSpan lockDuration)
     {
-        var lockedBefore = flow.Now - lockDuration;
+        var now = flow.Now;
+        foreach (var record in _held.Values)
+            record.LockDuration ??= lockDuration;
         Lose(
-            [.. _held.Values.Where(record => !record.IsSettled && record.LockedAt < lockedBefore)],
+            [.. _held.Values.Where(record => !record.IsSettled && now - record.LockedAt > record.LockDuration)],
             "The locks expired. Check ProcessingTimeMax and the group's share.record.lock.duration.ms."
         );
     }

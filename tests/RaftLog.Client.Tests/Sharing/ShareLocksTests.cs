@@ -56,6 +56,28 @@ public sealed class ShareLocksTests
         );
     }
 
+    [Theory]
+    [InlineData(15, 60, 6)]
+    [InlineData(60, 15, 18)]
+    public async Task A_lock_is_renewed_in_time_when_the_lock_duration_changes(int before, int after, int heldSeconds)
+    {
+        await using var client = new RaftLogClient("unused.invalid:9092");
+        await using var flow = new ShareFlow(client.Core, "g", ["t"])
+        {
+            Capacity = 1,
+            ProcessingTimeMax = TimeSpan.MaxValue,
+        };
+        var locks = new ShareLocks(flow, new(Guid.NewGuid(), "t", 0));
+        var batch = new RecordBatchBuilder().Append(0, NullableBytes.Null, NullableBytes.Null).ToArray();
+        var record = Assert.Single(locks.Acquired(new() { Records = new(batch), AcquiredRecords = [new()] }));
+        locks.Expire(TimeSpan.FromSeconds(before));
+        record.LockedAt -= TimeSpan.FromSeconds(heldSeconds);
+
+        locks.Expire(TimeSpan.FromSeconds(after));
+
+        Assert.Single(locks.TakeBatches(TimeSpan.FromSeconds(after)));
+    }
+
     [Fact]
     public async Task Only_equal_acknowledgements_share_a_batch()
     {
