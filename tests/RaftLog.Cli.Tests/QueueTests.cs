@@ -65,6 +65,19 @@ public class QueueTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Creating_a_queue_again_reports_a_dead_letter_topic_that_accepts_no_letters()
+    {
+        var scene = new CliScenario(live);
+        await PrepareAsync(scene);
+        await scene.DoAsync("topic config unset dlq.mailers errors.deadletterqueue.group.enable");
+        await scene.SettleAsync();
+
+        var outcome = await scene.DoAsync("queue create mailers orders");
+
+        Assert.Contains("does not accept dead letters", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Scheduling_stays_on_until_it_is_turned_off()
     {
         var scene = new CliScenario(live);

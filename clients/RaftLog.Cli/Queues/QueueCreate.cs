@@ -162,6 +162,10 @@ internal sealed class QueueCreate : Verb
 
         if (isChosenNow || !topic.Exists)
             await topic.SetAsync(TopicConfigs.AcceptsDeadLetters, "true");
+        else if (bool.TryParse(topic[TopicConfigs.AcceptsDeadLetters], out var accepts) && !accepts)
+            run.Terminal.WriteInfo(
+                $"Topic {name} does not accept dead letters, so failed records will stall the queue. To enable it, add --dead-letters {name}."
+            );
         return topic;
     }
 
