@@ -14,16 +14,25 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
     /// <summary>The threshold for a large forward jump, and also the minimum settling time after such a jump.</summary>
     internal static readonly TimeSpan LargeJump = TimeSpan.FromDays(1);
 
-    private volatile bool _isTrusted = true;
+    private volatile bool _isSteady = true;
+    private volatile bool _isDisputed;
     private Reading _trusted = Reading.Of(time);
 
-    /// <summary>The reading after the last jump; null while the clock is trusted.</summary>
+    /// <summary>The reading after the last jump; null while the clock is steady.</summary>
     private Reading? _jumped;
 
-    /// <summary>
-    /// The result of the last <see cref="Observe"/>. Nothing may be deleted by age while false. Thread-safe.
-    /// </summary>
-    internal bool IsTrusted => _isTrusted;
+    /// <summary>Nothing may be deleted by age while false. Thread-safe.</summary>
+    internal bool IsTrusted => _isSteady && !_isDisputed;
+
+    /// <summary>The result of the last <see cref="Observe"/>. Thread-safe.</summary>
+    internal bool IsSteady => _isSteady;
+
+    /// <summary>True while the clocks of the other brokers contradict this clock. Thread-safe.</summary>
+    internal bool IsDisputed
+    {
+        get => _isDisputed;
+        set => _isDisputed = value;
+    }
 
     /// <summary>The amount by which the wall clock is ahead of the time that the monotonic clock predicts.</summary>
     internal TimeSpan Deviation => _trusted.Deviation(time);
@@ -34,7 +43,7 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
             ? LargeJump
             : settlingTime;
 
-    /// <summary>The time since the last jump; zero while the clock is trusted.</summary>
+    /// <summary>The time since the last jump; zero while the clock is steady.</summary>
     internal TimeSpan SteadyTime => _jumped is { } jumped ? time.GetElapsedTime(jumped.Timestamp) : TimeSpan.Zero;
 
     /// <summary>
@@ -52,11 +61,11 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
             now.Date - steadyTime,
             now.Timestamp - (long)(steadyTime.TotalSeconds * time.TimestampFrequency)
         );
-        (_trusted, _jumped, _isTrusted) = (jumped with { Date = jumped.Date - jump }, jumped, false);
+        (_trusted, _jumped, _isSteady) = (jumped with { Date = jumped.Date - jump }, jumped, false);
     }
 
-    /// <summary>Samples both clocks. Returns true if the wall clock is trusted.</summary>
-    internal bool Observe() => _isTrusted = Sample();
+    /// <summary>Samples both clocks. Returns false during the pause after a jump.</summary>
+    internal bool Observe() => _isSteady = Sample();
 
     /// <summary>Returns the time, or null while the wall clock is not trusted. Thread-safe.</summary>
     internal long? IfTrusted(long nowMs) => IsTrusted ? nowMs : null;

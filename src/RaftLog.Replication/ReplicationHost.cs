@@ -166,9 +166,20 @@ public sealed class ReplicationHost : IDisposable
 
     /// <summary>
     /// False after a wall-clock jump or system suspend, until the clock jumps back or runs steadily for
-    /// <see cref="ReplicationOptions.ClockSettlingTime"/>. Nothing may be deleted by age while this is false.
+    /// <see cref="ReplicationOptions.ClockSettlingTime"/>, and while <see cref="IsClockDisputed"/>. Nothing may be
+    /// deleted by age while this is false.
     /// </summary>
     public bool IsClockTrusted => _partitionServices.Clock.IsTrusted;
+
+    /// <inheritdoc cref="ClockGuard.IsDisputed"/>
+    public bool IsClockDisputed
+    {
+        get => _partitionServices.Clock.IsDisputed;
+        set => _partitionServices.Clock.IsDisputed = value;
+    }
+
+    /// <inheritdoc cref="ReplicationOptions.ClockDeviationMax"/>
+    public TimeSpan ClockDeviationMax => _services.Options.ClockDeviationMax;
 
     /// <summary>The interval between retention checks, initialized from the options.</summary>
     public TimeSpan RetentionInterval

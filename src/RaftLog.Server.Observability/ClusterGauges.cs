@@ -40,7 +40,7 @@ internal sealed class ClusterGauges(MetricFactory factory)
 
     private readonly Gauge _clock = factory.CreateGauge(
         "raftlog_clock_trusted",
-        "1 normally. 0 for 10 minutes after a clock jump or a suspend, or for a day after a forward jump of more than a day. Time-based retention pauses while it is 0."
+        "1 normally. 0 for 10 minutes after a clock jump or a suspend, or for a day after a forward jump of more than a day. Also 0 while the other brokers' clocks differ by more than 10 minutes. Time-based retention pauses while it is 0."
     );
     private readonly Gauge _clockSkew = factory.CreateGauge(
         "raftlog_clock_difference_seconds",

@@ -54,21 +54,21 @@ internal sealed class RetentionCheck(
         if (downtime < ClockGuard.LargeJump)
             _earlierUptime = _saved.UncheckedUptime;
         clock.ResumePause(_saved.ClockJump, _saved.SteadyUptime, downtime);
-        if (!clock.IsTrusted)
+        if (!clock.IsSteady)
             Log.ClockJumped(logger, clock.Deviation, clock.SettlingTime - clock.SteadyTime);
     }
 
     /// <summary>Blocks.</summary>
     internal void CheckClock()
     {
-        var (deviation, wasTrusted) = (clock.Deviation, clock.IsTrusted);
-        var isTrusted = clock.Observe();
+        var (deviation, wasSteady) = (clock.Deviation, clock.IsSteady);
+        var isSteady = clock.Observe();
         SaveIfDue();
-        if (isTrusted == wasTrusted)
+        if (isSteady == wasSteady)
             return;
-        if (wasTrusted)
+        if (wasSteady)
             Log.ClockJumped(logger, deviation, clock.SettlingTime);
-        else
+        else if (clock.IsTrusted)
             Log.ClockIsTrusted(logger, _calendar.GetUtcNow());
     }
 
@@ -100,7 +100,7 @@ internal sealed class RetentionCheck(
         var timers = new RetentionTimers(
             _calendar.GetUtcNow().ToUnixTimeMilliseconds(),
             _earlierUptime + _calendar.GetElapsedTime(_lastRun) ?? TimeSpan.Zero,
-            !clock.IsTrusted && clock.Deviation > TimeSpan.Zero ? clock.Deviation : TimeSpan.Zero,
+            !clock.IsSteady && clock.Deviation > TimeSpan.Zero ? clock.Deviation : TimeSpan.Zero,
             clock.SteadyTime
         );
         var isDue = timers.IsRunning

@@ -66,7 +66,7 @@ internal sealed class LocalBrokerSampler(
         {
             Duration = duration,
             Clock = node.Time.GetUtcNow(),
-            IsClockSteady = node.Host.IsClockTrusted,
+            IsClockSteady = node.Host.IsClockTrusted || node.Host.IsClockDisputed, // Skew is diagnosed from Clock.
             Disk = disk(),
             Syncs = after.Syncs - before.Syncs,
             Busy =

@@ -147,6 +147,13 @@ internal sealed class BrokerHealth : IBrokerHealth
 
     private static HealthCheck Clock(BrokerNode node, ClusterMember member)
     {
+        if (node.Host.IsClockDisputed)
+            return new HealthCheck(
+                "clock",
+                false,
+                "the clock differs from the other brokers' clocks by more than 10 minutes: time-based retention is paused until they agree",
+                IsRequired: false
+            );
         if (!node.Host.IsClockTrusted)
             return new HealthCheck(
                 "clock",

@@ -47,6 +47,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private DeadlineWheel? _groupDeadlines;
     private RegistryService? _schemas;
     private MirrorService? _mirrors;
+    private ClockComparison? _clocks;
 
     /// <summary>The schema registry's port; null if it is disabled.</summary>
     internal RegistryListener? Registry { get; init; }
@@ -112,6 +113,13 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _authorizer = handlers.Authorizer;
         _mirrors = CreateMirrors(node, member.Metadata, _groups, metrics, loggers);
         _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
+        if (!node.IsStandalone)
+        {
+            var logger = loggers.CreateLogger("RaftLog.Server.Cluster");
+            _clocks = new ClockComparison(member.Metadata, _apiServices.Reports, node.Host, node.Time, logger);
+            _clocks.Start();
+        }
+
         member.Applying += image =>
         {
             var settings = member.Metadata.Configs.BrokerSettings(image);
@@ -161,6 +169,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _connections?.Audit?.Flush();
         if (_connections?.Audit?.Topic is { } topic)
             await topic.DisposeAsync();
+        if (Interlocked.Exchange(ref _clocks, null) is { } clocks)
+            await clocks.DisposeAsync();
         if (_mirrors is not null)
             await _mirrors.DisposeAsync();
         _schemas?.Dispose();
