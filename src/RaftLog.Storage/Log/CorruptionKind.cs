@@ -12,7 +12,7 @@ public enum CorruptionKind : byte
     /// <summary>A synced segment is missing or truncated.</summary>
     Missing,
 
-    /// <summary>The files belong to another group.</summary>
+    /// <summary>Some files belong to another group, or to an earlier copy of this log.</summary>
     ForeignGroup,
 
     /// <summary>Written by a newer version.</summary>

@@ -64,6 +64,25 @@ public class RewriteFaultTests
             );
     }
 
+    [Fact]
+    public void A_replaced_segment_from_an_earlier_copy_keeps_the_log_closed_until_it_is_removed()
+    {
+        var disk = new SimulatedDisk(1);
+        var log = Filled(disk);
+        var path = PathOf(5, SegmentNames.LogSuffix);
+        var replaced = WholeFile.TryRead(disk, path)!;
+        log.Rewrite(Keeps);
+        log.Log.Close();
+        WholeFile.Replace(disk, path, replaced, sync: true);
+
+        var recovered = new LogHarness(disk, tolerance: CorruptionTolerance.ContinueAfterLostTail).Recovered;
+
+        Assert.Contains("has replaced 00000000000000000005.log,", recovered.Corruption?.Problem);
+        recovered.Log.Close();
+        disk.DeleteFile(path);
+        Assert.Equal(Stages[^1], Reopened(disk).Shape());
+    }
+
     [Theory]
     [InlineData(DiskFailure.Full)]
     [InlineData(DiskFailure.Io)]

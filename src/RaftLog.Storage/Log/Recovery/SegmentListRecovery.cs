@@ -294,6 +294,7 @@ internal sealed class SegmentListRecovery(
                     : next.PreviousBytes;
             if (bytes != sealedSegment.WrittenBytes && next.PreviousBytes != sealedSegment.WrittenBytes)
             {
+                RejectReplacedSegments(sealedSegment, Headers[i - 1]);
                 var position = Math.Min(bytes, sealedSegment.WrittenBytes);
                 var problem = $"the segment should have {bytes} bytes, but has {sealedSegment.WrittenBytes}";
                 SkipOrThrow(
@@ -320,6 +321,29 @@ internal sealed class SegmentListRecovery(
             if (sealedSegment.IsRewritten || (sealedSegment.HasLostHeader && bytes != sealedSegment.WrittenBytes))
                 LoadTimestamps(sealedSegment, next);
         }
+    }
+
+    /// <summary>
+    /// Rejects a folder that has both a complete merged segment and segments that it replaced. No crash leaves those,
+    /// but a second copy into the same folder does. They hold deleted keys, and no repair would remove them.
+    /// </summary>
+    private void RejectReplacedSegments(Segment merged, SegmentHeader header)
+    {
+        if (header.Rewrite is not { } mark || mark.Bytes != merged.WrittenBytes)
+            return;
+        var replaced = Segments.FindAll(each =>
+            each.FirstIndex > merged.FirstIndex && each.FirstIndex < mark.NextIndex
+        );
+        if (replaced.Count == 0)
+            return;
+        var names = replaced.Select(static each => SegmentNames.Of(each.FirstIndex, SegmentNames.LogSuffix));
+        throw LogCorruptException.Of(
+            CorruptionKind.ForeignGroup,
+            files.LogPath(merged),
+            0,
+            merged.FirstIndex,
+            $"this segment has replaced {string.Join(", ", names)}, which an earlier copy of the folder must have left; if there is no other replica, stop the broker and move those files out of the folder"
+        );
     }
 
     /// <summary>
