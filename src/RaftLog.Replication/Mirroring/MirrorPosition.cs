@@ -8,4 +8,8 @@ namespace RaftLog.Replication.Mirroring;
 /// <param name="End">The log end offset, which is the next offset to copy.</param>
 /// <param name="State">The mirror state.</param>
 /// <param name="LastBatch">The last copied batch that compaction has not changed.</param>
-public sealed record MirrorPosition(Term Term, Offset Start, Offset End, MirrorState State, BatchFingerprint LastBatch);
+public sealed record MirrorPosition(Term Term, Offset Start, Offset End, MirrorState State, BatchFingerprint LastBatch)
+{
+    /// <summary>True if a copied transaction has no marker yet.</summary>
+    public bool HasOpenTransaction { get; init; }
+}

@@ -85,6 +85,18 @@ public sealed class PartitionMirror
                 : null
         );
 
+    /// <summary>Lists the base offset of each open transaction's last batch; null if the copy has moved.</summary>
+    public Task<List<Offset>?> ListOpenTransactionsAsync(MirrorPosition position) =>
+        _pump.QueryAsync(() => IsAt(position) ? ListOpenTransactions() : null, static () => null);
+
+    /// <summary>Commits all open transactions without markers, unless the copy has moved.</summary>
+    /// <returns>The next position, or null.</returns>
+    public Task<MirrorPosition?> CommitOpenTransactionsAsync(MirrorPosition position) =>
+        _pump.QueryAsync(
+            () => IsAt(position) && TryPropose(ClearProducersCommand.ToBytes()) ? Position() : null,
+            static () => null
+        );
+
     /// <summary>Takes the remaining steps of a promotion that is due. A refused step is repeated on a tick.</summary>
     internal void Promote()
     {
@@ -110,7 +122,18 @@ public sealed class PartitionMirror
     private MirrorPosition? Position() =>
         _log.CanServe && _partition.Settings.IsMirrored && _state.Mirror.IsReadOnly(isTopicMirrored: true, End)
             ? new(_node.Term, _state.PendingLogStartOffset, End, State, _state.Mirror.LastBatch)
+            {
+                HasOpenTransaction = _state.Producers.FirstInTransaction is not null,
+            }
             : null;
+
+    private List<Offset> ListOpenTransactions()
+    {
+        List<Offset> lastBatches = [];
+        for (var producer = _state.Producers.FirstInTransaction; producer is not null; producer = producer.Next)
+            lastBatches.Add(producer.TransactionLastOffset);
+        return lastBatches;
+    }
 
     private bool IsAt(MirrorPosition position) =>
         Position() is { State.Phase: <= MirrorPhase.Copying } current

@@ -159,10 +159,13 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
         EndAll(offset);
     }
 
-    /// <summary>The leader has aborted or trimmed every open transaction before this command.</summary>
+    /// <summary>
+    /// A transaction that is open at this command is trimmed, or committed at a mirror's source. It ends before the
+    /// command, which has no offset of its own.
+    /// </summary>
     private void ClearProducers(Offset offset)
     {
-        EndAll(offset);
+        EndAll(offset - 1);
         producers.RemoveAll();
     }
 

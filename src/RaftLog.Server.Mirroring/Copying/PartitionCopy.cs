@@ -45,6 +45,7 @@ internal sealed class PartitionCopy(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(2);
 
+    private readonly MissingMarkers _markers = new(local.Mirror, source, services.Time);
     private MirrorPosition _position = new(Term.None, Offset.Zero, Offset.Zero, MirrorState.None, default);
     private Offset _sourceStart;
     private (long At, TimeSpan Delay) _retry;
@@ -65,6 +66,8 @@ internal sealed class PartitionCopy(
     internal bool IsDue => services.Time.GetElapsedTime(_retry.At) >= _retry.Delay;
 
     internal int CopiedEpoch => _position.State.SourceEpoch;
+
+    internal bool LacksMarkers => Step == CopyStep.Fetch && _markers.IsDueAt(_position);
 
     private Offset FetchOffset => Offset.Max(_position.End, _sourceStart);
 
@@ -146,6 +149,9 @@ internal sealed class PartitionCopy(
         return Task.CompletedTask;
     }
 
+    internal async Task CommitWithoutMarkersAsync(SourceLeaders leaders, CancellationToken ct) =>
+        _position = await _markers.TryCommitAsync(_position, leaders, ct) ?? _position;
+
     internal void Block(MirrorProblem problem, bool isTransient)
     {
         progress.Blocked(problem, services.NowMs, isTransient);
@@ -223,13 +229,14 @@ internal sealed class PartitionCopy(
         else if (fetched.HighWatermark < _position.End.Value)
             BlockOnLowWatermark();
         else
-            Succeed(fetched.HighWatermark, sentAtMs);
+            Succeed(fetched, sentAtMs);
     }
 
-    private void Succeed(long sourceEnd, long sentAtMs)
+    private void Succeed(FetchResponse.PartitionData fetched, long sentAtMs)
     {
         _failures = 0;
-        progress.Fetched(_position.End.Value, sourceEnd, sentAtMs);
+        _markers.Observe(_position, fetched);
+        progress.Fetched(_position.End.Value, fetched.HighWatermark, sentAtMs);
     }
 
     private string? FindDivergence(FetchedRange range)

@@ -57,6 +57,8 @@ internal sealed class SourceFetcher : IAsyncDisposable
                 await CheckEpochsAsync(unverified, ct);
             if (At(CopyStep.FindRange) is [_, ..] outOfRange)
                 await FindRangesAsync(outOfRange, ct);
+            foreach (var copy in due.Where(static copy => copy.LacksMarkers))
+                await copy.CommitWithoutMarkersAsync(_leaders, ct);
             if (due.FindAll(static copy => copy.Step is CopyStep.CheckBatch or CopyStep.Fetch) is not [_, ..] fetching)
                 return IdlePause;
             return await FetchAsync(fetching, ct);

@@ -20,6 +20,7 @@ internal sealed class SourceLeaders : IDisposable
     internal const long Latest = -1;
 
     private const int ConsumerReplicaId = -1;
+    private const sbyte ReadCommitted = 1;
     private const short LastVersionWithTopicNames = 12;
 
     /// <summary>
@@ -42,40 +43,24 @@ internal sealed class SourceLeaders : IDisposable
         IReadOnlyList<(SourcePartition Partition, Offset From, int BytesMax)> fetches,
         int bytesMax,
         CancellationToken ct
-    ) =>
-        SourceException.TranslateAsync(async () =>
-        {
-            var request = new FetchRequest
-            {
-                MaxWaitMs = FetchWaitMsMax,
-                MinBytes = FetchBytesMin,
-                MaxBytes = bytesMax,
-            };
-            foreach (var (partition, from, partitionBytesMax) in fetches)
-            {
-                if (request.Topics is not [.., var last] || last.Topic != partition.Name.Topic)
-                    request.Topics.Add(last = new() { Topic = partition.Name.Topic, TopicId = partition.TopicId });
-                last.Partitions.Add(
-                    new()
-                    {
-                        Partition = partition.Name.Partition,
-                        CurrentLeaderEpoch = partition.Leader.Epoch,
-                        FetchOffset = from.Value,
-                        PartitionMaxBytes = partitionBytesMax,
-                    }
-                );
-            }
+    ) => FetchAsync(new FetchRequest { MinBytes = FetchBytesMin, MaxBytes = bytesMax }, fetches, ct);
 
-            var connection = await _fetchConnections.GetAsync(fetches[0].Partition.Leader.Broker, ct);
-            return await connection.CallAsync<FetchRequest, FetchResponse>(
-                request,
-                _client.Options.RequestTimeout,
-                ct,
-                versionMax: request.Topics.Exists(static topic => topic.TopicId == Guid.Empty)
-                    ? LastVersionWithTopicNames
-                    : short.MaxValue
-            );
-        });
+    /// <summary>Fetches one batch with <c>read_committed</c>.</summary>
+    internal Task<PooledResponse<FetchResponse>> FetchCommittedAsync(
+        SourcePartition partition,
+        Offset from,
+        CancellationToken ct
+    ) =>
+        FetchAsync(
+            new FetchRequest
+            {
+                MinBytes = 1,
+                MaxBytes = 1,
+                IsolationLevel = ReadCommitted,
+            },
+            [(partition, from, 1)],
+            ct
+        );
 
     /// <summary>Asks for the end offset of an earlier leader epoch in each partition.</summary>
     internal async Task<Dictionary<TopicPartition, OffsetForLeaderEpochResponse.EpochEndOffset>> FindEpochEndsAsync(
@@ -169,6 +154,40 @@ internal sealed class SourceLeaders : IDisposable
     }
 
     public void Dispose() => _fetchConnections.Dispose();
+
+    private Task<PooledResponse<FetchResponse>> FetchAsync(
+        FetchRequest request,
+        IReadOnlyList<(SourcePartition Partition, Offset From, int BytesMax)> fetches,
+        CancellationToken ct
+    ) =>
+        SourceException.TranslateAsync(async () =>
+        {
+            request.MaxWaitMs = FetchWaitMsMax;
+            foreach (var (partition, from, partitionBytesMax) in fetches)
+            {
+                if (request.Topics is not [.., var last] || last.Topic != partition.Name.Topic)
+                    request.Topics.Add(last = new() { Topic = partition.Name.Topic, TopicId = partition.TopicId });
+                last.Partitions.Add(
+                    new()
+                    {
+                        Partition = partition.Name.Partition,
+                        CurrentLeaderEpoch = partition.Leader.Epoch,
+                        FetchOffset = from.Value,
+                        PartitionMaxBytes = partitionBytesMax,
+                    }
+                );
+            }
+
+            var connection = await _fetchConnections.GetAsync(fetches[0].Partition.Leader.Broker, ct);
+            return await connection.CallAsync<FetchRequest, FetchResponse>(
+                request,
+                _client.Options.RequestTimeout,
+                ct,
+                versionMax: request.Topics.Exists(static topic => topic.TopicId == Guid.Empty)
+                    ? LastVersionWithTopicNames
+                    : short.MaxValue
+            );
+        });
 
     private Task<TResponse> RequestAsync<TRequest, TResponse>(
         SourcePartition any,

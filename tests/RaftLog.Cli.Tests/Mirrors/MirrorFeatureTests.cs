@@ -88,6 +88,38 @@ public class MirrorFeatureTests
         Assert.Empty((await shell.DoAsync("mirror status -o json")).Items);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_transaction_whose_marker_a_restored_source_lacks_keeps_its_outcome(bool isCommitted)
+    {
+        var source = await MirrorPair.StartSourceAsync(store: new());
+        await using var pair = new MirrorPair(source, await LiveCluster.StartAsync(1, mirrorSource: source));
+        await pair.CreateAsync("orders", records: 1);
+        await using var first = source.Client.CreateProducer<string, string>(new() { TransactionalId = "first" });
+        await using var second = source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "second", TransactionTimeout = TimeSpan.FromMinutes(10) }
+        );
+        var decided = await first.BeginTransactionAsync(Ct);
+        await decided.SendAsync("orders", "k", "decided", ct: Ct);
+        await (await second.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "open", ct: Ct);
+        await (isCommitted ? decided.CommitAsync(Ct) : decided.AbortAsync(Ct));
+        var original = source
+            .Cluster[1]
+            .Server!.Node.Host.Partitions.Single(static each => each.Name.Topic == "orders");
+        await Waiting.UntilAsync(() => original.Status.LastStableOffset.Value == 2);
+        await pair.AtSource.DoAsync("topic restore orders --as restored --accept orders-0");
+        await pair.MirrorAsync("--topics restored");
+
+        var promotion = await pair.AtTarget.RunAsync($"mirror promote kafka --yes --wait {(isCommitted ? 20 : 2)}s");
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes --force");
+
+        Assert.Equal(isCommitted ? ExitCode.Success : ExitCode.Conflict, promotion.ExitCode);
+        var records = await MirrorPair.ReadAsync(pair.Target, "restored");
+        Assert.Equal(isCommitted ? 2 : 1, records.Count);
+        Assert.Equal(await MirrorPair.ReadAsync(source, "restored"), records);
+    }
+
     [Fact]
     public async Task A_queue_delivers_mirrored_records_once_across_gaps_and_the_promotion()
     {

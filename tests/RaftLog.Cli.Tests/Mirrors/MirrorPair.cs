@@ -33,9 +33,9 @@ internal sealed class MirrorPair(LiveCluster source, LiveCluster target) : IAsyn
         return new(source, await LiveCluster.StartAsync(targetBrokers, store: store, mirrorSource: source));
     }
 
-    internal static async Task<LiveCluster> StartSourceAsync(int brokers = 1)
+    internal static async Task<LiveCluster> StartSourceAsync(int brokers = 1, TestObjectStore? store = null)
     {
-        var source = await LiveCluster.StartAsync(brokers);
+        var source = await LiveCluster.StartAsync(brokers, store: store);
         await source.Client.Admin.SetUserPasswordAsync(LiveCluster.MirrorUser, LiveCluster.Password, ct: Ct);
         await source.Client.Admin.CreateAclsAsync(
             [
