@@ -21,6 +21,15 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
     {
         var metadata = (await source.ReadMetadataAsync(topics: null, ct, withOperations)).RequireClusterOf(mirror);
         var image = services.Cluster.Image;
+
+        // The list omits a topic for lack of an ACL too. Only a request by name tells that from a deletion.
+        var unlisted = MirrorDecisions
+            .TopicsToPromote(image, mirror.Source, [])
+            .Select(static topic => topic.Name)
+            .Except(metadata.Topics.Select(static each => each.Name))
+            .ToList();
+        if (unlisted.Count > 0)
+            metadata = metadata.With((await source.ReadMetadataAsync(unlisted, ct)).RequireClusterOf(mirror));
         var followed = metadata.Topics.Where(each => MirroredTopics.IsFollowed(image, mirror, each.Name)).ToList();
         var configs = await source.ReadConfigsAsync(followed.Select(static each => each.Name), ct);
         var survey = new TopicSurvey(metadata, [], []);
@@ -64,7 +73,8 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
     }
 
     /// <summary>
-    /// Reads the source's high watermarks of mirrored topics. Adds a problem for each that is unknown.
+    /// Reads the source's high watermarks of mirrored topics, also of the partitions that this cluster still lacks.
+    /// Adds a problem for each that is unknown.
     /// </summary>
     internal async Task<Dictionary<TopicPartition, long>> ReadEndsAsync(
         SourceMetadata metadata,
@@ -77,7 +87,8 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
         foreach (var topic in topics)
         {
             var origin = topic.Mirror!; // The topic is mirrored.
-            foreach (var name in topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Index)))
+            var count = Math.Max(topic.Partitions.Length, metadata.PartitionCountOf(topic.Name));
+            foreach (var name in Enumerable.Range(0, count).Select(index => new TopicPartition(topic.Name, index)))
             {
                 var (leader, problem) = metadata.FindLeader(name, origin);
                 if (leader is not null)

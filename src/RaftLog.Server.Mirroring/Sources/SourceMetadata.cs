@@ -44,6 +44,19 @@ internal sealed class SourceMetadata(MetadataResponse response)
         orderby each.Key.Partition
         select each.Key;
 
+    internal int PartitionCountOf(string topic) => _topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0;
+
+    /// <summary>Adds the topics of a later response.</summary>
+    internal SourceMetadata With(SourceMetadata later) =>
+        new(
+            new MetadataResponse
+            {
+                ClusterId = response.ClusterId,
+                Brokers = response.Brokers,
+                Topics = [.. later._topics.Values, .. response.Topics],
+            }
+        );
+
     /// <exception cref="SourceException">The response is from another cluster than the mirror's.</exception>
     internal SourceMetadata RequireClusterOf(MirrorImage mirror) =>
         ClusterId == mirror.ClusterId

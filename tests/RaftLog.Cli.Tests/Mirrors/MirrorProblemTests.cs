@@ -94,6 +94,43 @@ public class MirrorProblemTests
         await pair.AssertCopiedAsync("orders");
     }
 
+    [Theory]
+    [InlineData(AclOperation.All)]
+    [InlineData(AclOperation.DescribeConfigs)]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_topic_or_partition_that_an_acl_hides_holds_back_the_offsets(AclOperation denied)
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("input", records: 5);
+        await pair.CreateAsync("output", records: 1);
+        await pair.CommitAtSourceAsync("processor", "input", 1);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("processor", "input", 1);
+        var denial = DenyRead("output") with { Operation = denied };
+        await pair.Source.Client.Admin.CreateAclsAsync([denial], Ct);
+        await pair.AwaitProblemAsync("unauthorized");
+
+        await pair.AtSource.DoAsync("topic partitions output --total 2 --yes");
+        await pair.AtSource.DoAsync("produce output -p 1", "result\n");
+        await pair.CommitAtSourceAsync("processor", "input", 5);
+
+        await Waiting.UntilAsync(async () =>
+        {
+            await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromSeconds(10));
+            var status = await pair.AtTarget.RunAsync("mirror status -o json");
+            return await CopiedOffsetAsync() != 1
+                || (status.Items is [var mirror] && MirrorPair.CodesOf(mirror).Contains("offsetsHeld"));
+        });
+        Assert.Equal(1, await CopiedOffsetAsync());
+        var promotion = await pair.AtTarget.RunAsync("mirror promote kafka --dry-run -o json");
+        Assert.DoesNotContain("deleted", MirrorPair.CodesOf(promotion.Item));
+        await pair.Source.Client.Admin.DeleteAclsAsync([AclFilter.Of(denial)], Ct);
+        await pair.AwaitGroupOffsetAsync("processor", "input", 5);
+
+        async Task<long> CopiedOffsetAsync() =>
+            (await pair.Target.Client.Admin.ListGroupOffsetsAsync("processor", Ct))[new("input", 0)];
+    }
+
     [Fact]
     public async Task A_wrong_password_is_named()
     {
