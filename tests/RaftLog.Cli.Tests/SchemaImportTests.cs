@@ -176,6 +176,18 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_import_names_a_global_config_that_only_the_target_has()
+    {
+        await ConfigureAsync(_target, "", new { compatibilityGroup = "major" });
+
+        Assert.Contains(
+            "The config compatibilityGroup of the registry is not in the source",
+            (await OnAsync(_target, $"import {_source.SchemaRegistryUrl}")).Error,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task The_ids_of_skipped_and_permanently_deleted_schemas_are_reserved()
     {
         foreach (var line in (string[])["register gone new.json", "delete gone --permanent --yes"])

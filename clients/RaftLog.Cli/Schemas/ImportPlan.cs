@@ -33,6 +33,11 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
             var subjects = source.Subjects.Where(static each => each.Length > 0).ToHashSet();
             return
             [
+                .. from key in ConfigKeys
+                where
+                    target.Configs.GetValueOrDefault("")?[key] is not null
+                    && source.Configs.GetValueOrDefault("")?[key] is null
+                select $"The config {key} of the registry",
                 .. from each in target.Configs
                 where
                     !source.Configs.ContainsKey(each.Key)
