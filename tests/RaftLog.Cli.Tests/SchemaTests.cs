@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests;
@@ -81,6 +82,39 @@ public class SchemaTests(LiveCluster live)
         );
     }
 
+    [Theory]
+    [InlineData("orders-value")]
+    [InlineData("payments-value")]
+    public async Task The_dry_run_of_a_registration_fails_in_a_read_only_subject_and_in_its_alias(string subject)
+    {
+        var scene = new CliScenario(live);
+        await RegisterOrderAsync(scene);
+        scene.Shell.Write("wide.avsc", Order.Replace("long", "double", StringComparison.Ordinal));
+        await SetAliasAsync(scene, "payments-value", "orders-value");
+        await scene.DoAsync("schema config orders-value --mode readonly");
+
+        await scene.DoAsync($"schema register {subject} order.avsc --dry-run");
+        (await scene.RunAsync($"schema register {subject} wide.avsc --dry-run")).Fails(ExitCode.Failed, "READWRITE");
+        (await scene.RunAsync($"schema register {subject} wide.avsc")).Fails(ExitCode.Failed, "READWRITE");
+        await scene.DoAsync("schema config orders-value --mode readwrite");
+    }
+
+    [Fact]
+    public async Task The_deletion_of_an_alias_lists_and_deletes_its_own_versions()
+    {
+        var scene = new CliScenario(live);
+        await RegisterOrderAsync(scene);
+        scene.Shell.Write("wide.avsc", Order.Replace("long", "double", StringComparison.Ordinal));
+        await scene.DoAsync("schema register orders-value wide.avsc");
+        await scene.DoAsync("schema register payments-value order.avsc");
+        await SetAliasAsync(scene, "payments-value", "orders-value");
+
+        var deleted = await scene.DoAsync("schema delete payments-value --permanent --yes -o json");
+
+        Assert.Equal(1, Assert.Single(deleted.Items[0].GetProperty("versions").EnumerateArray()).GetInt32());
+        await scene.DoAsync("schema get orders-value --version 2");
+    }
+
     [Fact]
     public async Task One_command_sets_the_level_and_enters_or_leaves_read_only_mode()
     {
@@ -161,5 +195,16 @@ public class SchemaTests(LiveCluster live)
 
         async Task ProduceAsync(byte schemaId, int value) =>
             await producer.SendAsync(scene.Orders, "key", [0, 0, 0, 0, schemaId, (byte)(value << 1)], ct: ct);
+    }
+
+    private async Task SetAliasAsync(CliScenario scene, string alias, string subject)
+    {
+        using var http = live.CreateAdminApiClient();
+        using var response = await http.PutAsJsonAsync(
+            scene.Own($"{live.Cluster[1].SchemaRegistryUrl}/config/{alias}"),
+            new { alias = scene.Own(subject) },
+            TestContext.Current.CancellationToken
+        );
+        response.EnsureSuccessStatusCode();
     }
 }

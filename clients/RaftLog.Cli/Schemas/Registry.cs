@@ -131,6 +131,35 @@ internal sealed class Registry : IDisposable
         }
     }
 
+    /// <summary>Returns the subject that an alias stands for; null for any other subject, or without the ACL.</summary>
+    internal async Task<string?> AliasAsync(string subject)
+    {
+        try
+        {
+            return
+                await TryGetAsync(SettingPath("config", subject)) is { ValueKind: JsonValueKind.Object } config
+                && config.TryGetProperty("alias", out var alias)
+                && alias.ToString() is { Length: > 0 } target
+                ? target
+                : null;
+        }
+        catch (SchemaRegistryException e) when (e.Status == 403)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Lists the versions that an alias has of its own. The routes of a subject follow its alias, but the list of
+    /// schemas does not.
+    /// </summary>
+    internal Task<List<T>> OwnVersionsAsync<T>(string subject, bool withDeleted, Func<JsonElement, T> read) =>
+        GetAsync(
+            $"schemas?subjectPrefix={Uri.EscapeDataString(subject)}&deleted={(withDeleted ? "true" : "false")}",
+            json =>
+                json.EnumerateArray().Where(each => each.GetProperty("subject").ValueEquals(subject)).Select(read).ToList()
+        );
+
     internal Task<string> CompatibilityAsync(string? subject) =>
         GetAsync(SettingPath("config", subject) + "?defaultToGlobal=true", static json =>
             json.GetProperty("compatibilityLevel").ToString()

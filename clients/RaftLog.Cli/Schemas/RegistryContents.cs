@@ -118,12 +118,13 @@ internal sealed class RegistryContents
         if (_bySubject.TryGetValue(subject, out var versions))
             return versions;
 
-        // The routes of a subject follow its alias, but the list of schemas does not.
         var (all, live) =
             $"{Configs.GetValueOrDefault(subject)?["alias"]}".Length > 0
                 ? (
-                    await ListAsync(withDeleted: true),
-                    (await ListAsync(withDeleted: false)).ConvertAll(static each => each.Schema.Version)
+                    await _registry.OwnVersionsAsync(subject, withDeleted: true, Read),
+                    await _registry.OwnVersionsAsync(subject, withDeleted: false, static json =>
+                        Read(json).Schema.Version
+                    )
                 )
                 : (await GetEachAsync(), await _registry.VersionsAsync(subject, withDeleted: false));
         return _bySubject[subject] = new(
@@ -137,12 +138,6 @@ internal sealed class RegistryContents
                 )
             )
         );
-
-        Task<List<(RegisteredSchema Schema, JsonObject Body)>> ListAsync(bool withDeleted) =>
-            _registry.GetAsync(
-                $"schemas?subjectPrefix={Uri.EscapeDataString(subject)}&deleted={(withDeleted ? "true" : "false")}",
-                json => json.EnumerateArray().Select(Read).Where(each => $"{each.Body["subject"]}" == subject).ToList()
-            );
 
         async Task<List<(RegisteredSchema Schema, JsonObject Body)>> GetEachAsync()
         {

@@ -10,15 +10,10 @@ internal sealed class SchemaCheck()
         "raftlog schema check orders-value order.avsc"
     )
 {
-    protected override async Task RunAsync(
-        Invocation run,
-        SchemaRegistryClient registry,
-        string subject,
-        SchemaDefinition schema
-    )
+    protected override async Task RunAsync(Invocation run, Registry registry, string subject, SchemaDefinition schema)
     {
-        var reasons = await registry.CheckCompatibilityAsync(subject, schema, run.Token);
-        var verdict = await ExistsAsync(registry, subject, run.Token)
+        var reasons = await registry.Client.CheckCompatibilityAsync(subject, schema, run.Token);
+        var verdict = await ExistsAsync(registry.Client, subject, run.Token)
             ? $"The schema is compatible with subject {subject}."
             : $"The schema is valid. Subject {subject} has no version to compare it with.";
         run.Output.ItemWithMessage(

@@ -28,6 +28,7 @@ internal sealed class SchemaDelete : Verb
     {
         using var registry = await Registry.OpenAsync(run);
         var (subject, version, isPermanent) = (run.Get(_subject), run.Get(_version), run.Get(_permanent));
+        var isAlias = await registry.AliasAsync(subject) is not null;
         var versions = await SelectAsync(withDeleted: isPermanent);
         var what = version is null ? $"subject {subject}" : $"version {version} of subject {subject}";
         if (versions.Count == 0)
@@ -45,8 +46,15 @@ internal sealed class SchemaDelete : Verb
             new Change($"{(isPermanent ? "permanently " : "soft-")}delete {what}", $"Deleted {what}.", row, DeleteAsync)
         );
 
-        async Task<List<int>> SelectAsync(bool withDeleted) =>
-            (await registry.VersionsAsync(subject, withDeleted)).FindAll(each => version is null || each == version);
+        async Task<List<int>> SelectAsync(bool withDeleted)
+        {
+            var all = isAlias
+                ? await registry.OwnVersionsAsync(subject, withDeleted, static json =>
+                    SchemaRegistryClient.ReadVersion(json).Version
+                )
+                : await registry.VersionsAsync(subject, withDeleted);
+            return all.FindAll(each => version is null || each == version);
+        }
 
         async Task DeleteAsync()
         {

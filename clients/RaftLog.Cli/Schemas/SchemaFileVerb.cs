@@ -46,12 +46,7 @@ internal abstract partial class SchemaFileVerb : Verb
                     $"The format of {run.Get(_file)} is unknown. Add --type avro, json or protobuf."
                 ),
             };
-        await RunAsync(
-            run,
-            registry.Client,
-            run.Get(_subject),
-            new(format, text) { References = run.Get(_references) }
-        );
+        await RunAsync(run, registry, run.Get(_subject), new(format, text) { References = run.Get(_references) });
     }
 
     protected static CliException Incompatible(string subject, string why) =>
@@ -62,12 +57,7 @@ internal abstract partial class SchemaFileVerb : Verb
             SchemaFailures.CompatibilityAdvice
         );
 
-    protected abstract Task RunAsync(
-        Invocation run,
-        SchemaRegistryClient registry,
-        string subject,
-        SchemaDefinition schema
-    );
+    protected abstract Task RunAsync(Invocation run, Registry registry, string subject, SchemaDefinition schema);
 
     private static SchemaReference ParseReference(string text) =>
         text.Split('=', 2) is [{ Length: > 0 } name, var target] && target.LastIndexOf(':') is > 0 and var colon

@@ -1,4 +1,5 @@
 using RaftLog.Client.SchemaRegistry;
+using RaftLog.Coordination.Schemas;
 
 namespace RaftLog.Cli.Schemas;
 
@@ -17,22 +18,21 @@ internal sealed class SchemaRegister : SchemaFileVerb
             "raftlog schema register orders-value order.avsc"
         ) => Add(_normalize);
 
-    protected override async Task RunAsync(
-        Invocation run,
-        SchemaRegistryClient registry,
-        string subject,
-        SchemaDefinition schema
-    )
+    protected override async Task RunAsync(Invocation run, Registry registry, string subject, SchemaDefinition schema)
     {
         if (run.IsDryRun)
         {
             var existing = await FindAsync(run, registry, subject, schema);
-            if (
-                existing is null
-                && await registry.FindIncompatibilitiesAsync(subject, schema, run.Get(_normalize), run.Token)
+            if (existing is null)
+            {
+                await RequireWritableAsync(registry, subject);
+                if (
+                    await registry.Client.FindIncompatibilitiesAsync(subject, schema, run.Get(_normalize), run.Token)
                     is [_, ..] reasons
-            )
-                throw Incompatible(subject, string.Join(' ', reasons));
+                )
+                    throw Incompatible(subject, string.Join(' ', reasons));
+            }
+
             run.Output.ItemWithMessage(
                 "SchemaRegister",
                 new Row { { "subject", subject }, { "status", "planned" } },
@@ -43,8 +43,8 @@ internal sealed class SchemaRegister : SchemaFileVerb
             return;
         }
 
-        await registry.RegisterAsync(subject, schema, run.Get(_normalize), run.Token);
-        var found = await registry.LookUpAsync(subject, schema, run.Get(_normalize), run.Token);
+        await registry.Client.RegisterAsync(subject, schema, run.Get(_normalize), run.Token);
+        var found = await registry.Client.LookUpAsync(subject, schema, run.Get(_normalize), run.Token);
         var row = SchemaGet.RowOf(subject, found);
         row.Add("status", "done");
         run.Output.ItemWithMessage(
@@ -54,16 +54,36 @@ internal sealed class SchemaRegister : SchemaFileVerb
         );
     }
 
+    private static async Task RequireWritableAsync(Registry registry, string subject)
+    {
+        string mode;
+        try
+        {
+            mode = await registry.ModeAsync(await registry.AliasAsync(subject) ?? subject);
+        }
+        catch (SchemaRegistryException e) when (e.Status is (>= 400 and < 500) or 501)
+        {
+            // Another registry may have no modes, or may hide them from this user.
+            return;
+        }
+
+        if (mode is SubjectSettings.ReadOnly or SubjectSettings.ReadOnlyOverride or SubjectSettings.Import)
+            throw new SchemaRegistryException(
+                (int)RegistryError.OperationNotPermitted,
+                $"Subject '{subject}' is in {mode} mode. Set the mode to READWRITE first."
+            );
+    }
+
     private async Task<RegisteredSchema?> FindAsync(
         Invocation run,
-        SchemaRegistryClient registry,
+        Registry registry,
         string subject,
         SchemaDefinition schema
     )
     {
         try
         {
-            return await registry.LookUpAsync(subject, schema, run.Get(_normalize), run.Token);
+            return await registry.Client.LookUpAsync(subject, schema, run.Get(_normalize), run.Token);
         }
         catch (SchemaRegistryException e) when (e.Status == 404)
         {
