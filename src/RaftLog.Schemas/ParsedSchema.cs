@@ -83,6 +83,13 @@ public abstract class ParsedSchema
         }
     }
 
+    /// <summary>True if the schemas and their references differ at most in what does not affect the data.</summary>
+    /// <exception cref="SchemaException">The schemas are too complex.</exception>
+    public bool IsEquivalentTo(ParsedSchema other) =>
+        HasSameData(other)
+        && Layout?.Order == other.Layout?.Order
+        && Dependencies.All(own => other.Dependencies.Any(each => own.Schema.HasSameData(each.Schema)));
+
     /// <summary>Converts the bytes that follow a record's schema id to JSON.</summary>
     /// <returns>The JSON, and the reason that it may differ from the producer's data; null if there is none.</returns>
     /// <exception cref="SchemaException">The bytes do not match the schema.</exception>

@@ -97,6 +97,10 @@ public sealed class RecordTranscoder(Func<string, Task<JsonElement?>> get)
         };
     }
 
+    /// <summary>Returns null if the registry does not have the id.</summary>
+    /// <exception cref="SchemaException">The registered schema cannot be parsed.</exception>
+    public async Task<ParsedSchema?> FindAsync(SchemaId id) => (await LoadAsync(id.Path, depth: 0))?.Schema;
+
     /// <summary>Removes the failed and missing responses from the cache, so that they are requested again.</summary>
     public void ClearFailures()
     {

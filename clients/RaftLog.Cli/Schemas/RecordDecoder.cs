@@ -97,7 +97,7 @@ internal sealed class RecordDecoder(Invocation run, bool isEnabled) : IDisposabl
         var started = Stopwatch.GetTimestamp();
         try
         {
-            if ((_registry ??= await Registry.FindAsync(run)) is not { } registry)
+            if ((_registry ??= await Registry.FindAsync(run, run.Connection)) is not { } registry)
             {
                 StartBackoff(started);
                 return null;

@@ -54,7 +54,7 @@ internal sealed class Registry : IDisposable
 
     /// <exception cref="CliException">The cluster has no registry.</exception>
     internal static async Task<Registry> OpenAsync(Invocation run) =>
-        await FindAsync(run)
+        await FindAsync(run, run.Connection)
         ?? throw new CliException(
             ExitCode.CannotConnect,
             "Cannot find the schema registry.",
@@ -63,12 +63,12 @@ internal sealed class Registry : IDisposable
         );
 
     /// <summary>Opens the configured registry, or else the registry that a broker advertises; null if none.</summary>
-    internal static async Task<Registry?> FindAsync(Invocation run) =>
+    internal static async Task<Registry?> FindAsync(Invocation run, Connection cluster) =>
         RegistryTransport.ParseUrl(
-            run.Connection.Settings[run.Root.Connection.SchemaRegistryUrl] ?? await DiscoverAsync(run) ?? ""
+            cluster.Settings[run.Root.Connection.SchemaRegistryUrl] ?? await DiscoverAsync(run, cluster) ?? ""
         )
             is { } url
-            ? new(run, await run.Connection.OpenAdminAsync(url), (await run.Connection.ClientOptionsAsync()).Sasl)
+            ? new(run, await cluster.OpenAdminAsync(url), (await cluster.ClientOptionsAsync()).Sasl)
             : null;
 
     /// <summary>Returns the path of <c>config</c> or <c>mode</c>, for a subject or for the whole registry.</summary>
@@ -157,7 +157,10 @@ internal sealed class Registry : IDisposable
         GetAsync(
             $"schemas?subjectPrefix={Uri.EscapeDataString(subject)}&deleted={(withDeleted ? "true" : "false")}",
             json =>
-                json.EnumerateArray().Where(each => each.GetProperty("subject").ValueEquals(subject)).Select(read).ToList()
+                json.EnumerateArray()
+                    .Where(each => each.GetProperty("subject").ValueEquals(subject))
+                    .Select(read)
+                    .ToList()
         );
 
     internal Task<string> CompatibilityAsync(string? subject) =>
@@ -170,9 +173,9 @@ internal sealed class Registry : IDisposable
             json.GetProperty("mode").ToString()
         );
 
-    private static async Task<string?> DiscoverAsync(Invocation run)
+    private static async Task<string?> DiscoverAsync(Invocation run, Connection cluster)
     {
-        var admin = await run.ConnectAdminAsync();
+        var admin = (await cluster.ClientAsync()).Admin;
         using var others = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         try
         {

@@ -39,6 +39,9 @@ internal sealed class BatchRebuilder(
     private readonly Dictionary<int, OpenBatch> _open = [];
     private readonly Dictionary<int, Queue<TargetBatch>> _closed = [];
 
+    /// <summary>Null for a copy within one cluster.</summary>
+    internal required SchemaIdCheck? SchemaIds { get; init; }
+
     /// <summary>The number of records read, including the skipped ones.</summary>
     internal long Records { get; private set; }
 
@@ -100,6 +103,7 @@ internal sealed class BatchRebuilder(
     )
     {
         Records++;
+        SchemaIds?.Observe(record);
         if (timestamp >= 0 && !(Oldest?.TimestampMs <= timestamp))
             Oldest = (timestamp, origin.Partition, origin.Offset);
         var partition = _partitioner is null

@@ -1,4 +1,5 @@
 using RaftLog.Cli.Topics;
+using RaftLog.Client.Reading;
 using RaftLog.Records;
 
 namespace RaftLog.Cli.Records.Copying;
@@ -31,6 +32,9 @@ internal sealed class CopyRun(
     internal required TimeSpan? Retention { get; init; }
 
     internal required bool SkipsGaps { get; init; }
+
+    /// <inheritdoc cref="BatchRebuilder.SchemaIds"/>
+    internal required SchemaIdCheck? SchemaIds { get; init; }
 
     internal required Func<string> Progress { get; init; }
 
@@ -73,8 +77,7 @@ internal sealed class CopyRun(
         {
             await foreach (var round in source.ReadAsync(new(Next), ends, RoundBytes, run.Token))
             {
-                var rebuilder = new BatchRebuilder(source.Topic, Layout, Codec, BatchBytesMax, skipped: []);
-                var batches = rebuilder.Rebuild(round.Batches);
+                var (rebuilder, batches) = await RebuildAsync(round.Batches, Layout, skipped: []);
                 RequireRetained(rebuilder);
                 Save(target.Announce(round.Ends, rebuilder.Records, Layout, batches.Keys));
                 await WriteAsync(batches);
@@ -95,6 +98,22 @@ internal sealed class CopyRun(
             Save(round: null);
             return false;
         }
+    }
+
+    private async Task<(BatchRebuilder Rebuilder, Dictionary<int, Queue<TargetBatch>> Batches)> RebuildAsync(
+        IEnumerable<FetchedBatch> fetched,
+        CopyLayout layout,
+        Dictionary<int, long> skipped
+    )
+    {
+        var rebuilder = new BatchRebuilder(source.Topic, layout, Codec, BatchBytesMax, skipped)
+        {
+            SchemaIds = SchemaIds,
+        };
+        var batches = rebuilder.Rebuild(fetched);
+        if (SchemaIds is not null)
+            await SchemaIds.ReportAsync();
+        return (rebuilder, batches);
     }
 
     private async Task WriteAsync(Dictionary<int, Queue<TargetBatch>> batches)
@@ -118,9 +137,12 @@ internal sealed class CopyRun(
         {
             var present = await target.ResumeAsync(round, run.Token);
             var hasBegun = present.Values.Any(static count => count > 0);
-            var rebuilder = new BatchRebuilder(source.Topic, round.Layout, Codec, BatchBytesMax, present);
             var read = await source.ReadAsync(Next, round.Ends, long.MaxValue, run.Token).ToListAsync(run.Token);
-            var batches = rebuilder.Rebuild(read.SelectMany(static each => each.Batches));
+            var (rebuilder, batches) = await RebuildAsync(
+                read.SelectMany(static each => each.Batches),
+                round.Layout,
+                present
+            );
             if (hasBegun && rebuilder.Records != round.Records)
                 throw CannotResume("the source's compaction has removed some of them");
             await target.WriteAsync(batches, run.Token);

@@ -78,10 +78,11 @@ internal sealed class TopicCopy : Verb
         var target = new CopySide(to, await DescribeTargetAsync(run, to));
         if (source.Identity == target.Identity)
             throw run.UsageError("SOURCE and TARGET are the same topic.");
-        await RunAsync(run, source, target);
+        using var schemaIds = other is null ? null : new SchemaIdCheck(run, other, source.Name);
+        await RunAsync(run, source, target, schemaIds);
     }
 
-    private async Task RunAsync(Invocation run, CopySide source, CopySide target)
+    private async Task RunAsync(Invocation run, CopySide source, CopySide target, SchemaIdCheck? schemaIds)
     {
         var identity = $"{source.Identity} to {target.Identity} from {run.TextOf(_from) ?? "the start"}";
         var path = run.Get(_checkpoint) is { } given
@@ -138,6 +139,7 @@ internal sealed class TopicCopy : Verb
             BatchBytesMax = (int)Math.Min(BatchBytesMax, (configs?.TargetBatchBytesMax ?? BatchBytesMax) * BatchFill),
             Retention = run.Get(_ignoreConfigs) ? null : configs?.ShorterRetention,
             SkipsGaps = run.Get(_skipGaps),
+            SchemaIds = schemaIds,
             Progress = written.Progress,
         };
         await CopyAsync(run, copy, next, ends, written, canResume: file is not null);
@@ -172,6 +174,16 @@ internal sealed class TopicCopy : Verb
         {
             row.Add("copied", TableOf(starts.Select(start => (start.Key, start.Value, next[start.Key]))));
             row.Add("gaps", TableOf(copy.Gaps));
+            row.Add(
+                "schemaProblems",
+                Cell.Table(
+                    (copy.SchemaIds?.Problems ?? []).Select(static each => new Row
+                    {
+                        { "schemaId", each.Key.ToString() },
+                        { "code", each.Value },
+                    })
+                )
+            );
         });
         if (!copying.IsCompletedSuccessfully && copying.Exception?.InnerException is not CliException && canResume)
             run.Terminal.WriteLines("The copy is incomplete. Repeating the command continues it without duplicates.");
