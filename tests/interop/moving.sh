@@ -188,7 +188,7 @@ forces_a_promotion() {
     echo last | kcat -P -b "$new" -t transactions && records "$new" transactions read_committed | tail -1 | grep last
 }
 
-# Both clusters count their producer ids from 0.
+# A new producer must not be taken for one of the source.
 keeps_new_producers() {
   local n before
   before=$(records "$new" stream read_committed | wc -l)
