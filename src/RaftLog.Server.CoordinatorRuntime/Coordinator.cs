@@ -48,9 +48,16 @@ internal class Coordinator : IDisposable
         );
     }
 
-    /// <summary>The shards whose partition this broker leads, loaded or not.</summary>
-    internal IEnumerable<CoordinatorShard> LeaderShards =>
-        _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
+    /// <summary>The shards whose partition this broker leads, loaded or not, even before the first sweep.</summary>
+    internal IEnumerable<CoordinatorShard> LeaderShards
+    {
+        get
+        {
+            if (!_isStopped && _services.Cluster.Image.TryGetTopic(_kind.Topic, out var topic))
+                AttachMissing(topic);
+            return _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
+        }
+    }
 
     /// <summary>
     /// Posts a call to the key's shard. Fails it with NOT_COORDINATOR if the shard is not on this broker.
@@ -194,10 +201,15 @@ internal class Coordinator : IDisposable
             Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
     }
 
-    private void AttachAll(TopicImage topic)
+    private void AttachMissing(TopicImage topic)
     {
         foreach (var partition in topic.Partitions)
             TryFindShard(topic.GroupOf(partition.Index), out _);
+    }
+
+    private void AttachAll(TopicImage topic)
+    {
+        AttachMissing(topic);
         foreach (var (id, shard) in _shards)
         {
             // Remove a shard whose replica was closed. A reopened replica needs a new shard.

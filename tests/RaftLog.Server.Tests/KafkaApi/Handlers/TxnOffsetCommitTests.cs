@@ -94,4 +94,18 @@ public sealed class TxnOffsetCommitTests : IAsyncLifetime
 
         Assert.Equal(2, await _producer.StablePositionAsync());
     }
+
+    [Fact]
+    public async Task A_broker_that_has_just_started_does_not_list_its_groups_and_transactions_as_empty()
+    {
+        await _producer.CommitAsync(1);
+        await _cluster.Nodes.StopAsync(1);
+        await _cluster.StartBrokerAsync(1);
+
+        var groups = await _cluster.RoundTripAsync<ListGroupsResponse>(new ListGroupsRequest(), 4);
+        var transactions = await _cluster.RoundTripAsync<ListTransactionsResponse>(new ListTransactionsRequest(), 0);
+
+        Assert.Single(groups.Groups);
+        Assert.Single(transactions.TransactionStates);
+    }
 }
