@@ -195,16 +195,22 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// Performs a controlled shutdown: transfers all leadership to in-sync replicas and notifies the controller. Best
     /// effort, limited to <paramref name="timeout"/>. Clients are still served meanwhile.
     /// </summary>
-    internal async Task LeaveAsync(TimeSpan timeout)
+    /// <param name="timeout">The limit for all steps.</param>
+    /// <param name="grace">The time for clients to learn of the new leaders before this broker is fenced.</param>
+    internal async Task LeaveAsync(TimeSpan timeout, TimeSpan grace)
     {
         if (_node.IsStandalone)
             return;
         using var limit = new CancellationTokenSource(timeout, _node.Time);
         try
         {
-            var left = await _node.Host.DrainAsync(timeout * 0.8);
+            var (began, transferTimeout) = (_node.Time.GetTimestamp(), timeout * 0.8);
+            var left = await _node.Host.DrainAsync(transferTimeout);
             if (left > 0)
                 NodeLog.StillLed(_logger, left);
+            var unused = transferTimeout - _node.Time.GetElapsedTime(began);
+            if (unused > TimeSpan.Zero)
+                await Task.Delay(grace < unused ? grace : unused, _node.Time, limit.Token);
             await _registration.LeaveAsync(limit.Token);
         }
         catch (OperationCanceledException)
