@@ -30,6 +30,12 @@ internal sealed partial class BatchSender
             if (response.Body.ErrorCode == ErrorCode.None)
                 id = response.Body.ProducerId;
             problem = new Problem(response.Body.ErrorCode);
+            if (problem.Code == ErrorCode.ClusterAuthorizationFailed)
+                problem = problem with
+                {
+                    Detail = "The user may not write to any topic, so it gets no producer id.",
+                    Remedy = ErrorRemedies.For(problem.Code),
+                };
         }
         catch (Exception e)
         {

@@ -1,6 +1,7 @@
 using RaftLog.Protocol;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Admin;
 
@@ -37,6 +38,29 @@ public class AccessAdminTests
             anna.Admin.CreateTopicAsync(new("shop.returns"), ct: Ct)
         );
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, rejection.ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_send_without_any_Write_ACL_fails_long_before_its_delivery_timeout()
+    {
+        await using var broker = await StartAsync();
+        await using var admin = Connect(broker, "admin", "first-secret");
+        await admin.Admin.SetUserPasswordAsync("anna", "secret", ct: Ct);
+        await admin.Admin.CreateTopicAsync(new("orders"), ct: Ct);
+        await admin.Admin.CreateAclsAsync(
+            [new AclRule("User:anna", AclOperation.Read, AclResource.Topic, "orders")],
+            Ct
+        );
+        await using var anna = Connect(broker, "anna", "secret");
+        await using var producer = anna.CreateProducer<string, string>(
+            new() { DeliveryTimeout = TimeSpan.FromHours(1) }
+        );
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
+            producer.SendAsync("orders", "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct)
+        );
+
+        Assert.Equal((ErrorCode.ClusterAuthorizationFailed, false), (failure.ErrorCode, failure.IsRetriable));
     }
 
     [Fact]
