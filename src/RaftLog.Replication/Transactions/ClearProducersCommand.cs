@@ -2,7 +2,7 @@ namespace RaftLog.Replication.Transactions;
 
 /// <summary>
 /// The partition command that forgets all producers and their open transactions: u8 type, u8 version. A mirror's source
-/// assigns the same producer ids as this cluster, so a new producer would otherwise be fenced or taken for a duplicate.
+/// may assign the same producer ids as this cluster, so a new producer could be fenced or taken for a duplicate.
 /// </summary>
 internal static class ClearProducersCommand
 {

@@ -11,13 +11,17 @@ public class MirrorPromotionTests
     public async Task A_group_continues_at_its_last_offset_and_a_producer_with_a_mirrored_id_loses_nothing()
     {
         await using var pair = await MirrorPair.StartAsync();
+        foreach (var cluster in (LiveCluster[])[pair.Source, pair.Target])
+            await cluster
+                .Cluster[1]
+                .Server!.Member.Metadata.DecideAsync(static m => m.DecideAllocateProducerIds(new(1), random: 0), Ct);
         await pair.CreateAsync("orders", records: 5);
         await pair.MirrorAsync();
         await pair.AtSource.DoAsync("consume orders -g billing -n 3");
 
         await pair.AtTarget.DoAsync("mirror promote kafka --yes");
 
-        // Both clusters give their first producer the same id, and the same sequence numbers would be duplicates.
+        // Both clusters count from the same producer id, and the same sequence numbers would be duplicates.
         await pair.AtTarget.DoAsync("produce orders", "a\nb\nc\nd\ne\n");
         var ids = await Task.WhenAll(
             ((LiveCluster[])[pair.Source, pair.Target]).Select(static async cluster =>

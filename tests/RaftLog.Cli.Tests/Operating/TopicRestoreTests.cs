@@ -275,7 +275,7 @@ public class TopicRestoreTests
         });
     }
 
-    /// <summary>Clusters assign the same producer ids, so a restored producer would cause false duplicates.</summary>
+    /// <summary>A restored producer would cause false duplicates if a local producer had its id.</summary>
     [Fact]
     public async Task A_new_replica_of_a_restored_compacted_topic_has_its_records_but_not_its_producers()
     {
