@@ -89,6 +89,7 @@ internal sealed class TestBroker
     private readonly PartitionSettings _partitionSettings;
     private readonly SaslListenerSettings? _logins;
     private WebApplication? _server;
+    private int _blockingWorkOffered;
 
     private TestBroker(TestBrokerOptions options)
     {
@@ -218,6 +219,9 @@ internal sealed class TestBroker
     /// <summary>True while cold reads are refused, as on a disk that cannot keep up.</summary>
     internal bool RefusesBlockingWork { get; set; }
 
+    /// <summary>The number of calls of <see cref="TryRun"/>.</summary>
+    internal int BlockingWorkOffered => Volatile.Read(ref _blockingWorkOffered);
+
     public IEnumerable<Partition> All => _host.Partitions;
 
     IEnumerable<Partition> ILogDirectories.Partitions => _host.Partitions;
@@ -285,7 +289,11 @@ internal sealed class TestBroker
     public void RecordRejectedBatch(RaftGroupId id, in RecordBatchHeader batch) =>
         _host.RecordRejection(id, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);
 
-    public bool TryRun(IThreadPoolWorkItem work) => !RefusesBlockingWork && _io.TryRun(new DelegateIoJob(work.Execute));
+    public bool TryRun(IThreadPoolWorkItem work)
+    {
+        Interlocked.Increment(ref _blockingWorkOffered);
+        return !RefusesBlockingWork && _io.TryRun(new DelegateIoJob(work.Execute));
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -20,7 +20,7 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// Produce (key 0), versions 3-13. Versions 0-2 are advertised (KAFKA-18659), but using them closes the connection.
 /// </summary>
 /// <remarks>
-/// Each batch is validated, detached from the request and posted to its partition before the handler returns, so one
+/// Each batch is validated, detached from the frame and posted to its partition before the next request starts, so one
 /// connection's batches are appended in arrival order. v7 adds zstd; v8 adds record errors; v9 is flexible; v10 adds
 /// leader hints (KIP-951); v13 adds topic ids. A transaction's first batch in a partition is verified with the
 /// coordinator; starting at v12, that also adds the partition to the transaction (KIP-890). As in Kafka, the
@@ -35,6 +35,7 @@ internal sealed class ProduceHandler(
     TransactionService transactions,
     PayloadPool payloads,
     TimeProvider calendar,
+    RecompressionOffload recompression,
     ProduceDependencies operationDependencies
 ) : RequestHandler<ProduceRequest, ProduceResponse>
 {
@@ -55,6 +56,14 @@ internal sealed class ProduceHandler(
 
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ProduceRequest request)
+    {
+        if (recompression.IsNeededBy(request, usesTopicIds: context.Version >= TopicIdsFromVersion))
+            recompression.Run(this, context, request, Produce);
+        else
+            Produce(context, request);
+    }
+
+    private void Produce(RequestContext context, ProduceRequest request)
     {
         var builder = new ProduceResponseBuilder(
             request,

@@ -91,6 +91,7 @@ internal static class ServedApis
                     services.Transactions,
                     services.Payloads,
                     services.Calendar,
+                    new(cluster, services.Blocking, services.Quotas, services.Time, services.Logger),
                     produce
                 ),
                 OnTopic(Write),

@@ -152,7 +152,8 @@ internal static class BatchAdmission
         );
     }
 
-    private static CompressionCodec? CodecOf(TopicCompression compression) =>
+    /// <summary>The codec that a topic requires; null if it keeps the producer's codec.</summary>
+    internal static CompressionCodec? CodecOf(TopicCompression compression) =>
         compression switch
         {
             TopicCompression.Producer => null,

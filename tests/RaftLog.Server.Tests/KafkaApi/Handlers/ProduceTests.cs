@@ -375,6 +375,31 @@ public sealed class ProduceTests
         Assert.Equal(["a", "b"], fetched.Values());
     }
 
+    [Theory]
+    [InlineData(10_000, false)]
+    [InlineData(300_000, false)]
+    [InlineData(10_000, true)]
+    public async Task Recompression_leaves_the_socket_thread_and_keeps_the_order(int bytes, bool isQueueFull)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("compression.type", "gzip"));
+        broker.RefusesBlockingWork = isQueueFull;
+        string[] values = [new('a', bytes), "b", new('c', bytes), "d"];
+        var offered = broker.BlockingWorkOffered;
+
+        foreach (var value in values)
+            await client.SendAsync(Batches.Produce("t", 0, Batches.Of(value)), 9);
+        for (var i = 0; i < values.Length; i++)
+            Assert.Equal(i, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
+
+        Assert.Equal(2, broker.BlockingWorkOffered - offered);
+        broker.RefusesBlockingWork = false;
+        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        Assert.Equal(CompressionCodec.Gzip, new RecordBatchHeader(fetched.Records.Bytes.Span).Codec);
+        Assert.Equal(values, fetched.Values());
+    }
+
     [Fact]
     public async Task Zstd_needs_version_7()
     {
