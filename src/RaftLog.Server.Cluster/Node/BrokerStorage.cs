@@ -35,7 +35,7 @@ internal sealed class BrokerStorage : IDisposable
         ILogger logger
     )
     {
-        Generation = DirectoryGeneration.Load(directory.Disk);
+        Generation = DirectoryGeneration.Load(directory);
         Lineage = new LineageFile(directory);
         (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
         Checkpoints = ReadCheckpoints(journal, checkpoint);

@@ -21,10 +21,11 @@ public sealed class DirectoryGeneration
 
     private readonly IoLock _gate = new();
     private readonly IDisk _disk;
+    private readonly DiskReserve? _reserve;
     private volatile PeerGeneration[] _peers = [];
     private long _current;
 
-    private DirectoryGeneration(IDisk disk) => _disk = disk;
+    private DirectoryGeneration(IDisk disk, DiskReserve? reserve) => (_disk, _reserve) = (disk, reserve);
 
     /// <summary>This directory's generation; 0 before the first <see cref="Increment"/>.</summary>
     public long Current => Interlocked.Read(ref _current);
@@ -46,10 +47,19 @@ public sealed class DirectoryGeneration
     /// Reads the file. A missing file, as in a directory from an earlier release, does not indicate a rollback.
     /// </summary>
     /// <exception cref="DiskException">A read error.</exception>
-    public static DirectoryGeneration Load(IDisk disk)
+    public static DirectoryGeneration Load(DataDirectory directory)
+    {
+        ArgumentNullException.ThrowIfNull(directory);
+        return Load(directory.Disk, directory.Reserve);
+    }
+
+    /// <summary>Like the other overload, for a directory without a <see cref="DiskReserve"/>.</summary>
+    public static DirectoryGeneration Load(IDisk disk) => Load(disk, reserve: null);
+
+    private static DirectoryGeneration Load(IDisk disk, DiskReserve? reserve)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        var generation = new DirectoryGeneration(disk);
+        var generation = new DirectoryGeneration(disk, reserve);
         AtomicFile.FinishReplacing(disk, Path, temporary =>
             AtomicFile.TryRead(disk, temporary, int.MaxValue) is { } next
             && GenerationFile.TryDecode(next, out _) is not null
@@ -67,7 +77,7 @@ public sealed class DirectoryGeneration
     /// <param name="wasRolledBack">True if the peer's record revealed a rollback.</param>
     /// <param name="mayWait">
     /// True to keep the old generation on a full disk. Peers must not see a generation that the next startup will not
-    /// find.
+    /// find. If false, the write may use the disk reserve.
     /// </param>
     /// <returns>The resulting generation.</returns>
     /// <exception cref="DiskException">An I/O error.</exception>
@@ -79,12 +89,15 @@ public sealed class DirectoryGeneration
             var next = Math.Max(_current, above) + 1;
             try
             {
-                Write(next, _peers);
+                if (mayWait || _reserve is null)
+                    Write(next, _peers);
+                else
+                    _reserve.RunWithReserve(() => Write(next, _peers));
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
-                // A broker must start even on a full disk. At worst a peer records a higher generation than this file,
-                // and replicas are checked needlessly.
+                // A broker must start even on a full disk without a reserve. At worst a peer records a higher
+                // generation than this file, and the next startup takes that for a rollback.
                 if (mayWait)
                     next = _current;
             }

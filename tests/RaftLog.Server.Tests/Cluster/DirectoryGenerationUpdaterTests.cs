@@ -1,3 +1,5 @@
+using RaftLog.Simulation;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 using RaftLog.TestKit.Brokers;
 
@@ -25,6 +27,24 @@ public sealed class DirectoryGenerationUpdaterTests
         }
 
         Assert.True(written > 0);
+    }
+
+    [Fact]
+    public async Task A_start_on_a_full_disk_stores_the_generation_that_it_reports_to_peers()
+    {
+        var disk = new SimulatedDisk(1);
+        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
+        await cluster.StartAllAsync(1, 2, 3);
+        await cluster.StopAsync(3);
+        using (var reserve = disk.Open(DiskReserve.Path, DiskOpenMode.OpenOrCreate))
+            reserve.Allocate(1 << 20);
+        var before = DirectoryGeneration.Load(disk).Current;
+        disk.CapacityBytes = disk.UsedBytes - 4096;
+
+        await cluster.StartAsync(3);
+        await cluster.StopAsync(3);
+
+        Assert.Equal(before + 1, DirectoryGeneration.Load(disk).Current);
     }
 
     [Fact]
