@@ -194,6 +194,28 @@ public class WitnessTests
         Assert.Equal(7 - lost.Value, WitnessOf(controller.Partition("t")));
     }
 
+    [Theory]
+    [InlineData(4, 1)]
+    [InlineData(3, 0)]
+    public void A_reassignment_does_not_wait_for_a_witness_on_an_unregistered_broker(int brokers, int witnesses)
+    {
+        var controller = Brokers(brokers);
+        controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1])], false));
+        Lead(controller, 0);
+        controller.Reassign("t", 0, [1, 2]);
+        var lost = controller.Partition("t").Target[^1].Node;
+        controller.Run(controller.Machine.DecideFenceBroker(lost, fenced: true));
+        controller.Run(controller.Machine.DecideUnregisterBroker(lost));
+
+        ReconcileWitnesses(controller);
+
+        var target = controller.Partition("t").Target;
+        Assert.Equal([1, 2], target.Copies().Brokers());
+        Assert.DoesNotContain(lost.Value, target.Brokers());
+        Assert.Equal(witnesses, target.Count(static replica => replica.IsWitness));
+        Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
+    }
+
     [Fact]
     public void A_witness_on_a_wiped_broker_is_replaced_by_a_new_witness_there()
     {

@@ -84,10 +84,17 @@ internal sealed class Reassignment(MetadataImage image)
         {
             foreach (var partition in topic.Partitions)
             {
-                if (_targets.Count >= room)
-                    return Records();
+                // A reassignment would wait for this witness forever. It is already running, so it needs no room.
+                if (HasUnregisteredWitness(partition.Target))
+                    ReassignTo(
+                        topic.GroupOf(partition.Index),
+                        partition,
+                        WitnessesOf(topic).Complete(partition.Target.Copies(), partition)
+                    );
+                if (partition.HasTarget || _targets.Count >= room)
+                    continue;
                 var isInPlace = partition.HasExactVoters(partition.Assignment);
-                if (partition.HasTarget || (isInPlace && HasItsWitness(partition)) || !CanReassign(partition))
+                if ((isInPlace && HasItsWitness(partition)) || !CanReassign(partition))
                     continue;
                 var wanted = WitnessesOf(topic).Complete(partition.Assignment.Copies(), partition);
                 if (!isInPlace || !wanted.SequenceEqual(partition.Assignment))
@@ -106,11 +113,11 @@ internal sealed class Reassignment(MetadataImage image)
     }
 
     /// <summary>True if the number of voters is odd and the witness, if any, is on a registered broker.</summary>
-    private bool HasItsWitness(PartitionImage partition)
-    {
-        var last = partition.Assignment[^1];
-        return partition.Assignment.Length % 2 == 1 && (!last.IsWitness || image.TryGetBroker(last.Node, out _));
-    }
+    private bool HasItsWitness(PartitionImage partition) =>
+        !partition.LacksWitness && !HasUnregisteredWitness(partition.Assignment);
+
+    private bool HasUnregisteredWitness(ImmutableArray<ReplicaIdentity> replicas) =>
+        replicas.FindWitness() is { } witness && !image.TryGetBroker(witness.Node, out _);
 
     /// <summary>
     /// True if a witness reassignment may start for the partition. A partition without a live majority could not add a
