@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.Sampling;
 using static RaftLog.Admin.Text.DisplayFormat;
 using static RaftLog.Admin.Text.Phrases;
@@ -30,16 +31,27 @@ internal static class ReassignmentCauses
             .ToList();
         return adding.Count > 0
             ? adding.Select(broker => OfAddingReplica(partition, broker, (leader, leading, led)))
-            :
-            [
-                new Cause(
-                    Severity.Info,
-                    "moving",
-                    $"{partition.Name} has nothing left to copy, and is changing its voters.",
-                    [],
-                    "Wait a moment."
-                ),
-            ];
+            : [OfLastStep(partition, leader)];
+    }
+
+    private static Cause OfLastStep(PartitionAnalysis partition, int leader)
+    {
+        var inMaintenance = partition.Snapshot.Image.BrokerInMaintenance().Value;
+        return leader != inMaintenance && partition.Image.Target.Copies().Brokers().SequenceEqual([inMaintenance])
+            ? Blocked(
+                partition,
+                $"The reassignment of {partition.Name} waits for broker {inMaintenance}, which accepts no leadership in maintenance mode.",
+                [],
+                $"End the maintenance mode of broker {inMaintenance}",
+                inMaintenance
+            )
+            : new Cause(
+                Severity.Info,
+                "moving",
+                $"{partition.Name} has nothing left to copy, and is changing its voters.",
+                [],
+                "Wait a moment."
+            );
     }
 
     private static Cause NoQuorum(PartitionAnalysis partition, IReadOnlyList<int> awaited) =>

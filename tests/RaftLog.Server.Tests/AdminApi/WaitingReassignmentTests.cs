@@ -1,10 +1,12 @@
 using RaftLog.Admin.Models;
+using RaftLog.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>A reassignment whose next step would cost the quorum.</summary>
+/// <summary>A reassignment that cannot take its next step.</summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class WaitingReassignmentTests
 {
@@ -45,6 +47,38 @@ public sealed class WaitingReassignmentTests
             static seen =>
                 !seen.Causes.Any(IsBlocked) && seen.Figures.Any(static each => each.Role == MemberRole.Leader),
             isWhole: false
+        );
+    }
+
+    [Fact]
+    public async Task A_reassignment_that_waits_for_maintenance_mode_to_end_is_explained()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        using var api = new ApiClient(cluster[1]);
+        await cluster.CreateAsync("orders", 1);
+        await cluster.DecideAsync(static machine =>
+            machine.DecideIncrementalAlterConfigs(
+                [
+                    new(
+                        new(ConfigResourceType.Broker, "2"),
+                        [new(ConfigOperation.Set, OperationsConfigs.MaintenanceMode, "true")]
+                    ),
+                ],
+                validateOnly: false
+            )
+        );
+
+        await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [2])], true));
+        await cluster.EverywhereAsync("orders", static partition => partition.State.Voters.Length == 2);
+
+        var waiting = await api.UntilAsync<Explanation<ReplicaLook>>(
+            "explain/partitions/orders/0?watchMs=100",
+            static seen => seen.Causes.Any(static cause => IsBlocked(cause) || cause.Code == "moving"),
+            isWhole: false
+        );
+        Assert.Equal(
+            "The reassignment of orders-0 waits for broker 2, which accepts no leadership in maintenance mode.",
+            Assert.Single(waiting.Causes, IsBlocked).Message
         );
     }
 
