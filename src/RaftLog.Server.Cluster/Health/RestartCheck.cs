@@ -74,7 +74,8 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
                 .Host.Partitions.UserTopicsFirst(static each => each.Name)
                 .Select(ExplainCopy)
                 .Concat(node.Host.Witnesses.Partitions.Select(ExplainWitness).Order(StringComparer.Ordinal))
-                .OfType<string>(),
+                .OfType<string>()
+                .Distinct(),
         ];
     }
 
@@ -203,9 +204,9 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
             return null;
         var witnesses = healthy.Count(static voter => voter.IsWitness);
         var state =
-            isWitnessUnhealthy && voters.Any(voter => voter.IsWitness && IsAvailable(voter))
-                ? "not in sync"
-                : "offline";
+            !voters.Any(static voter => voter.IsWitness) ? "not added yet"
+            : isWitnessUnhealthy && voters.Any(voter => voter.IsWitness && IsAvailable(voter)) ? "not in sync"
+            : "offline";
         var witness = witnesses < votersMax - copiesMax ? $", and its witness is {state}" : "";
         return string.Create(
             CultureInfo.InvariantCulture,

@@ -365,6 +365,24 @@ public sealed class HealthTests
     }
 
     [Fact]
+    public async Task A_witness_that_waits_for_its_brokers_replica_to_leave_is_reported_once_and_not_as_offline()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await cluster.CreateAsync("orders", 1);
+        await cluster.KillAsync(3);
+
+        await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [2, 3])], true));
+
+        await TestCluster.EventuallyAsync(() => cluster[1].Node.Host.Witnesses.Partitions.Any());
+        Assert.Equal(
+            ["orders-0: 1 of 2 replicas are in sync, and its witness is not added yet"],
+            new RestartCheck(cluster[1].Node, cluster[1].Member)
+                .Reasons()
+                .Where(static reason => reason.StartsWith("orders-0", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
     public async Task A_standalone_broker_may_be_restarted_because_waiting_would_not_help()
     {
         await using var broker = await StartAsync(new MemoryDisk());
