@@ -33,6 +33,8 @@ internal sealed class UncleanElections(
     ILogger logger
 )
 {
+    private const string StartingMessage = "This broker has not opened its replicas yet.";
+
     /// <summary>
     /// The timeout for asking brokers to describe their replicas. A live broker responds within milliseconds unless it
     /// must open a log first.
@@ -40,6 +42,9 @@ internal sealed class UncleanElections(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>False while this broker is starting, when its intact replicas would seem missing or corrupt.</summary>
+    internal Func<bool> HasOpenedPartitions { get; init; } = static () => true;
 
     /// <summary>Runs unclean elections. Controller only.</summary>
     /// <param name="requested">The partitions, or null for all leaderless partitions.</param>
@@ -130,7 +135,6 @@ internal sealed class UncleanElections(
             select (Group: topic.GroupOf(partition.Index), Partition: partition)
         ).ToList();
 
-        // Fenced brokers are surveyed too, but their responses are optional.
         var responses = await Task.WhenAll(
             image.Brokers.Values.Select(async broker =>
             {
@@ -144,7 +148,7 @@ internal sealed class UncleanElections(
                 ];
                 return (
                     Broker: broker,
-                    Logs: groups.Count == 0 ? [] : await DescribeReplicasAsync(image, broker.Id, groups)
+                    Logs: groups.Count == 0 ? [] : await DescribeReplicasAsync(image, broker, groups)
                 );
             })
         );
@@ -152,7 +156,7 @@ internal sealed class UncleanElections(
             [.. responses.SelectMany(static response => response.Logs ?? [])],
             [
                 .. responses
-                    .Where(static response => response.Logs is null && !response.Broker.IsFenced)
+                    .Where(static response => response.Logs is null)
                     .Select(static response => response.Broker.Id.Value),
             ]
         )
@@ -161,29 +165,36 @@ internal sealed class UncleanElections(
         };
     }
 
-    /// <summary>Returns null if the broker does not respond.</summary>
+    /// <summary>
+    /// Returns null if the election must wait for the broker, which is starting or is unfenced and does not respond. A
+    /// fenced broker that does not respond counts as lost, and so has no replicas.
+    /// </summary>
     private async Task<IReadOnlyList<ReplicaLog>?> DescribeReplicasAsync(
         MetadataImage image,
-        NodeId broker,
+        BrokerImage broker,
         List<RaftGroupId> groups
     )
     {
-        if (broker == cluster.SelfId)
-            return await DescribeLocalReplicasAsync(image, groups);
         using var limit = new CancellationTokenSource(RequestTimeout, time);
         try
         {
+            if (broker.Id == cluster.SelfId)
+                return await DescribeLocalReplicasAsync(image, groups);
             var response = await peers.CallAsync(
-                broker,
+                broker.Id,
                 (byte)PeerCallKind.DescribeReplicas,
                 ReplicaLogsCodec.EncodeRequest(groups),
                 limit.Token
             );
-            return ReplicaLogsCodec.DecodeResponse(broker, response);
+            return ReplicaLogsCodec.DecodeResponse(broker.Id, response);
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException or InvalidDataException)
         {
-            return null;
+            // Early in its startup, a broker has no handler for this call.
+            var isStarting =
+                e.Message.Contains(StartingMessage, StringComparison.Ordinal)
+                || e.Message.Contains(PeerCallDispatcher.UnsupportedKindMessage, StringComparison.Ordinal);
+            return broker.IsFenced && !isStarting ? [] : null;
         }
     }
 
@@ -191,6 +202,8 @@ internal sealed class UncleanElections(
     private Task<List<ReplicaLog>> DescribeLocalReplicasAsync(MetadataImage image, List<RaftGroupId> groups) =>
         Task.Run(() =>
         {
+            if (!HasOpenedPartitions())
+                throw new PeerCallException(StartingMessage);
             var logs = new List<ReplicaLog>();
             foreach (var group in groups)
             {

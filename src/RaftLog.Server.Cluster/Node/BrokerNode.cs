@@ -28,6 +28,7 @@ internal sealed class BrokerNode
     private readonly BrokerStorage _storage;
     private bool _isWriting;
     private volatile bool _isBound;
+    private volatile bool _hasOpenedPartitions;
     private readonly ClusterFormation _formation;
     private readonly IPeerNetwork? _network;
     private readonly RollbackDetector _rollbacks;
@@ -261,7 +262,11 @@ internal sealed class BrokerNode
     {
         if (!IsStandalone)
             _rollbacks.Complete();
+        _hasOpenedPartitions = true;
     }
+
+    /// <summary>False until the broker has caught up with the metadata and opened its replicas. Thread-safe.</summary>
+    internal bool HasOpenedPartitions() => _hasOpenedPartitions;
 
     /// <summary>
     /// Starts writing to the data directory, after all startup checks on it have passed. Blocks the calling thread.

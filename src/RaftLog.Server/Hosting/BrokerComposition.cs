@@ -202,7 +202,10 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             node.PeerCalls,
             time,
             loggers.CreateLogger("RaftLog.Server.Cluster")
-        );
+        )
+        {
+            HasOpenedPartitions = node.HasOpenedPartitions,
+        };
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
         node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
         var internalProducer = ServeInternalProducer(node, cluster, shares);
