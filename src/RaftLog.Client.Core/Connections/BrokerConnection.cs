@@ -74,7 +74,18 @@ internal sealed partial class BrokerConnection : IDisposable
         CancellationToken ct
     )
     {
-        var stream = await BrokerConnector.ConnectAsync(address, services.Options, accepted, ct).ConfigureAwait(false);
+        Stream stream;
+        try
+        {
+            stream = await BrokerConnector.ConnectAsync(address, services.Options, accepted, ct).ConfigureAwait(false);
+        }
+        catch (CallFailedException e) when (services.HasConnected && e.Problem.Cause is TlsFileException)
+        {
+            // The certificates were usable before, so a renewal is probably replacing their files one at a time.
+            throw new CallFailedException(e.Problem with { Remedy = null }, mayHaveArrived: false);
+        }
+
+        services.HasConnected = true;
         var connection = new BrokerConnection(stream, address, services);
         connection.StartReceiving();
         try

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using RaftLog.Client.Connections;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
 
@@ -131,6 +132,36 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         Assert.NotNull(client.ClusterId);
     }
 
+    [Fact]
+    public async Task A_half_renewed_certificate_is_a_retriable_error_for_a_client_that_has_connected()
+    {
+        await using var proxy = Proxy("localhost", asksForCertificate: true);
+        var (certificate, key) = _files.IssueEncrypted("old");
+        var renewed = _files.IssueEncrypted("renewed");
+        await using var client = Connect(
+            proxy,
+            new()
+            {
+                CaFile = _files.CaFile,
+                CertificateFile = certificate,
+                KeyFile = key,
+                KeyPassword = CertificateFolder.Password,
+            }
+        );
+        await client.ConnectAsync(Ct);
+        File.Copy(renewed.Certificate, certificate, overwrite: true);
+
+        var failure = await Assert.ThrowsAsync<CallFailedException>(OpenAsync);
+        File.Copy(renewed.Key, key, overwrite: true);
+        using var connection = await OpenAsync();
+
+        Assert.True(failure.Problem.IsRetriable);
+        Assert.Contains($"{certificate} cannot be used", failure.Message, StringComparison.Ordinal);
+
+        Task<BrokerConnection> OpenAsync() =>
+            BrokerConnection.OpenAsync(new("localhost", proxy.Port), client.Core.Services, static () => { }, Ct);
+    }
+
     [Theory]
     [InlineData("no-such-file.pem", "Tls.CaFile: no-such-file.pem cannot be used")]
     [InlineData("/dev/null", "Tls.CaFile: /dev/null cannot be used: it holds no certificate in PEM form.")]
@@ -141,6 +172,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeTopicAsync("t", Ct));
 
+        Assert.False(failure.IsRetriable);
         Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
     }
 
