@@ -63,6 +63,12 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>True while the start offsets of some partitions are looked up in the background.</summary>
     private bool _awaitsStarts;
 
+    /// <summary>
+    /// True from a failed read until the next read. The heartbeats fail for the same cause meanwhile. The next read
+    /// does not report their error, because the cause may have been fixed.
+    /// </summary>
+    private bool _hasReadFailed;
+
     /// <param name="client">The client.</param>
     /// <param name="settings">The consumer settings.</param>
     /// <param name="unregister">Called when the consumer has closed.</param>
@@ -168,7 +174,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                 var changed = _changed.Next;
                 try
                 {
-                    _membership.Resume();
+                    _membership.Resume(dropsFailure: _hasReadFailed);
+                    _hasReadFailed = false;
                     CheckTopicIds();
                     if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce))
                         _reconciled = null;
@@ -191,6 +198,11 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         catch (OperationCanceledException) when (_disposal.HasBegun && !ct.IsCancellationRequested)
         {
             throw Disposal.Of(typeof(Consumer<,>));
+        }
+        catch (RaftLogException)
+        {
+            _hasReadFailed = true;
+            throw;
         }
         finally
         {

@@ -8,7 +8,7 @@ internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : 
 
     public CommitIdentity? Identity => CommitIdentity.NoMember;
 
-    public void Resume()
+    public void Resume(bool dropsFailure)
     {
         // There is no heartbeat loop to start.
     }

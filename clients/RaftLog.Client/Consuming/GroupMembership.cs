@@ -99,7 +99,7 @@ internal sealed class GroupMembership : IMembership
 
     public CommitIdentity? Identity => _identity;
 
-    public void Resume()
+    public void Resume(bool dropsFailure)
     {
         RaftLogException? failure;
         lock (_gate)
@@ -111,7 +111,8 @@ internal sealed class GroupMembership : IMembership
         if (failure is null)
             return;
         _wake.Set();
-        throw failure;
+        if (!dropsFailure)
+            throw failure;
     }
 
     public TargetAssignment BeginReconciliation()

@@ -10,8 +10,9 @@ internal interface IMembership : IAsyncDisposable
     CommitIdentity? Identity { get; }
 
     /// <summary>Starts the membership, or resumes it after a failure.</summary>
+    /// <param name="dropsFailure">True to retry after an unreported failure instead of throwing it.</param>
     /// <exception cref="RaftLogException">The membership has failed since the last call.</exception>
-    void Resume();
+    void Resume(bool dropsFailure);
 
     /// <summary>Returns the newest target and records that the consumer is applying it.</summary>
     TargetAssignment BeginReconciliation();

@@ -64,6 +64,37 @@ public class AccessAdminTests
     }
 
     [Fact]
+    public async Task A_consumer_does_not_report_a_denial_again_after_the_ACL_is_granted()
+    {
+        await using var broker = await StartAsync();
+        await using var admin = Connect(broker, "admin", "first-secret");
+        await admin.Admin.SetUserPasswordAsync("anna", "secret", ct: Ct);
+        await admin.Admin.CreateTopicAsync(new("orders"), ct: Ct);
+        await admin.Admin.CreateAclsAsync([new("User:anna", AclOperation.Read, AclResource.Topic, "orders")], Ct);
+        await using var anna = Connect(broker, "anna", "secret");
+        var denials = 0;
+        await using var consumer = anna.CreateConsumer<string, string>(
+            new()
+            {
+                GroupId = "billing",
+                Topics = ["orders"],
+                AlterGroup = group => group with { OnFailure = _ => Interlocked.Increment(ref denials) },
+            }
+        );
+        await Assert.ThrowsAsync<RaftLogException>(ReadAsync);
+        await Assert.ThrowsAsync<RaftLogException>(ReadAsync);
+        await TestCluster.EventuallyAsync(() => Volatile.Read(ref denials) > 2);
+
+        await admin.Admin.CreateAclsAsync([new("User:anna", AclOperation.Read, AclResource.Group, "billing")], Ct);
+        await using var producer = admin.CreateProducer<string, string>();
+        await producer.SendAsync("orders", "k", "v", ct: Ct);
+
+        Assert.Equal("v", await ReadAsync());
+
+        async Task<string?> ReadAsync() => (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Value;
+    }
+
+    [Fact]
     public async Task Topic_creation_does_not_wait_for_metadata_that_the_user_cannot_describe()
     {
         await using var broker = await StartAsync();
