@@ -32,6 +32,27 @@ public sealed class ProducerTests
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_producer_without_records_stops_requesting_a_denied_producer_id()
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
+        broker.Faults.FailNext("InitProducerId", "CLUSTER_AUTHORIZATION_FAILED", times: 1_000_000);
+        var backoff = TimeSpan.FromMilliseconds(1);
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, RetryBackoff = backoff }
+        );
+        await using var producer = client.CreateProducer<string, string>();
+
+        await Assert.ThrowsAsync<RaftLogException>(() => producer.SendAsync("orders", "k", "v", ct: Cancel).AsTask());
+
+        // One request may still be in flight. The other calls take many backoffs.
+        var left = broker.Faults.CountLeft("InitProducerId");
+        for (var i = 0; i < 100; i++)
+            await client.ConnectAsync(Cancel);
+        Assert.InRange(broker.Faults.CountLeft("InitProducerId"), left - 1, left);
+    }
+
+    [Fact]
     public async Task Shutdown_without_a_broker_respects_its_timeout_and_logs_the_lost_record_count()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);

@@ -44,7 +44,7 @@ internal sealed partial class BatchSender
 
         if (id < 0)
             await BackOffAsync().ConfigureAwait(false);
-        Post(_ =>
+        Post(now =>
         {
             _isRequestingProducerId = false;
             _producerId = id;
@@ -52,6 +52,10 @@ internal sealed partial class BatchSender
                 return;
             foreach (var queue in _queues)
                 queue.RecordProblem(problem);
+
+            // A partition whose records have all failed leaves the ready list, and causes no further request.
+            for (var i = 0; i < _brokerQueues.Count; i++)
+                Reroute(_brokerQueues[i], now);
         });
     }
 
@@ -77,7 +81,7 @@ internal sealed partial class BatchSender
                     Detail: $"Topic {topic} was deleted.",
                     Remedy: "Create the topic again."
                 );
-                foreach (var queue in _queues.Where(l => l.Partition.Topic == topic && !l.IsEmpty))
+                foreach (var queue in _queues.Where(l => l.Partition.Topic == topic))
                     queue.RecordProblem(problem);
                 Sweep(now); // closes the open batches; the second sweep fails them
                 Sweep(now);

@@ -350,11 +350,17 @@ internal sealed class PartitionBatchQueue(
         }
     }
 
-    /// <summary>Records why sending is blocked, as the error for batches that time out.</summary>
+    /// <summary>
+    /// Records why sending is blocked, as the error for batches that time out. An empty queue ignores the problem,
+    /// which may be over before the next record arrives.
+    /// </summary>
     internal void RecordProblem(Problem problem)
     {
         lock (_gate)
-            _problem = problem;
+        {
+            if (!IsEmpty)
+                _problem = problem;
+        }
     }
 
     internal void Close()

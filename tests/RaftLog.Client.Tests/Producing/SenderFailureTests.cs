@@ -37,6 +37,26 @@ public class SenderFailureTests(RaftLogBroker broker) : IClassFixture<RaftLogBro
     }
 
     [Fact]
+    public void A_permanent_error_of_an_idle_partition_does_not_fail_its_next_record()
+    {
+        const int Bytes = 100;
+        var (budget, hour) = (new MemoryBudget(long.MaxValue), TimeSpan.FromHours(1));
+        var settings = new ProducerSettings(hour, Bytes, hour, hour, RecordBatchOptions.Plain);
+        var timeouts = default(ProducerTimeouts) with { Delivery = long.MaxValue };
+        var queue = new PartitionBatchQueue(new TopicPartition("t", 0), timeouts, Bytes, TimeProvider.System, budget);
+        var record = new SerializedRecord();
+        record.Write("t", "key", Serdes.String, "value", isTombstone: false, Serdes.String);
+
+        queue.RecordProblem(new(ErrorCode.ClusterAuthorizationFailed, Remedy: "Grant an ACL."));
+        Assert.True(budget.TryTake(Bytes));
+        queue.Append(record, timestampMs: 0, [], Bytes, send: null, new BuilderPool(settings), now: 0);
+        for (var sweep = 0; sweep < 2; sweep++)
+            queue.Expire(now: 0, static (_, failure) => Assert.Fail(failure.Message))?.Seal(new PayloadPool());
+
+        Assert.NotNull(queue.TryTake(producerId: 1, now: 0));
+    }
+
+    [Fact]
     public async Task A_failed_sender_also_fails_the_records_of_a_partition_that_it_has_not_seen()
     {
         var ct = TestContext.Current.CancellationToken;
