@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Testing;
 
@@ -25,6 +28,57 @@ public sealed class HandlerFailureTests
             await application.CheckHealthAsync() is { Status: HealthStatus.Degraded, Description: { } text }
             && text.Contains("Committing offsets", StringComparison.Ordinal)
         );
+    }
+
+    [Fact]
+    public async Task Records_of_other_topics_do_not_hide_that_a_retry_topic_cannot_be_read()
+    {
+        var options = new EmbeddedBrokerOptions
+        {
+            Topics = { ["orders"] = 1, ["retry"] = 1 },
+            Users = { ["billing"] = "secret", ["admin"] = "secret" },
+            SuperUsers = { "admin" },
+            Acls =
+            {
+                new("User:billing", AclOperation.Read, AclResource.Topic, "orders"),
+                new("User:billing", AclOperation.Write, AclResource.Topic, "retry"),
+                new("User:billing", AclOperation.Read, AclResource.Group, "billing"),
+            },
+        };
+        await using var broker = await EmbeddedBroker.StartAsync(options, Cancel);
+        var sasl = new SaslOptions { Username = "billing", Password = "secret" };
+        var hour = TimeSpan.FromHours(1);
+        await using var client = new RaftLogClient(
+            new RaftLogClientOptions
+            {
+                BootstrapServers = broker.BootstrapServers,
+                Sasl = new() { Username = "admin", Password = "secret" },
+            }
+        );
+
+        // Without a committed offset, the denied commit of the start offset would degrade the health check too.
+        var committed = new Dictionary<TopicPartition, long> { [new("retry", 0)] = 0 };
+        await client.Admin.AlterGroupOffsetsAsync("billing", committed, Cancel);
+        await using var producer = client.CreateProducer<string, string>();
+        await using var application = await Application.StartAsync(broker.BootstrapServers, hour, raftLog =>
+            raftLog
+                .AddHandler<Application.Work, string, string>(o =>
+                    (o.GroupId, o.Topics, o.RetryTopics) = ("billing", ["orders"], [new("retry", hour)])
+                )
+                .Services.AddSingleton(new Journal().Write)
+                .Configure<RaftLogClientOptions>(o => (o.Sasl, o.RetryBackoffMax) = (sasl, hour))
+        );
+        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy);
+
+        await Waiting.UntilAsync(async () =>
+        {
+            await producer.SendAsync("orders", "key", "tea", ct: Cancel);
+            return (await application.CheckHealthAsync()).Status != HealthStatus.Unhealthy;
+        });
+
+        var health = await application.CheckHealthAsync();
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("consuming retry topic retry failed", health.Description, StringComparison.Ordinal);
     }
 
     [Fact]

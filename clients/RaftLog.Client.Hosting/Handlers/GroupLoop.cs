@@ -85,11 +85,21 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         );
     }
 
-    public Task ConsumeAsync(CancellationToken stopping)
+    public async Task ConsumeAsync(CancellationToken stopping)
     {
         _committing ??= _committer?.RunAsync(_left.Token);
-        return _batchWorker?.RunAsync(stopping)
-            ?? _consumer.RunAsync(_worker.HandleAsync, Options.Processing, stopping);
+        try
+        {
+            var running = _batchWorker?.RunAsync(stopping)
+                ?? _consumer.RunAsync(_worker.HandleAsync, Options.Processing, stopping);
+            await running.ConfigureAwait(false);
+        }
+        catch (RaftLogException e) when (_worker.Stage.Source is { } retry)
+        {
+            // Each record of the handler's other topics clears a consume failure, but not a partial failure.
+            _handler.Status.SetPartialFailure($"consuming retry topic {retry.Topic} failed. {e.Message}");
+            throw;
+        }
     }
 
     public Task LeaveAsync() => _consumer.LeaveAsync();
