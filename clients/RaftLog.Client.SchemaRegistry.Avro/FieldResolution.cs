@@ -56,6 +56,28 @@ internal static class FieldResolution
     private static JToken DefaultOf(Field field) =>
         field.DefaultValue ?? throw new AvroException($"Field {field.Name} was not written, and has no default.");
 
+    /// <summary>Returns whether a default is a value of a type. A union's default has the first such type.</summary>
+    private static bool Fits(Schema schema, JToken value) =>
+        (schema, value.Type) switch
+        {
+            (LogicalSchema logical, _) => Fits(logical.BaseSchema, value),
+            (UnionSchema union, _) => union.Schemas.Any(branch => Fits(branch, value)),
+            (RecordSchema record, JTokenType.Object) => record.Fields.TrueForAll(field =>
+                value[field.Name] is { } given ? Fits(field.Schema, given) : field.DefaultValue is not null
+            ),
+            (MapSchema map, JTokenType.Object) => ((JObject)value).PropertyValues().All(v => Fits(map.ValueSchema, v)),
+            (ArraySchema array, JTokenType.Array) => value.All(item => Fits(array.ItemSchema, item)),
+            (EnumSchema symbols, JTokenType.String) => symbols.Contains(TextOf(value)),
+            (FixedSchema bytes, JTokenType.String) => bytes.Size == TextOf(value).Length,
+            (_, JTokenType.String or JTokenType.Date) => schema.Tag is Schema.Type.String or Schema.Type.Bytes,
+            ({ Tag: Schema.Type.Int }, JTokenType.Integer) => (double)value is >= int.MinValue and <= int.MaxValue,
+            (_, JTokenType.Integer) => schema.Tag is Schema.Type.Long or Schema.Type.Float or Schema.Type.Double,
+            (_, JTokenType.Float) => schema.Tag is Schema.Type.Float or Schema.Type.Double,
+            (_, JTokenType.Boolean) => schema.Tag == Schema.Type.Boolean,
+            (_, JTokenType.Null) => schema.Tag == Schema.Type.Null,
+            _ => false,
+        };
+
     private static void Encode(Schema schema, JToken value, BinaryEncoder encoder)
     {
         switch (schema)
@@ -64,9 +86,8 @@ internal static class FieldResolution
                 Encode(logical.BaseSchema, value, encoder);
                 break;
             case UnionSchema union:
-                var branch = union.Schemas.First(each =>
-                    each.Tag == Schema.Type.Null == (value.Type == JTokenType.Null)
-                );
+                var branch = union.Schemas.FirstOrDefault(each => Fits(each, value))
+                    ?? union.Schemas.First(each => each.Tag == Schema.Type.Null == (value.Type == JTokenType.Null));
                 encoder.WriteUnionIndex(union.Schemas.IndexOf(branch));
                 Encode(branch, value, encoder);
                 break;

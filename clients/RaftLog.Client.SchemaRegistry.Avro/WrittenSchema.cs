@@ -51,12 +51,20 @@ internal sealed class WrittenSchema
                 return MapSchema.CreateMap(Adapt(map.ValueSchema, target.ValueSchema));
             case RecordSchema record:
                 var records = branches.OfType<RecordSchema>().ToList();
-                var match = records is [var only] ? only : records.Find(each => each.Fullname == record.Fullname);
+
+                // Apache.Avro does not expose a record's aliases, but CanRead applies them.
+                var match = records is [var only]
+                    ? only
+                    : records.Find(each => each.Fullname == record.Fullname)
+                        ?? records.Find(each => each.CanRead(AdaptFields(record, each)));
                 return match is null ? record : AdaptFields(record, match);
             default:
-                if (own.CanRead(written))
+                // A branch with the written base type takes precedence over an earlier branch that needs a promotion.
+                var same = branches.Where(each => BaseOf(each).Tag == BaseOf(written).Tag).ToList();
+                var candidates = same.Count > 0 ? same : branches;
+                if (candidates.Any(each => each.CanRead(written)))
                     return written;
-                var adapted = branches.FirstOrDefault(each => IsEncodedAs(BaseOf(written), BaseOf(each)))
+                var adapted = candidates.FirstOrDefault(each => IsEncodedAs(BaseOf(written), BaseOf(each)))
                     ?? BaseOf(written);
                 _isChanged |= !ReferenceEquals(adapted, written);
                 return adapted;

@@ -90,6 +90,13 @@ public class RegisteredSchemaTests : BrokerTest
     [InlineData("'bytes'", "'\u00ff'", "02FF")]
     [InlineData("['null','int']", "null", "00")]
     [InlineData("['long','null']", "-1", "0001")]
+    [InlineData("['null','int']", "1", "0202")]
+    [InlineData("['int','string']", "'x'", "020278")]
+    [InlineData("['int','string']", "'5'", "020235")]
+    [InlineData("['int','double']", "0.5", "02000000000000E03F")]
+    [InlineData("['string','boolean']", "true", "0201")]
+    [InlineData("[{'type':'enum','name':'E','symbols':['A']},'string']", "'B'", "020242")]
+    [InlineData("['string',{'type':'array','items':'int'}]", "[1]", "02020200")]
     [InlineData("{'type':'int','logicalType':'date'}", "1", "02")]
     [InlineData("{'type':'fixed','name':'F','size':1}", "'a'", "61")]
     [InlineData("{'type':'enum','name':'E','symbols':['A','B']}", "'B'", "02")]
@@ -141,6 +148,8 @@ public class RegisteredSchemaTests : BrokerTest
     [InlineData("list", "{'type':'array','items':'bytes'}", "02024100", "A")]
     [InlineData("map", "{'type':'map','values':'bytes'}", "02026B024100", "A")]
     [InlineData("next", "['bytes','" + Retyped.FullName + "']", "02000241", "A")]
+    [InlineData("when", "['long','int']", "0202", "1970-01-02")]
+    [InlineData("when", "['long','int']", "0080F0B252", "1970-01-02")]
     public async Task Avro_reads_an_old_record_into_a_class_whose_field_has_a_compatible_type(
         string field,
         string type,
@@ -167,6 +176,17 @@ public class RegisteredSchemaTests : BrokerTest
                 System.DateTime day => FormattableString.Invariant($"{day:yyyy-MM-dd}"),
                 _ => $"{value}",
             };
+    }
+
+    [Fact]
+    public async Task Avro_reads_a_compatible_type_in_a_renamed_record_of_a_union()
+    {
+        const string Old = "{'type':'record','name':'Old','fields':[{'name':'name','type':'bytes'}]}";
+        var id = await RegisterAsync("t-value", SchemaFormat.Avro, Retyped.TextOf($"{{'name':'part','type':{Old}}}"));
+
+        var read = await DecodeAsync<Retyped>(id, "0241");
+
+        Assert.Equal("A", read.Values.OfType<Renamed>().Single().Values[0]);
     }
 
     [Fact]
@@ -393,13 +413,17 @@ internal sealed class Retyped : ISpecificRecord
         + "{'name':'text','aliases':['oldText'],'type':['null','string'],'default':null},"
         + "{'name':'list','type':{'type':'array','items':'string'},'default':[]},"
         + "{'name':'map','type':{'type':'map','values':'string'},'default':{}},"
+        + "{'name':'when','default':0,'type':"
+        + "['double',{'type':'long','logicalType':'timestamp-millis'},{'type':'int','logicalType':'date'}]},"
+        + "{'name':'part','default':null,'type':['null',{'type':'record','name':'Other','fields':[]},"
+        + "{'type':'record','name':'Renamed','aliases':['Old'],'fields':[{'name':'name','type':'string'}]}]},"
         + "{'name':'next','type':['null','string','Retyped'],'default':null}";
 
     internal RecordSchema Schema { get; } = (RecordSchema)Avro.Schema.Parse(Quoted(TextOf(Fields)));
 
     Schema ISpecificRecord.Schema => Schema;
 
-    internal object[] Values { get; } = new object[7];
+    internal object[] Values { get; } = new object[9];
 
     public object Get(int fieldPos) => Values[fieldPos];
 
