@@ -70,9 +70,12 @@ internal sealed record BackupSurvey(
             .Take(NamedPartitionsMax)
             .Select(static each => $"{each.Name}: {string.Join(' ', each.Problems)}");
         var rest = unaccepted.Count > NamedPartitionsMax ? $" --dry-run lists all {unaccepted.Count} partitions." : "";
+        var (error, remedy) = unaccepted.Exists(static each => each.HasBadObjects)
+            ? (ErrorCode.CorruptMessage, "Put the objects back")
+            : (ErrorCode.InvalidRequest, "Repeat the restore when the cause is gone");
         throw new BackupException(
-            ErrorCode.CorruptMessage,
-            $"The backup is incomplete, and nothing was restored. {string.Join(' ', named)}{rest} Put the objects back, or accept the loss with --accept {first.Name}."
+            error,
+            $"The restore would lack records, so nothing was restored. {string.Join(' ', named)}{rest} {remedy}, or accept the loss with --accept {first.Name}."
         );
     }
 

@@ -27,6 +27,9 @@ internal sealed record RestorePoint(TopicImage Topic, int Index, bool IsUploaded
     /// </summary>
     internal bool NeedsAcceptance { get; init; }
 
+    /// <summary>True if a manifest is corrupt, or lists an object that is missing or corrupt.</summary>
+    internal bool HasBadObjects { get; init; }
+
     internal string Name => $"{Topic.Name}-{Index}";
 
     internal RestorePoint WithProblem(string problem) =>

@@ -36,7 +36,12 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
             incomplete.Add(found);
         }
 
-        point = point with { Problems = corrupt, Origins = points.Origins };
+        point = point with
+        {
+            Problems = corrupt,
+            Origins = points.Origins,
+            HasBadObjects = corrupt.Count > 0 || incomplete.Count > 0,
+        };
         return incomplete.Count > 0 ? ChooseDespiteLoss(point, incomplete, complete)
             : complete is not null
                 ? WithAgeProblems(point with { Backup = complete }, complete, hasCorruptSuccessor: corrupt.Count > 0)

@@ -316,6 +316,19 @@ public class TopicRestoreTests
         Assert.Equal([2, 2], restored.Partitions.Select(static each => each.Replicas.Count));
     }
 
+    [Fact]
+    public async Task A_restore_that_is_rejected_although_its_objects_are_intact_reports_no_corruption()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic config set orders remote.log.copy.disable=true --yes");
+
+        var outcome = await scene.RunAsync("topic restore orders --as payments");
+
+        outcome.Fails(ExitCode.Conflict, "disable uploads", "when the cause is gone", $"--accept {scene.Orders}-0");
+        Assert.DoesNotContain("corrupt", outcome.Error, StringComparison.OrdinalIgnoreCase);
+    }
+
     private static string TimeAfter(TimeSpan span) =>
         (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 }
