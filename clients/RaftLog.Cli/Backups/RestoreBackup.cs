@@ -86,7 +86,7 @@ internal sealed class RestoreBackup : RestoreVerb
             var receipt = await SendAsync();
             await api.WaitForRestoreAsync(topic: null);
             if (receipt.Contents is not null || !takesOver)
-                await CheckAsync(api, topic: null);
+                await CheckAsync(api, topic: null, AcceptedOf(run));
         }
 
         async Task<RestoreReceipt> SendAsync()

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Backups;
@@ -94,7 +95,7 @@ internal sealed class RestoreTopic : RestoreVerb
                 await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
             await api.WaitForRestoreAsync(name);
             await new RestoredGroups(api, name, offsets).ConnectAsync(receipt.ShareGroups ?? []);
-            await CheckAsync(api, name);
+            await CheckAsync(api, name, [.. accepted, .. AcceptedAs(name, receipt, accepted)]);
         }
 
         async Task<RestoreReceipt> SendAsync(TopicRestoreRequest body, bool describes)
@@ -110,6 +111,12 @@ internal sealed class RestoreTopic : RestoreVerb
             return receipt;
         }
     }
+
+    /// <summary>Returns the new names of the partitions that were accepted by their names in the backup.</summary>
+    private static IEnumerable<string> AcceptedAs(string name, RestoreReceipt receipt, string[] accepted) =>
+        from each in receipt.Contents?.Partitions ?? []
+        where new Acceptance(accepted).Covers(each.Topic, each.Partition)
+        select $"{name}/{each.Partition}";
 
     private static long ParseTime(string text) =>
         text is ['-', .. var span]

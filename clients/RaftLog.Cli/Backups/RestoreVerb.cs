@@ -76,30 +76,28 @@ internal abstract class RestoreVerb : Verb
     protected string[] AcceptedOf(Invocation run) => run.Get(_accept);
 
     /// <summary>Compares the store with the restored partitions of one topic, or of all topics.</summary>
-    protected async Task CheckAsync(BackupApi api, string? topic)
+    /// <param name="api">The routes.</param>
+    /// <param name="topic">The restored topic; null for all topics.</param>
+    /// <param name="accepted">The accepted partitions, by the names of the restored topics.</param>
+    protected async Task CheckAsync(BackupApi api, string? topic, string[] accepted)
     {
         var run = api.Run;
         run.Terminal.WriteInfo("The restored partitions are available. Checking their objects; clients can start now.");
         var receipt = await api.BackUpAsync(
             new BackupRequest(VerifyChecksums: !run.Get(_quick), Topics: topic is null ? null : [topic])
         );
-        var unaccepted = api.ExceptAccepted(receipt.Incomplete, AcceptedOf(run));
+        var unaccepted = api.ExceptAccepted(receipt.Incomplete, accepted);
 
         // Only this check finds a corrupt object that is not downloaded. Consumers would stop at it.
         foreach (
-            var accepted in receipt
+            var lost in receipt
                 .Incomplete.Except(unaccepted)
                 .Where(static each => each.Lost is [_, ..])
                 .GroupBy(static each => each.Topic)
         )
         {
-            var skipped = await api.SkipLostAsync(
-                accepted.Key,
-                [.. accepted.SelectMany(static each => each.Lost ?? [])]
-            );
-            unaccepted.AddRange(
-                skipped.Incomplete.Where(each => accepted.Any(known => known.Partition == each.Partition))
-            );
+            var skipped = await api.SkipLostAsync(lost.Key, [.. lost.SelectMany(static each => each.Lost ?? [])]);
+            unaccepted.AddRange(skipped.Incomplete.Where(each => lost.Any(known => known.Partition == each.Partition)));
         }
 
         if (unaccepted.Count > 0)

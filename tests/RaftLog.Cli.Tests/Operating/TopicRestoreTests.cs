@@ -329,6 +329,22 @@ public class TopicRestoreTests
         Assert.DoesNotContain("corrupt", outcome.Error, StringComparison.OrdinalIgnoreCase);
     }
 
+    [Fact]
+    public async Task A_partition_that_is_accepted_by_its_name_in_the_backup_passes_the_check_under_its_new_name()
+    {
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("produce orders --partition 0", "intact\n");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("topic delete orders --yes");
+        store.Store.Objects.Values.Single(static bytes => bytes.AsSpan().IndexOf("order 0"u8) >= 0)[70] ^= 1;
+
+        await scene.DoAsync("topic restore orders --as payments --accept orders-0");
+
+        Assert.Equal("intact\n", (await scene.DoAsync("consume payments -p 0 --until end")).Out);
+    }
+
     private static string TimeAfter(TimeSpan span) =>
         (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 }
