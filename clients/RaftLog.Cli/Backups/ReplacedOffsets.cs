@@ -39,10 +39,19 @@ internal sealed class ReplacedOffsets
     )
     {
         var offsets = new ReplacedOffsets(run, await run.ConnectAsync(), topic);
+        var hasConsumerGroups = false;
         await foreach (var group in offsets._client.Admin.ListGroupsAsync(run.Token))
+        {
+            hasConsumerGroups |= group.Type != "share";
             await (group.Type == "share" ? offsets.ReadShareGroupAsync(group) : offsets.ReadCommitsAsync(group));
-        if (offsets._commits.Count > 0)
-            offsets._recreated = await offsets.FindRecreatedAsync(planned);
+        }
+
+        // Without Describe on the topic, its offsets are hidden from the groups' lists, but this lookup fails.
+        if (!hasConsumerGroups || await offsets.FindExistingAsync() is not { } existing || !offsets.HasCommits)
+            return offsets;
+        if (!run.IsDryRun)
+            await offsets.CommitUnchangedAsync();
+        offsets._recreated = await offsets.FindRecreatedAsync(existing, planned);
         if (offsets._recreated.Count > 0)
             run.Terminal.WriteLines(
                 $"Warning: topic {topic} was created again, so in {DisplayFormat.Count(offsets._recreated.Count, "partition")} its groups start at the first restored record. Some records may be processed twice."
@@ -66,6 +75,32 @@ internal sealed class ReplacedOffsets
             group (commit.Partition, (offset, keepsMetadata ? commit.Metadata : "")) by commit.Group;
         foreach (var group in kept)
             await new GroupCommits(_client, group.Key).AlterAsync(group.ToDictionary(), _run.Token);
+    }
+
+    /// <summary>Fails while the offsets still exist if the user's ACLs do not allow a commit.</summary>
+    private async Task CommitUnchangedAsync()
+    {
+        foreach (var group in _commits.GroupBy(static each => each.Group))
+        {
+            var commits = group.ToDictionary(
+                static each => each.Partition,
+                static each => (each.Offset, each.Metadata)
+            );
+            try
+            {
+                await new GroupCommits(_client, group.Key).AlterAsync(commits, _run.Token);
+            }
+            catch (RaftLogException e)
+                when (e.ErrorCode is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
+            {
+                throw new CliException(
+                    ExitCode.NotAuthorized,
+                    "Nothing was restored.",
+                    e.Message,
+                    $"Keeping the offsets needs Read on group {group.Key} and on topic {_topic}."
+                );
+            }
+        }
     }
 
     private async Task ReadShareGroupAsync(GroupListing group)
@@ -103,11 +138,13 @@ internal sealed class ReplacedOffsets
     /// Finds the existing partitions that have only newer records at the backup's offsets. Another topic id alone
     /// proves nothing, because an earlier restore changes the id too.
     /// </summary>
-    private async Task<HashSet<int>> FindRecreatedAsync(IReadOnlyList<BackupPartition> planned)
+    private async Task<HashSet<int>> FindRecreatedAsync(
+        TopicDescription existing,
+        IReadOnlyList<BackupPartition> planned
+    )
     {
         if (
             BackupApi.TimeOf(planned.Max(static each => each.Time)) is not { } time
-            || await FindExistingAsync() is not { } existing
             || planned[0].TopicId == existing.Id.ToKafkaString()
         )
             return [];

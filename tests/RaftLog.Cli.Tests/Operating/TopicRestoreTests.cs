@@ -345,6 +345,27 @@ public class TopicRestoreTests
         Assert.Equal("intact\n", (await scene.DoAsync("consume payments -p 0 --until end")).Out);
     }
 
+    [Theory]
+    [InlineData("describe", "describe")]
+    [InlineData("describe", "read")]
+    [InlineData("read", "describe")]
+    [InlineData("read", null)]
+    public async Task A_user_that_cannot_keep_the_offsets_replaces_nothing(string onGroup, string? onTopic)
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var alice = await OperatorScenario.AliceAsync(scene);
+        await scene.DoAsync("acl add --user alice --operation alter --cluster");
+        await scene.DoAsync($"acl add --user alice --operation {onGroup} --group billing");
+        if (onTopic is not null)
+            await scene.DoAsync($"acl add --user alice --operation {onTopic} --topic orders");
+
+        var outcome = await alice.RunAsync(scene.Own("topic restore orders --replace --yes"));
+
+        Assert.Equal([(1, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
+        outcome.Fails(ExitCode.NotAuthorized);
+    }
+
     private static string TimeAfter(TimeSpan span) =>
         (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 }
