@@ -26,7 +26,10 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
             if (
                 copy.Image.TopicsByName.TryGetValue(name, out var topic)
                 && topic.Id == (topicId ?? topic.Id)
-                && (!found.TryGetValue(topic.Id, out var later) || later.Metadata.TimeMs > beforeMs)
+                && (
+                    !found.TryGetValue(topic.Id, out var later)
+                    || (later.Metadata.TimeMs > beforeMs && !await LacksPartitionsAsync(topic, later.Topic, beforeMs))
+                )
             )
             {
                 found[topic.Id] = (copy, topic);
@@ -47,8 +50,7 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
             // have been in the metadata until then, and the metadata is uploaded at least once per lease.
             if (position > 0 && beforeMs - lastSeenMs[each.Topic.Id] > backup.Folder.Lease.TotalMilliseconds)
                 break;
-            var manifests = new RestorePoints(backup.Storage, backupId, each.Topic.GroupOf(0)).ReadAsync([]);
-            if (await manifests.AnyAsync(manifest => manifest.StoredMs <= beforeMs))
+            if (await HasManifestAsync(each.Topic.GroupOf(0), beforeMs))
                 return each;
         }
 
@@ -60,4 +62,22 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
             $"Backup {backupId} has {found.Count} topics that were named '{name}'. Select one with --id. They are, newest first: {string.Join(", ", choices)}."
         );
     }
+
+    /// <summary>
+    /// True if a copy is older than partitions that existed at the time. The sweep keeps a copy for the sake of a
+    /// deleted topic, and deletes the copies that followed it.
+    /// </summary>
+    private async Task<bool> LacksPartitionsAsync(TopicImage earlier, TopicImage later, long? beforeMs)
+    {
+        foreach (var added in later.Partitions.Skip(earlier.Partitions.Length))
+        {
+            if (await HasManifestAsync(later.GroupOf(added.Index), beforeMs))
+                return true;
+        }
+
+        return false;
+    }
+
+    private ValueTask<bool> HasManifestAsync(RaftGroupId group, long? beforeMs) =>
+        new RestorePoints(backup.Storage, backupId, group).ReadAsync([]).AnyAsync(each => each.StoredMs <= beforeMs);
 }

@@ -366,6 +366,28 @@ public class TopicRestoreTests
         outcome.Fails(ExitCode.NotAuthorized);
     }
 
+    [Fact]
+    public async Task A_time_whose_metadata_is_swept_restores_the_partitions_that_an_older_copy_lacks()
+    {
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store, uploadInterval: TimeSpan.FromDays(1));
+        var scene = await BackedUpAsync(live);
+        var kept = ListCopies();
+        await scene.DoAsync("topic partitions orders --total 4 --yes");
+        await scene.DoAsync("produce orders --partition 3", "added\n");
+        await BackupTests.BackUpAsync(scene);
+        var before = TimeAfter(TimeSpan.Zero);
+        foreach (var key in ListCopies().Except(kept))
+            store.Store.Objects.TryRemove(key, out _);
+
+        await scene.DoAsync($"topic restore orders --as payments --before {before}");
+
+        Assert.Equal("added\n", (await scene.DoAsync("consume payments -p 3 --until end")).Out);
+
+        List<string> ListCopies() =>
+            [.. store.Store.Objects.Keys.Where(static key => Path.GetExtension(key) == ".metadata")];
+    }
+
     private static string TimeAfter(TimeSpan span) =>
         (DateTime.UtcNow + span).ToString("O", System.Globalization.CultureInfo.InvariantCulture);
 }
