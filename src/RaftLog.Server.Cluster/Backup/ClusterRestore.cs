@@ -81,6 +81,7 @@ internal sealed class ClusterRestore(
         );
         (survey, var safeMs, var rewinds, var ofGroups) = await RewindAsync(survey, order.KeepsPositions);
         var topics = survey.Partitions.Select(static point => point.Topic).DistinctBy(static topic => topic.Id);
+        string[] ofTopics = [.. WarningsOfTopics(survey)];
         var report = await start.RunAsync(
             survey,
             new(topics.Select(static topic => KeyValuePair.Create(topic.Id, RestoreStart.NewTopicOf(topic)))),
@@ -93,7 +94,7 @@ internal sealed class ClusterRestore(
         return report with
         {
             Rewinds = rewinds.FindAll(each => !order.ExcludedTopics.Contains(each.Topic)),
-            Warnings = [.. report.Warnings, .. WarningsOf(source, histories), .. WarningsOfTopics(survey), .. ofGroups],
+            Warnings = [.. report.Warnings, .. WarningsOf(source, histories), .. ofTopics, .. ofGroups],
         };
     }
 
@@ -123,9 +124,16 @@ internal sealed class ClusterRestore(
             yield return $"Transactions have committed offsets, and these topics are not backed up: {string.Join(", ", topics)}. If a group's output went there, rewind it with 'raftlog group seek'.";
     }
 
-    /// <summary>The topics' own configs cause these losses, so they do not fail the restore.</summary>
+    /// <summary>Configs cause these changes, so they do not fail the restore. Call before the topics exist.</summary>
     private IEnumerable<string> WarningsOfTopics(BackupSurvey survey)
     {
+        if (
+            target.AuditTopic is { } audit
+            && cluster.Image.TopicsByName.ContainsKey(audit)
+            && survey.Partitions.Any(each => each.Topic.Name == audit)
+        )
+            yield return $"This cluster has created its audit topic, so the backup's topic {audit} gets the suffix .restored. ACLs that name {audit} do not protect the renamed topic, and groups have no offsets in it.";
+
         var paused = survey.Partitions.Where(static each => each is { IsUploaded: false, Backup: not null });
         if (paused.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] names)
             yield return $"The configs of these topics had disabled their uploads, so their later records are not in the backup: {string.Join(", ", names)}.";

@@ -69,6 +69,21 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task A_restore_warns_that_it_renames_the_audit_topic()
+    {
+        var (store, lost) = await LoseAsync();
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        await live.Administrator().DoAsync($"topic create {lost.Orders}");
+        await live.Cluster[1].StopAsync();
+        live.Options[0].Security.Audit.Topic = lost.Orders;
+        await live.Cluster[1].StartAgainAsync(Ct);
+
+        var outcome = await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Contains($"ACLs that name {lost.Orders} do not protect", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_lost_newest_manifest_is_noticed_although_an_older_one_is_intact()
     {
         var (store, _) = await LoseAsync();
