@@ -216,6 +216,36 @@ public class QueueTests(LiveCluster live)
         await scene.DoAsync("group seek mailers -t orders --to start --yes");
     }
 
+    [Theory]
+    [InlineData("", "", "earliest", null)]
+    [InlineData("latest", "", "latest", "will skip the older records")]
+    [InlineData("earliest", " --from end", "earliest", "will receive all records")]
+    public async Task A_running_queue_starts_a_second_topic_at_its_first_record_or_warns(
+        string reset,
+        string options,
+        string expected,
+        string? warning
+    )
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders --from end");
+        if (reset.Length > 0)
+            await scene.DoAsync($"group config set mailers share.auto.offset.reset={reset}");
+        await scene.DoAsync("produce orders", "job\n");
+        await using var consumer = ConsumerOf(scene);
+        await consumer.ReadAsync(Ct).FirstAsync(Ct);
+
+        var outcome = await scene.DoAsync($"queue create mailers payments --quiet{options}");
+
+        await scene.SettleAsync();
+        var configs = await live.Client.Admin.DescribeGroupConfigAsync(scene.Own("mailers"), Ct);
+        Assert.Equal(expected, configs["share.auto.offset.reset"].Value);
+        if (warning is null)
+            Assert.Empty(outcome.Error);
+        else
+            Assert.Contains(warning, outcome.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused_unless_retention_waits()
     {

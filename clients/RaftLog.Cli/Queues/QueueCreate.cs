@@ -11,6 +11,8 @@ namespace RaftLog.Cli.Queues;
 /// </summary>
 internal sealed class QueueCreate : Verb
 {
+    private const string Earliest = "earliest";
+
     private readonly Argument<string> _group = Values.NameArgument("group", "The share group.");
     private readonly Argument<string> _topic = Values.NameArgument(
         "topic",
@@ -73,6 +75,7 @@ internal sealed class QueueCreate : Verb
         var hasPosition = (await admin.Shares.ListAvailableOffsetsAsync(group, run.Token)).Keys.Any(partition =>
             partition.Topic == run.Get(_topic)
         );
+        var hasMembers = described?.Members.Count > 0;
         var current = await admin.DescribeGroupConfigAsync(group, run.Token);
         var isSetUp =
             described is not null
@@ -80,23 +83,21 @@ internal sealed class QueueCreate : Verb
                 current.GetValueOrDefault(GroupConfigs.DeadLetterTopic).IsOverridden
                 || current.GetValueOrDefault(GroupConfigs.DeadLetterCopyEnable).IsOverridden
             );
-        var configs = ConfigsOf(run, current, isSetUp);
+        var configs = ConfigsOf(run, current, isSetUp, startsByConfig: hasMembers && !hasPosition);
         if (GroupConfig(GroupConfigs.DeadLetterTopic) == run.Get(_topic))
             throw run.UsageError(
                 $"The dead-letter topic must differ from {run.Get(_topic)}. Choose another with --dead-letters."
             );
         await admin.Configs.ValidateGroupAsync(group, configs, run.Token);
 
-        var topic = await PlanTopicAsync(
-            run,
-            admin,
-            isNewQueue: !(isSetUp && (hasPosition || described?.Members.Count > 0))
-        );
+        var topic = await PlanTopicAsync(run, admin, isNewQueue: !(isSetUp && (hasPosition || hasMembers)));
         CheckBackoff(topic, GroupConfig);
         if (hasPosition && (run.Has(_from) || !isSetUp))
             run.Terminal.WriteInfo(
                 $"Group {group} keeps its position in {topic.Name}, and --from has no effect. Workers that ran before the setup may have skipped the earlier records. To deliver all records, stop the workers and run: raftlog group seek {group} -t {topic.Name} --to start"
             );
+        if (hasMembers && !hasPosition)
+            WarnOfOtherStart(run, GroupConfig(GroupConfigs.ShareAutoOffsetReset));
         var deadLetters = GroupConfig(GroupConfigs.DeadLetterTopic) is { Length: > 0 } name
             ? await PlanDeadLettersAsync(run, admin, name, isChosenNow: !isSetUp || run.Has(_deadLetters))
             : null;
@@ -121,8 +122,8 @@ internal sealed class QueueCreate : Verb
             if (deadLetters is not null)
                 await deadLetters.ApplyAsync();
             await admin.AlterGroupConfigAsync(group, configs, run.Token);
-            if (!hasPosition)
-                await SetStartAsync(run, admin, topic.Name, hasMembers: described?.Members.Count > 0);
+            if (!hasPosition && !hasMembers)
+                await SetStartAsync(run, admin, topic.Name);
         });
         await run.ConfirmIfNeededAndApplyAsync("QueueCreate", change, confirmation);
 
@@ -238,20 +239,23 @@ internal sealed class QueueCreate : Verb
         return topic;
     }
 
-    private async Task SetStartAsync(Invocation run, AdminClient admin, string topic, bool hasMembers)
+    /// <summary>A group with members cannot be reset, so its config decides where it starts in a new topic.</summary>
+    private void WarnOfOtherStart(Invocation run, string? reset)
     {
-        var group = run.Get(_group);
-        if (hasMembers)
-        {
-            run.Terminal.WriteInfo(
-                $"Group {group} has members, so its config {GroupConfigs.ShareAutoOffsetReset} decides where it starts."
-            );
+        var (group, topic) = (run.Get(_group), run.Get(_topic));
+        if (reset == Earliest && (run.Get(_from) ?? PositionSpec.Start) == PositionSpec.Start)
             return;
-        }
+        var effect = reset == Earliest ? "receive all records" : "skip the older records";
+        run.Terminal.WriteLines(
+            $"Warning: group {group} has members, so {GroupConfigs.ShareAutoOffsetReset}={reset} decides its start, and it will {effect} of {topic}. To choose the start, stop the workers and repeat the command before a worker subscribes to {topic}."
+        );
+    }
 
+    private async Task SetStartAsync(Invocation run, AdminClient admin, string topic)
+    {
         var starts = await (run.Get(_from) ?? PositionSpec.Start).ResolveOffsetsAsync(admin, topic, run.Token);
         await admin.AlterShareOffsetsAsync(
-            group,
+            run.Get(_group),
             starts.ToDictionary(start => new TopicPartition(topic, start.Key), static start => start.Value),
             run.Token
         );
@@ -261,7 +265,8 @@ internal sealed class QueueCreate : Verb
     private Dictionary<string, string?> ConfigsOf(
         Invocation run,
         IReadOnlyDictionary<string, ConfigValue> current,
-        bool isSetUp
+        bool isSetUp,
+        bool startsByConfig
     )
     {
         Dictionary<string, string?> configs = [];
@@ -272,8 +277,8 @@ internal sealed class QueueCreate : Verb
         }
 
         // Without this, the group would skip the backlog of a topic that is created again or added while it runs.
-        if (run.Get(_from) is { } from ? from == PositionSpec.Start : !isSetUp)
-            SetDefault(GroupConfigs.ShareAutoOffsetReset, "earliest");
+        if (run.Get(_from) is { } from ? from == PositionSpec.Start : !isSetUp || startsByConfig)
+            SetDefault(GroupConfigs.ShareAutoOffsetReset, Earliest);
         if (run.Get(_deadLetters) is { } deadLetters)
             configs[GroupConfigs.DeadLetterTopic] = deadLetters;
         if (run.Get(_attempts) is { } attempts)
