@@ -246,6 +246,20 @@ public class QueueTests(LiveCluster live)
             Assert.Contains(warning, outcome.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(" -t orders")]
+    public async Task Deleting_a_queue_counts_its_unfinished_records_before_it_asks(string options)
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+
+        scene.Shell.IsTerminal = true;
+        var outcome = await scene.RunAsync($"group delete mailers{options}", "n\n");
+
+        Assert.Contains("abandoning 6 unfinished records", outcome.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused_unless_retention_waits()
     {

@@ -33,10 +33,8 @@ internal sealed class GroupDelete : Verb
         foreach (var group in run.Get(_groups).Distinct())
         {
             var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(group, run.Token), run.Token);
-            TopicPartition[] partitions =
-            [
-                .. (await positions.RequireAsync(partition => topic is null || partition.Topic == topic)).Keys,
-            ];
+            var selected = await positions.RequireAsync(partition => topic is null || partition.Topic == topic);
+            TopicPartition[] partitions = [.. selected.Keys];
             if (topic is not null && partitions.Length == 0)
                 throw new CliException(
                     ExitCode.NotFound,
@@ -48,6 +46,9 @@ internal sealed class GroupDelete : Verb
             var summary = topic is null
                 ? $"group {group} with {offsets}"
                 : $"{offsets} of group {group} in topic {topic}";
+            var backlog = selected.Values.Sum(static position => position.Unfinished) is > 0 and var unfinished
+                ? $", abandoning {DisplayFormat.Count(unfinished, "unfinished record")}"
+                : "";
             var row = new Row
             {
                 { "group", group },
@@ -55,7 +56,7 @@ internal sealed class GroupDelete : Verb
                 { "offsets", partitions.Length },
             };
             changes.Add(
-                new Change($"delete {summary}", $"Deleted {summary}.", row, () =>
+                new Change($"delete {summary}{backlog}", $"Deleted {summary}{backlog}.", row, () =>
                     topic is null ? admin.DeleteGroupAsync(group, run.Token) : positions.DeleteAsync(topic, partitions)
                 )
             );
