@@ -261,6 +261,16 @@ public class QueueTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Seeking_a_new_group_reports_that_it_will_be_no_queue()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+
+        var outcome = await scene.DoAsync("group seek mailers -t orders --to end --dry-run");
+
+        Assert.Contains("raftlog queue create", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_backoff_that_adds_up_to_more_than_the_retention_is_refused_unless_retention_waits()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);

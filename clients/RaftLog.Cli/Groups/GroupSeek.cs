@@ -8,7 +8,7 @@ internal sealed class GroupSeek : Verb
 {
     private readonly Argument<string> _group = Values.NameArgument(
         "group",
-        "The group. It is created if it does not exist."
+        "The group. A consumer group is created if it does not exist."
     );
     private readonly Option<PositionSpec?> _to = PositionSpec.Option("--to", $"The new position: {PositionSpec.Help}");
     private readonly Option<int?> _by = Values.Number(
@@ -136,7 +136,9 @@ internal sealed class GroupSeek : Verb
         catch (RaftLogException e)
             when (e.ErrorCode == ErrorCode.GroupIdNotFound && (run.Has(_topics) || run.Has(_toGroup)))
         {
-            run.Terminal.WriteInfo($"Group {group} does not exist yet.");
+            run.Terminal.WriteInfo(
+                $"Group {group} does not exist yet, and will be a consumer group. For a share group, use raftlog queue create with --from instead."
+            );
         }
 
         return described;
