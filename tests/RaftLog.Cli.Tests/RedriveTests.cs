@@ -29,8 +29,10 @@ public class RedriveTests(LiveCluster live)
         Assert.Equal(["0", "1", "2", "3"], (await ValuesAsync()).Order());
     }
 
-    [Fact]
-    public async Task Letters_that_were_deleted_before_their_redrive_are_reported()
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --quiet")]
+    public async Task Letters_that_were_deleted_before_their_redrive_are_reported(string options)
     {
         await WriteHostedLettersAsync(4);
         await _scene.DoAsync("queue redrive billing --dead-letters payments --yes --offset 1");
@@ -40,7 +42,7 @@ public class RedriveTests(LiveCluster live)
             Ct
         );
 
-        var outcome = await _scene.DoAsync("queue redrive billing --dead-letters payments --yes");
+        var outcome = await _scene.DoAsync($"queue redrive billing --dead-letters payments --yes{options}");
 
         Assert.Contains("Up to 2 dead letters below offset 3", outcome.Error, StringComparison.Ordinal);
         Assert.Equal(["1", "3"], await ValuesAsync());

@@ -45,7 +45,7 @@ internal static class ShareGroups
     {
         var offsets = await admin.Shares.ListAvailableOffsetsAsync(id, ct);
         foreach (var (partition, _) in offsets.Where(static p => p.Value is null))
-            run.Terminal.WriteInfo(
+            run.Terminal.WriteLines(
                 $"Partition {partition.Topic}-{partition.Partition} is offline, so its counts for group {id} are unknown."
             );
         return offsets;

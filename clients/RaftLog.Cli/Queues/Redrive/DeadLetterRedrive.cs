@@ -98,7 +98,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                     $"Make its letters unfinished again, and then select them with --since: raftlog group seek {Phrases.ShellArgument(ProgressGroup)} -t {topic} -p {partition} --to start"
                 );
             if (progress[partition].UnfinishedBelow(start) is > 0 and var deleted && _reportedDeletions.Add(partition))
-                run.Terminal.WriteInfo(
+                run.Terminal.WriteLines(
                     $"Up to {DisplayFormat.Count(deleted, "dead letter")} below offset {start} of {topic}-{partition} cannot be sent: retention or DeleteRecords removed them before a redrive. To keep letters, run: raftlog topic config set {topic} retention.ms=-1 retention.bytes=-1"
                 );
             progress[partition].Add(0, start);
