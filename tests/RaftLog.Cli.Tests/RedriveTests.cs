@@ -271,6 +271,27 @@ public class RedriveTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_record_that_needs_another_codec_does_not_replace_a_newer_record_of_the_same_run()
+    {
+        await CompactedQueueAsync();
+        await _scene.DoAsync("topic config set orders max.message.bytes=61000");
+        var part = new byte[60_000];
+        new Random(1).NextBytes(part);
+        await using var producer = live.Client.CreateProducer<string, byte[]>(
+            new() { Compression = CompressionCodec.Zstd }
+        );
+        await producer.SendAsync(_scene.Orders, "a", [.. part, .. part], new() { Partition = 0 }, Ct);
+        await producer.SendAsync(_scene.Orders, "a", [1], new() { Partition = 0 }, Ct);
+        await RejectAsync(2);
+
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Failed, "1 of 2", "is compacted");
+        await _scene.DoAsync("group seek mailers --to end --yes");
+        await _scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Equal(4, (await live.Client.Admin.ListOffsetsAsync(_scene.Orders, Position.End, Ct))[0]);
+    }
+
+    [Fact]
     public async Task A_run_with_a_count_does_not_advise_discarding_the_letters_that_it_has_not_reached()
     {
         await QueueAsync(copies: true, "a");

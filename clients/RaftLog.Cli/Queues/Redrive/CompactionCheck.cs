@@ -33,6 +33,14 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
         return [.. results.OrderBy(result => NewestOf(result) is null ? 0 : OffsetOf(result.Letter)).Select(Check)];
     }
 
+    /// <summary>Leaves out a letter whose record would replace a newer record.</summary>
+    internal static ResolvedLetter LeaveOut(ResolvedLetter result) =>
+        result with
+        {
+            Problem =
+                $"Topic {result.Letter.Source?.Topic} is compacted, so the record would replace a newer record with its key, which may be unfinished. Repeat the command when the topic's queues and the letter's group have passed that record.",
+        };
+
     private Dictionary<string, long>? NewestOf(ResolvedLetter result) =>
         result is { Problem: null, Letter.Source: { } source } ? _newest[source] : null;
 
@@ -45,13 +53,9 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
             return result;
         var (key, offset) = (Convert.ToBase64String(bytes), OffsetOf(result.Letter));
         if (newest.GetValueOrDefault(key, offset) > offset)
-            return result with
-            {
-                Problem =
-                    $"Topic {result.Letter.Source?.Topic} is compacted, so the record would replace a newer record with its key, which may be unfinished. Repeat the command when the topic's queues and group {group} have passed that record.",
-            };
+            return LeaveOut(result);
         newest[key] = offset;
-        return result;
+        return result with { CompactionKey = (result.Letter.Source, key) };
     }
 
     /// <summary>Returns null if the topic is not compacted, or if the operator may only write to it.</summary>

@@ -30,8 +30,14 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
     {
         var failures = await Task.WhenAll(chunk.Select(result => TrySendAsync(result, Codecs[0])));
         List<ResolvedLetter> results = [];
-        foreach (var (result, first) in chunk.Zip(failures))
+        foreach (var (i, (result, first)) in chunk.Zip(failures).Index())
         {
+            if (IsRefusal(first) && IsOvertaken(i))
+            {
+                results.Add(CompactionCheck.LeaveOut(result));
+                continue;
+            }
+
             // A broker refuses whole batches, so each refused record gets further attempts alone.
             if ((IsRefusal(first) ? await TrySendAloneAsync(result) : first) is not { } failure)
             {
@@ -47,6 +53,11 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
         }
 
         return results;
+
+        // A further attempt would be appended after the later records of the chunk.
+        bool IsOvertaken(int index) =>
+            chunk[index].CompactionKey is { } key
+            && chunk.Where((later, i) => i > index && later.CompactionKey == key && !IsRefusal(failures[i])).Any();
     }
 
     private static bool IsRefusal(RaftLogException? e) => e?.ErrorCode is ErrorCode.InvalidRecord || IsTooLarge(e);

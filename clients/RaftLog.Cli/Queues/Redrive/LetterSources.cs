@@ -142,4 +142,8 @@ internal sealed class LetterSources(
 }
 
 /// <summary>A letter with either the record to send, or the reason that it is left out.</summary>
-internal sealed record ResolvedLetter(DeadLetter Letter, RawRecord Record, string? Problem);
+internal sealed record ResolvedLetter(DeadLetter Letter, RawRecord Record, string? Problem)
+{
+    /// <summary>Equal for records that replace each other. Null unless the source is known to be compacted.</summary>
+    internal (TopicPartition? Source, string Key)? CompactionKey { get; init; }
+}
