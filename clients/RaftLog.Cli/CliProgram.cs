@@ -1,6 +1,7 @@
 using System.CommandLine.Help;
 using System.Text;
 using RaftLog.Cli.Completion;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli;
 
@@ -62,7 +63,7 @@ internal static class CliProgram
             // The reader closed the pipe, as head does. This is not an error.
             return (int)ExitCode.Success;
         }
-        catch (IOException e)
+        catch (Exception e) when (BestEffortStream.IsWriteFailure(e))
         {
             new Terminal(cliEnvironment).WriteError(
                 new CliException(

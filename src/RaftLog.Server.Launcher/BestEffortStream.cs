@@ -29,6 +29,17 @@ internal sealed class BestEffortStream(Stream inner) : Stream
         set => throw new NotSupportedException();
     }
 
+    /// <summary>
+    /// True for the exceptions of a failed write to a standard stream. .NET reports EBADF as
+    /// <see cref="UnauthorizedAccessException"/>, and EFBIG as <see cref="ArgumentOutOfRangeException"/>.
+    /// </summary>
+    internal static bool IsWriteFailure(Exception exception) =>
+        exception
+            is IOException
+                or UnauthorizedAccessException
+                or ObjectDisposedException
+                or ArgumentOutOfRangeException;
+
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override void Write(ReadOnlySpan<byte> buffer)
@@ -40,7 +51,7 @@ internal sealed class BestEffortStream(Stream inner) : Stream
                 inner.Write("\n"u8);
             inner.Write(buffer);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ObjectDisposedException)
+        catch (Exception e) when (IsWriteFailure(e))
         {
             _failures++;
             _reason = e.Message;

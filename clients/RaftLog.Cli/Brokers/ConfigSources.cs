@@ -53,7 +53,9 @@ internal sealed class ConfigSources
                     ? BrokerConfiguration.DefaultFileName
                     : null
             );
-        return file is null || run.CliEnvironment.WorkingDirectory == Environment.CurrentDirectory
+        return
+            file is null
+            || (run.CliEnvironment.WorkingDirectory is { } folder && folder == Environment.CurrentDirectory)
             ? file
             : run.CliEnvironment.FullPath(file);
     }

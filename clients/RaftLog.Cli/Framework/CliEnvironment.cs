@@ -16,8 +16,8 @@ internal sealed record CliEnvironment
 
     public required IReadOnlyDictionary<string, string> Variables { get; init; }
 
-    /// <summary>The base directory for relative paths.</summary>
-    public required string WorkingDirectory { get; init; }
+    /// <summary>The base directory for relative paths; null if it was deleted or is inaccessible.</summary>
+    public required string? WorkingDirectory { get; init; }
 
     /// <summary>Reads a line from the terminal without echo. Blocks.</summary>
     public required Func<string> ReadHidden { get; init; }
@@ -37,5 +37,14 @@ internal sealed record CliEnvironment
     /// <summary>Returns an environment variable, or null if it is unset or empty.</summary>
     public string? Variable(string name) => Variables.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
 
-    public string FullPath(string path) => Path.GetFullPath(path, WorkingDirectory);
+    /// <exception cref="CliException">The path is relative, and there is no working directory.</exception>
+    public string FullPath(string path) =>
+        WorkingDirectory is { } folder ? Path.GetFullPath(path, folder)
+        : Path.IsPathFullyQualified(path) ? Path.GetFullPath(path)
+        : throw new CliException(
+            ExitCode.UsageError,
+            "Cannot resolve a relative path.",
+            "The working directory was deleted, or is inaccessible.",
+            "Change to another directory, or use an absolute path."
+        );
 }

@@ -81,7 +81,7 @@ internal sealed class ConnectionSettings
         settings.Merge(
             setting => cliEnvironment.Variable(setting.Variable),
             static setting => setting.Variable,
-            cliEnvironment.WorkingDirectory
+            cliEnvironment.FullPath
         );
         if (profile is null && cliEnvironment.Variable(ProfileFile.Variable) is { } chosen)
             settings.Merge(ProfileFile.Read(run), chosen);
@@ -115,24 +115,24 @@ internal sealed class ConnectionSettings
     internal bool IsEnabled(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
 
     private void MergeFlags(Invocation run) =>
-        Merge(
-            setting => setting.GetFlagValue(run),
-            static setting => setting.Option.Name,
-            run.CliEnvironment.WorkingDirectory
-        );
+        Merge(setting => setting.GetFlagValue(run), static setting => setting.Option.Name, run.CliEnvironment.FullPath);
 
     private void Merge(ProfileFile file, string name)
     {
         var profile = file.Find(name);
-        Merge(setting => profile.GetValueOrDefault(setting.Key), _ => $"profile {name}", file.Folder);
+        Merge(
+            setting => profile.GetValueOrDefault(setting.Key),
+            _ => $"profile {name}",
+            path => Path.GetFullPath(path, file.Folder)
+        );
     }
 
-    private void Merge(Func<Setting, string?> valueOf, Func<Setting, string> sourceOf, string folder)
+    private void Merge(Func<Setting, string?> valueOf, Func<Setting, string> sourceOf, Func<string, string> fullPathOf)
     {
         foreach (var setting in _options.All)
         {
             if (valueOf(setting) is { Length: > 0 } value)
-                _values.TryAdd(setting, (setting.IsFile ? Path.GetFullPath(value, folder) : value, sourceOf(setting)));
+                _values.TryAdd(setting, (setting.IsFile ? fullPathOf(value) : value, sourceOf(setting)));
         }
     }
 

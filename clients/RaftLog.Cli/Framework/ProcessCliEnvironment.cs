@@ -20,13 +20,25 @@ internal static class ProcessCliEnvironment
                 .GetEnvironmentVariables()
                 .Cast<DictionaryEntry>()
                 .ToDictionary(static v => (string)v.Key, static v => (string?)v.Value ?? ""),
-            WorkingDirectory = Environment.CurrentDirectory,
+            WorkingDirectory = FindWorkingDirectory(),
             ReadHidden = ReadHidden,
             RunBroker = runBroker,
             IsStdinTerminal = !Console.IsInputRedirected,
             IsStdoutTerminal = !Console.IsOutputRedirected,
             IsStderrTerminal = !Console.IsErrorRedirected,
         };
+    }
+
+    private static string? FindWorkingDirectory()
+    {
+        try
+        {
+            return Environment.CurrentDirectory;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli;
 
@@ -104,7 +105,7 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
             {
                 cliEnvironment.Error.Write(_isProgressShown ? ClearLine + text : text);
             }
-            catch (IOException)
+            catch (Exception e) when (BestEffortStream.IsWriteFailure(e))
             {
                 // A full log disk must neither stop a change nor replace the exit code.
             }
