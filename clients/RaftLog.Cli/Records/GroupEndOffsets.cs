@@ -23,6 +23,9 @@ internal sealed class GroupEndOffsets(AdminClient admin, string group)
     )
     {
         var offsets = new GroupEndOffsets(client.Admin, options.GroupId);
+
+        // Read before the end offsets, because other members may commit later records.
+        var committed = await client.Admin.ListGroupOffsetsAsync(options.GroupId, ct);
         foreach (var topic in options.Topics)
         {
             offsets._topicIds[topic] = (await client.Admin.DescribeTopicAsync(topic, ct)).Id;
@@ -41,6 +44,8 @@ internal sealed class GroupEndOffsets(AdminClient admin, string group)
             {
                 var name = new TopicPartition(topic, number);
                 offsets._ends[name] = end;
+                if (committed.TryGetValue(name, out var offset) && offset > end)
+                    await offsets.RequireInLogAsync(name, offset, ct);
                 // With a later start position even an empty partition needs a commit, or the next run would skip the
                 // records that arrive in between.
                 if (end > starts.GetValueOrDefault(number) || !options.StartAt.IsEarliest(number))
@@ -80,5 +85,21 @@ internal sealed class GroupEndOffsets(AdminClient admin, string group)
     {
         foreach (var (partition, offset) in await admin.ListGroupOffsetsAsync(group, ct))
             Reach(partition, offset);
+    }
+
+    /// <summary>An offset beyond the log end would count as finished before the consumer has reset it.</summary>
+    private async Task RequireInLogAsync(TopicPartition name, long committed, CancellationToken ct)
+    {
+        var end = (await PositionSpec.End.ResolveOffsetsAsync(admin, name.Topic, [name.Partition], ct))[name.Partition];
+        if (committed > end)
+            throw new CliException(
+                ExitCode.Failed,
+                $"Cannot read the backlog of group {group}.",
+                $"Its committed offset {committed} in {name.Topic}-{name.Partition} is beyond the log end offset {end}.",
+                $"Choose where the group continues: raftlog group seek {Phrases.ShellArgument(group)} -t {Phrases.ShellArgument(name.Topic)} -p {name.Partition} --to start"
+            )
+            {
+                Code = ErrorCode.OffsetOutOfRange.ProtocolName(),
+            };
     }
 }

@@ -1,4 +1,5 @@
 using RaftLog.Cli.Tests.Operating;
+using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests.Records;
 
@@ -54,6 +55,23 @@ public class GroupBacklogTests(LiveCluster live)
             Enumerable.Range(0, 6).Select(static i => $"order {i}"),
             members.SelectMany(static member => member.Lines).Order()
         );
+    }
+
+    [Fact]
+    public async Task A_committed_offset_beyond_the_log_end_is_not_an_empty_backlog()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await live.Client.Admin.AlterGroupOffsetsAsync(
+            scene.Billing,
+            Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static p => p == 1 ? 99L : 2),
+            Ct
+        );
+
+        (await scene.RunAsync("consume orders -g billing --until end")).Fails(ExitCode.Failed, "offset 99", "-p 1");
+        await scene.DoAsync("group seek billing -t orders -p 1 --to start --yes");
+
+        // The other partitions are beyond this position, but within their logs.
+        Assert.Equal(["order 1"], (await scene.DoAsync("consume orders -g billing --until @1")).Lines);
     }
 
     [Fact]
