@@ -1,3 +1,5 @@
+using System.IO.Pipelines;
+
 namespace RaftLog.Cli.Tests;
 
 /// <summary><c>raftlog topic</c></summary>
@@ -152,6 +154,26 @@ public class TopicTests(LiveCluster live)
         await scene.DoAsync("topic partitions orders --total 5 --yes");
 
         (await scene.RunAsync("topic partitions orders --total 4 --yes")).Fails(ExitCode.Conflict, "It already has 5.");
+    }
+
+    [Theory]
+    [InlineData("topic delete orders")]
+    [InlineData("topic trim orders --before end -p 0")]
+    public async Task A_confirmation_does_not_apply_to_a_topic_that_was_recreated_during_the_prompt(string line)
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var (terminal, keyboard) = (live.Administrator(), new Pipe());
+        terminal.IsTerminal = true;
+        var waiting = terminal.Start(scene.Own(line).Split(' '), keyboard.Reader.AsStream());
+        await waiting.WaitForTextAsync("[y/N]");
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.CreateAsync(scene.Orders);
+        await scene.DoAsync("produce orders", "a\nb\nc\n");
+
+        await keyboard.Writer.WriteAsync("y\n"u8.ToArray(), TestContext.Current.CancellationToken);
+
+        (await waiting.Ended).Fails(ExitCode.Conflict, "recreated");
+        Assert.Equal(["a", "b", "c"], (await scene.DoAsync("consume orders --until end")).Lines);
     }
 
     [Fact]

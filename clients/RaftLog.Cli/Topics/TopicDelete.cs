@@ -40,7 +40,11 @@ internal sealed class TopicDelete : Verb
                     { "records", records },
                     { "sizeBytes", Cell.Bytes(bytes) },
                 },
-                () => client.Admin.DeleteTopicAsync(topic.Name, run.Token)
+                async () =>
+                {
+                    await PreviewedTopic.RequireSameAsync(run, client.Admin, topic);
+                    await client.Admin.DeleteTopicAsync(topic.Name, run.Token);
+                }
             );
         }
     }

@@ -30,6 +30,7 @@ internal sealed class TopicTrim : Verb
             run.Get(_before) ?? throw run.UsageError("--before is missing. To empty the topic: --before end")
         );
         var admin = await run.ConnectAdminAsync();
+        var previewed = await admin.DescribeTopicAsync(topic, run.Token);
 
         // Resolve the offsets now, so that only the previewed records are deleted, whatever is produced during the
         // prompt. Fetch the end offsets first and use them as an upper limit. A timestamp with no later record resolves
@@ -53,12 +54,11 @@ internal sealed class TopicTrim : Verb
             { "records", records },
             { "partitions", Cell.Table(rows) },
         };
-        await run.ConfirmAndApplyAsync(
-            "TopicTrim",
-            new Change($"delete {what}", $"Deleted {what}.", row, () =>
-                admin.DeleteRecordsAsync(topic, Position.AtOffsets(offsets), run.Token)
-            )
-        );
+        await run.ConfirmAndApplyAsync("TopicTrim", new Change($"delete {what}", $"Deleted {what}.", row, async () =>
+            {
+                await PreviewedTopic.RequireSameAsync(run, admin, previewed);
+                await admin.DeleteRecordsAsync(topic, Position.AtOffsets(offsets), run.Token);
+            }));
         if (
             !run.IsDryRun
             && run.Output.IsHumanReadable
