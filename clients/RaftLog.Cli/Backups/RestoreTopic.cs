@@ -62,6 +62,10 @@ internal sealed class RestoreTopic : RestoreVerb
             { "name", name },
         };
 
+        // The groups' offsets are carried over through the bootstrap servers.
+        if (replaces)
+            await GuessedEndpoint.RequireSameClusterAsync(run, api.Url);
+
         // A replacement is previewed, because it deletes a topic.
         var planned =
             run.IsDryRun || replaces ? await SendAsync(request with { DryRun = true }, describes: true) : null;

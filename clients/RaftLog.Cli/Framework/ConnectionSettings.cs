@@ -20,6 +20,7 @@ internal sealed class ConnectionSettings
     };
 
     private readonly OrderedDictionary<Setting, (string Value, string Source)> _values = [];
+    private readonly HashSet<Setting> _ofOtherServers = [];
     private readonly ConnectionOptions _options;
     private readonly int _defaultAdminPort;
 
@@ -51,10 +52,10 @@ internal sealed class ConnectionSettings
             ];
 
     /// <summary>
-    /// True if no admin URL is configured. <see cref="AdminUrls"/> may then belong to another cluster on the same
-    /// hosts.
+    /// True if <see cref="AdminUrls"/> may belong to another cluster, because no admin URL is configured for the
+    /// bootstrap servers.
     /// </summary>
-    internal bool IsAdminUrlGuessed => this[_options.AdminUrl] is null;
+    internal bool IsAdminUrlGuessed => this[_options.AdminUrl] is null || IsOfOtherServers(_options.AdminUrl);
 
     /// <summary>The SASL mechanism, or null if SASL is not used.</summary>
     internal SaslMechanism? Mechanism =>
@@ -112,6 +113,9 @@ internal sealed class ConnectionSettings
         return settings.Validate();
     }
 
+    /// <summary>True if the setting's source also names bootstrap servers, which another source has replaced.</summary>
+    internal bool IsOfOtherServers(Setting setting) => _ofOtherServers.Contains(setting);
+
     internal bool IsEnabled(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
 
     private void MergeFlags(Invocation run) =>
@@ -129,10 +133,17 @@ internal sealed class ConnectionSettings
 
     private void Merge(Func<Setting, string?> valueOf, Func<Setting, string> sourceOf, Func<string, string> fullPathOf)
     {
+        var hasOtherServers =
+            valueOf(_options.BootstrapServers) is { Length: > 0 } own
+            && this[_options.BootstrapServers] is { } chosen
+            && own != chosen;
         foreach (var setting in _options.All)
         {
-            if (valueOf(setting) is { Length: > 0 } value)
-                _values.TryAdd(setting, (setting.IsFile ? fullPathOf(value) : value, sourceOf(setting)));
+            if (valueOf(setting) is not { Length: > 0 } value || _values.ContainsKey(setting))
+                continue;
+            _values.Add(setting, (setting.IsFile ? fullPathOf(value) : value, sourceOf(setting)));
+            if (hasOtherServers)
+                _ofOtherServers.Add(setting);
         }
     }
 

@@ -5,7 +5,7 @@ using RaftLog.Admin;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// Verifies an admin URL that was derived from the bootstrap servers. The default port on that host may belong to
+/// Verifies an admin URL that was derived from the bootstrap servers, or configured for other servers. It may belong to
 /// another cluster, such as <c>raftlog dev</c>.
 /// </summary>
 internal static class GuessedEndpoint
@@ -24,6 +24,15 @@ internal static class GuessedEndpoint
             return client.ClusterId ?? "";
         });
         return id is "" ? null : id;
+    }
+
+    /// <summary>Verifies even an explicit URL, for a change that uses both the endpoint and the brokers.</summary>
+    /// <exception cref="CliException">The endpoint belongs to another cluster, or cannot be reached.</exception>
+    internal static async Task RequireSameClusterAsync(Invocation run, Uri url)
+    {
+        using var endpoint = await run.Connection.OpenAdminAsync(url);
+        if (await FindMismatchAsync(run, endpoint, (await run.ConnectAsync()).ClusterId ?? "") is { } mismatch)
+            throw mismatch;
     }
 
     /// <summary>
@@ -51,7 +60,7 @@ internal static class GuessedEndpoint
             ExitCode.UsageError,
             $"The admin endpoint {endpoint.Url} belongs to another cluster.",
             $"It belongs to cluster {found}, and {run.Connection.Settings.BootstrapServers} to cluster {expectedClusterId}.",
-            "Specify the correct endpoint with --admin-url. Only RaftLog has this endpoint; Apache Kafka does not."
+            "Name the same cluster with --admin-url and --bootstrap-servers. Only RaftLog has this endpoint; Apache Kafka does not."
         );
     }
 

@@ -63,13 +63,19 @@ internal sealed class Registry : IDisposable
         );
 
     /// <summary>Opens the configured registry, or else the registry that a broker advertises; null if none.</summary>
-    internal static async Task<Registry?> FindAsync(Invocation run, Connection cluster) =>
-        RegistryTransport.ParseUrl(
-            cluster.Settings[run.Root.Connection.SchemaRegistryUrl] ?? await DiscoverAsync(run, cluster) ?? ""
-        )
-            is { } url
-            ? new(run, await cluster.OpenAdminAsync(url), (await cluster.ClientOptionsAsync()).Sasl)
-            : null;
+    internal static async Task<Registry?> FindAsync(Invocation run, Connection cluster)
+    {
+        var (settings, setting) = (cluster.Settings, run.Root.Connection.SchemaRegistryUrl);
+        if (RegistryTransport.ParseUrl(settings[setting] ?? await DiscoverAsync(run, cluster) ?? "") is not { } url)
+            return null;
+
+        // Clusters can share a registry, so this is not an error.
+        if (settings.IsOfOtherServers(setting))
+            run.Terminal.WriteLines(
+                $"warning: The schema registry {url} (from {settings.All[setting].Source}) was configured for other brokers than {settings.BootstrapServers}. If it is the wrong registry, use --schema-registry-url."
+            );
+        return new(run, await cluster.OpenAdminAsync(url), (await cluster.ClientOptionsAsync()).Sasl);
+    }
 
     /// <summary>Returns the path of <c>config</c> or <c>mode</c>, for a subject or for the whole registry.</summary>
     internal static string SettingPath(string setting, string? subject) =>

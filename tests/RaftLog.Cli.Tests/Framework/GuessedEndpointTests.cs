@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
+using RaftLog.Cli.Tests.Operating;
 
 namespace RaftLog.Cli.Tests.Framework;
 
@@ -28,6 +29,36 @@ public class GuessedEndpointTests(LiveCluster live)
         Assert.Contains("belongs to another cluster", bundle.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("metrics.txt", FilesOf(shell));
         await shell.DoAsync($"{Explain} --admin-url {other.AdminUrl}");
+    }
+
+    [Fact]
+    public async Task The_URLs_of_the_shells_cluster_are_not_trusted_for_the_brokers_of_a_profile()
+    {
+        await using var other = await LiveCluster.StartAsync(1, store: new());
+        var shell = other.Administrator();
+        await shell.DoAsync($"profile add live -b {live.LoginServers}");
+        await shell.DoAsync($"profile add same -b PLAINTEXT://{other.LoginServers}");
+        shell.Variables["RAFTLOG_SCHEMA_REGISTRY_URL"] = other.Cluster[1].SchemaRegistryUrl!;
+
+        (await shell.RunAsync("cluster backups --profile live")).Fails(ExitCode.UsageError, "another cluster");
+        await shell.DoAsync("cluster backups --profile same");
+
+        const string Warning = "(from RAFTLOG_SCHEMA_REGISTRY_URL) was configured for other brokers";
+        Assert.Contains(Warning, (await shell.DoAsync("schema list --profile live")).Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Warning, (await shell.DoAsync("schema list")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_topic_is_not_replaced_in_one_cluster_with_the_groups_of_another()
+    {
+        await using var other = await LiveCluster.StartAsync(1, store: new());
+        var scene = await RestoreSteps.BackedUpAsync(other);
+
+        var outcome = await live.Administrator()
+            .RunAsync($"topic restore {scene.Orders} --replace --yes --admin-url {other.AdminUrl}");
+
+        outcome.Fails(ExitCode.UsageError, "belongs to another cluster");
+        Assert.Equal(3, (await RestoreSteps.ListCommitsAsync(other, scene)).Count);
     }
 
     [Fact]
