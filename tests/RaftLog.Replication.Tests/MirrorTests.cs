@@ -121,6 +121,27 @@ public sealed class MirrorTests
     }
 
     [Fact]
+    public async Task A_transaction_whose_marker_the_source_has_deleted_is_unstable_until_its_trim_is_committed()
+    {
+        using var broker = new Broker(new MemoryDisk());
+        var steps = TransactionSteps.On(broker, Mirrored);
+        var position = await AppendAsync(
+            broker,
+            steps,
+            await PositionAsync(steps),
+            end: 1,
+            sourceStart: 0,
+            Transactional(0)
+        );
+
+        await steps.Partition.Mirror.AppendAsync(new(position!, new Offset(2), []) { SourceStart = new(2) });
+
+        Assert.Equal((0, 1), steps.Ends);
+        broker.Flushes.FlushAll();
+        Assert.Equal((2, 2), steps.Ends);
+    }
+
+    [Fact]
     public async Task A_failed_partition_accepts_no_further_range()
     {
         using var broker = new Broker(new MemoryDisk());

@@ -41,10 +41,10 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     private readonly Queue<(Offset Marker, Offset StableBefore)> _uncommittedEnds = new();
 
     /// <summary>
-    /// The restored snapshot's last index. The markers that the snapshot covers may be uncommitted, so the last stable
-    /// offset does not advance until this index commits.
+    /// The last stable offset does not advance until this index commits. It is the last index of a restored snapshot,
+    /// whose markers may be uncommitted, or the index of a command that has ended transactions.
     /// </summary>
-    private LogIndex _restoredIndex;
+    private LogIndex _awaitedIndex;
 
     public SectionRules Rules => OwnRules;
 
@@ -74,7 +74,7 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
         if (entry.Kind == EntryKind.Command && CompactionOrder.IsCompactionOrder(payload))
             EndTransactionsBefore(CompactionOrder.Read(payload).End);
         if (entry.Kind == EntryKind.Command && ClearProducersCommand.Matches(payload))
-            ClearProducers(entry.BaseOffset);
+            ClearProducers(entry);
         if (entry.Kind != EntryKind.Data)
             return;
         var header = new RecordBatchHeader(payload);
@@ -103,13 +103,13 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     public void Clear()
     {
         _uncommittedEnds.Clear();
-        (_restoredIndex, Aborted, Undecided) = (LogIndex.Zero, AbortedHistory.Empty, []);
+        (_awaitedIndex, Aborted, Undecided) = (LogIndex.Zero, AbortedHistory.Empty, []);
     }
 
     public void Restore(LogIndex lastIndex, byte tag, ReadOnlySpan<byte> part)
     {
         if (tag == AbortedTag)
-            (_restoredIndex, Aborted) = (lastIndex, AbortedHistory.Read(part).KeepNewest(abortedMax));
+            (_awaitedIndex, Aborted) = (lastIndex, AbortedHistory.Read(part).KeepNewest(abortedMax));
         else
             AddUndecided(UndecidedRange.Read(part));
     }
@@ -161,11 +161,14 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
 
     /// <summary>
     /// A transaction that is open at this command is trimmed, or committed at a mirror's source. It ends before the
-    /// command, which has no offset of its own.
+    /// command, which has no offset of its own. Its records stay unstable until the command commits, because the trim
+    /// that hides aborted records may be uncommitted too.
     /// </summary>
-    private void ClearProducers(Offset offset)
+    private void ClearProducers(in LogEntry command)
     {
-        EndAll(offset - 1);
+        if (producers.FirstInTransaction is not null)
+            _awaitedIndex = command.LastIndex;
+        EndAll(command.BaseOffset - 1);
         producers.RemoveAll();
     }
 
@@ -220,7 +223,7 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
         var stable = _uncommittedEnds.TryPeek(out var next)
             ? next.StableBefore
             : producers.FirstOpenOffset ?? highWatermark;
-        if (commitIndex < _restoredIndex)
+        if (commitIndex < _awaitedIndex)
             stable = LastStableOffset;
         LastStableOffset = Offset.Max(LastStableOffset, Offset.Min(Offset.Max(stable, logStartOffset), highWatermark));
         StableAborted = Aborted = Aborted.From(logStartOffset);
