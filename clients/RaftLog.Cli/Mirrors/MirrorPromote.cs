@@ -62,12 +62,7 @@ internal sealed class MirrorPromote : Verb
             );
         }
 
-        var receipt = await PromoteAsync(
-            api,
-            request,
-            run.IsDryRun || request.Force ? TimeSpan.Zero : run.Get(_wait) ?? DefaultWait
-        );
-        var partitions = receipt.IsApplied ? await WaitForPartitionsAsync(api, request) : before;
+        var (receipt, partitions) = await CompleteAsync(api, request, before);
         var obstacle = receipt.IsApplied || request.Force ? null : FirstError(receipt.Problems);
         var pending = receipt.IsApplied
             ? partitions.FindAll(static each => each.State != MirrorCondition.Promoted)
@@ -94,6 +89,31 @@ internal sealed class MirrorPromote : Verb
                 $"{Phrases.List(pending.Select(static each => $"{each.Topic}-{each.Partition}"))}: no leader has completed it. Each becomes writable once it has a leader.",
                 "See which brokers are down: raftlog cluster health"
             );
+    }
+
+    /// <summary>The controller continues a request for some seconds, even if the command is interrupted.</summary>
+    private async Task<(MirrorReceipt Receipt, List<MirrorPartition> Partitions)> CompleteAsync(
+        MirrorApi api,
+        MirrorPromotion request,
+        List<MirrorPartition> before
+    )
+    {
+        var run = api.Run;
+        try
+        {
+            var wait = run.IsDryRun || request.Force ? TimeSpan.Zero : run.Get(_wait) ?? DefaultWait;
+            var receipt = await PromoteAsync(api, request, wait);
+            return (receipt, receipt.IsApplied ? await WaitForPartitionsAsync(api, request) : before);
+        }
+        catch (OperationCanceledException) when (run.IsInterrupted && !run.IsDryRun)
+        {
+            run.Terminal.WriteLines(
+                run.WithConnectionFlags(
+                    "Warning: the promotion may still take effect. Check it before you restart the source's clients: raftlog mirror status"
+                )
+            );
+            throw;
+        }
     }
 
     private static async Task<MirrorReceipt> PromoteAsync(MirrorApi api, MirrorPromotion request, TimeSpan wait)

@@ -62,6 +62,24 @@ public class MirrorPromotionTests
     }
 
     [Fact]
+    public async Task An_interrupted_promotion_warns_that_it_may_take_effect()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await using var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "checkout" }
+        );
+        await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await pair.MirrorAsync();
+        var promotion = pair.AtTarget.Start("mirror promote kafka --yes");
+        await promotion.WaitForTextAsync("Waiting.");
+
+        var outcome = (await promotion.InterruptAsync()).Expect(ExitCode.Interrupted);
+
+        Assert.Contains("may still take effect", outcome.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Slow(SlowBecause.RealTime)]
     public async Task A_forced_promotion_aborts_open_transactions_and_reports_what_may_be_missing()
     {
