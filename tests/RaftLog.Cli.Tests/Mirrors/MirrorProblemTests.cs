@@ -195,12 +195,18 @@ public class MirrorProblemTests
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("payments", records: 1);
-        await pair.CreateAsync("orders", records: 10, configs: "-c raftlog.durability=quorum-memory");
+        await pair.CreateAsync("orders", records: 0, configs: "-c raftlog.durability=quorum-memory");
         await pair.MirrorAsync();
+
+        // The background fsync would otherwise save the records.
+        pair.Source.Cluster[1].Faults.DiskDelay = TimeSpan.FromHours(1);
+        await pair.WriteAsync("orders", records: 10);
+        await pair.AssertCopiedAsync("orders");
         var copied = await MirrorPair.ReadAsync(pair.Target, "orders");
         await pair.Target.Cluster[1].StopAsync();
 
         await pair.Source.Cluster[1].CrashAsync();
+        pair.Source.Cluster[1].Faults.DiskDelay = TimeSpan.Zero;
         await pair.Source.Cluster[1].StartAgainAsync(Ct);
         Assert.Empty(await MirrorPair.ReadAsync(pair.Source, "orders"));
         await pair.WriteAsync("orders", laterRecords);
