@@ -110,6 +110,13 @@ internal static class Problems
             "After a trial, delete the group here. If the group has moved here already, delete it at the source."
         );
 
+    internal static MirrorProblem GroupsHidden { get; } =
+        Warning(
+            "groupsHidden",
+            "The mirror's user lacks Describe on the cluster, so the source lists only the groups that the user may describe. The offsets of other groups that match these patterns are not copied.",
+            "Add that ACL at the source, or name each group with 'raftlog mirror start --groups'."
+        );
+
     internal static MirrorProblem OffsetsHeld { get; } =
         Warning(
             "offsetsHeld",

@@ -43,13 +43,14 @@ internal sealed class BrokerApiVersions
 
     /// <summary>
     /// Returns the highest version that a request can use. The version is capped if the request lacks topic ids, as it
-    /// does when the brokers do not support them.
+    /// does when the brokers do not support them, or has a field that later versions lack.
     /// </summary>
     internal static short VersionMaxOf(IWireMessage request) =>
         request switch
         {
             OffsetCommitRequest commit when commit.Topics.Exists(static t => t.TopicId == Guid.Empty) => 9,
             ProduceRequest produce when produce.TopicData.Exists(static t => t.TopicId == Guid.Empty) => 12,
+            MetadataRequest { IncludeClusterAuthorizedOperations: true } => 10,
             _ => short.MaxValue,
         };
 

@@ -72,6 +72,7 @@ internal sealed class GroupFollower(
         var listed = (await source.ListGroupsAsync(ct)).FindAll(each =>
             NamePatterns.AnyMatches(mirror.Groups, each.GroupId)
         );
+        var hidden = await FindHiddenAsync(mirror, listed, ct);
         var (copied, unknown) = await ListCopiedAsync(mirror, topics, ct);
         var (read, failures) = (
             new ConcurrentDictionary<string, Dictionary<TopicPartition, (long, string)>>(),
@@ -109,6 +110,7 @@ internal sealed class GroupFollower(
                 .. unknown,
                 .. metadata.OfflineCoordinators.Select(static each => Problems.NoSourceCoordinator.For($"{each}")),
                 .. failures.OrderBy(static each => each.Resources[0], StringComparer.Ordinal),
+                .. hidden,
                 .. shares.Select(static id => Problems.ShareGroups.For(id)),
             ],
             [
@@ -168,6 +170,17 @@ internal sealed class GroupFollower(
         List<ListGroupsResponse.ListedGroup> groups,
         Predicate<ListGroupsResponse.ListedGroup> selects
     ) => groups.FindAll(selects).ConvertAll(static group => group.GroupId);
+
+    /// <summary>Warns of the patterns that may match groups which the source does not list.</summary>
+    private async Task<List<MirrorProblem>> FindHiddenAsync(
+        MirrorImage mirror,
+        List<ListGroupsResponse.ListedGroup> listed,
+        CancellationToken ct
+    )
+    {
+        var patterns = mirror.Groups.Except(listed.Select(static group => group.GroupId)).ToList();
+        return patterns.Count > 0 && await source.MayHideGroupsAsync(ct) ? [Problems.GroupsHidden.For(patterns)] : [];
+    }
 
     /// <summary>Returns the partitions in which this cluster has copied offsets, by group.</summary>
     private async Task<(ILookup<string, TopicPartition> Copied, List<MirrorProblem> Problems)> ListCopiedAsync(

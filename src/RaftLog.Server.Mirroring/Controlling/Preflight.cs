@@ -42,11 +42,9 @@ internal sealed class Preflight(
             ),
             .. topics.Preview(mirror, survey),
             .. from each in survey.Metadata.Topics
-            let operations = each.Topic.TopicAuthorizedOperations
             where
                 followed.Contains(each.Name)
-                && operations != int.MinValue
-                && (operations & (1 << (int)AclOperation.Read)) == 0
+                && SourceMetadata.Denies(each.Topic.TopicAuthorizedOperations, AclOperation.Read)
             select Problems.Unauthorized("Read on the topic").For(each.Name),
             .. survey.Topics.SelectMany(Risks),
             .. Unmatched(Severity.Warning, "group", mirror.Groups, found.Listed),

@@ -117,6 +117,20 @@ internal sealed class SourceCluster : IAsyncDisposable
             )
         );
 
+    /// <summary>
+    /// True if the user lacks Describe on the cluster. ListGroups then omits the groups that the user may not describe.
+    /// </summary>
+    internal async Task<bool> MayHideGroupsAsync(CancellationToken ct)
+    {
+        // Kafka before 2.8 has no DescribeCluster.
+        var response = await ReadAnyAsync<MetadataRequest, MetadataResponse>(
+            new() { Topics = [], IncludeClusterAuthorizedOperations = true },
+            static _ => ErrorCode.None,
+            ct
+        );
+        return SourceMetadata.Denies(response.ClusterAuthorizedOperations, AclOperation.Describe);
+    }
+
     /// <param name="groupId">The group.</param>
     /// <param name="requireStable">True to wait for the offsets of open transactions (KIP-447).</param>
     /// <param name="ct">Cancels the wait.</param>

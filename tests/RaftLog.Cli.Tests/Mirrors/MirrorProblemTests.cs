@@ -132,6 +132,28 @@ public class MirrorProblemTests
     }
 
     [Fact]
+    public async Task A_user_without_describe_on_the_cluster_is_warned_that_groups_may_be_missing()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.CommitAtSourceAsync("billing", "orders", 1);
+        Assert.DoesNotContain("groupsHidden", await CodesAsync("mirror check kafka"));
+        await pair.Source.Client.Admin.DeleteAclsAsync(
+            [AclFilter.Of(new(MirrorPair.Principal, AclOperation.Describe, AclResource.Cluster, AclRule.ClusterName))],
+            Ct
+        );
+
+        Assert.Contains("groupsHidden", await CodesAsync("mirror check kafka"));
+        Assert.DoesNotContain("groupsHidden", await CodesAsync("mirror check kafka --groups billing"));
+        await pair.MirrorAsync("--groups billing,audit*");
+        Assert.Equal(["audit*"], await pair.AwaitProblemAsync("groupsHidden"));
+        Assert.Equal(["groupsHidden"], await CodesAsync("mirror promote kafka --yes"));
+
+        async Task<string[]> CodesAsync(string command) =>
+            MirrorPair.CodesOf((await pair.AtTarget.DoAsync($"{command} -o json")).Item);
+    }
+
+    [Fact]
     public async Task A_wrong_password_is_named()
     {
         await using var pair = await MirrorPair.StartAsync();
