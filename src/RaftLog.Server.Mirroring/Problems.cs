@@ -128,7 +128,7 @@ internal static class Problems
         Warning(
             "shareGroups",
             "The delivery state of share groups is not copied.",
-            "Let them finish their records at the source, and set their start here with 'raftlog group seek'."
+            "Let them finish their records at the source. After the promotion, set them up here with 'raftlog queue create GROUP TOPIC --from end'."
         );
 
     internal static MirrorProblem Users { get; } =
