@@ -28,7 +28,7 @@ internal sealed class AclAdd : Verb
 
         // Unlike a topic's name, a group id or a transactional id can contain an asterisk.
         if (acls.Find(static acl => AccessRules.HasLiteralAsterisk(acl.Name)) is { } withAsterisk)
-            run.Terminal.WriteInfo(
+            run.Terminal.WriteLines(
                 $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed."
             );
 

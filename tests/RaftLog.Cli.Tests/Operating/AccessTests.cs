@@ -66,7 +66,9 @@ public class AccessTests(LiveCluster live)
     public async Task A_star_in_a_group_name_is_accepted_with_a_hint_that_it_is_not_a_wildcard() =>
         Assert.Contains(
             "The * in eu* is not a wildcard",
-            (await new CliScenario(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error,
+            (
+                await new CliScenario(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run -q")
+            ).Error,
             StringComparison.Ordinal
         );
 
