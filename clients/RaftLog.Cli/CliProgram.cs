@@ -1,7 +1,6 @@
 using System.CommandLine.Help;
 using System.Text;
 using RaftLog.Cli.Completion;
-using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli;
 
@@ -63,7 +62,7 @@ internal static class CliProgram
             // The reader closed the pipe, as head does. This is not an error.
             return (int)ExitCode.Success;
         }
-        catch (Exception e) when (BestEffortStream.IsWriteFailure(e))
+        catch (Exception e) when (StreamErrors.IsWriteFailure(e))
         {
             new Terminal(cliEnvironment).WriteError(
                 new CliException(

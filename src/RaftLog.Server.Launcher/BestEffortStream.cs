@@ -1,3 +1,5 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Server.Launcher;
 
 /// <summary>
@@ -29,17 +31,6 @@ internal sealed class BestEffortStream(Stream inner) : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>
-    /// True for the exceptions of a failed write to a standard stream. .NET reports EBADF as
-    /// <see cref="UnauthorizedAccessException"/>, and EFBIG as <see cref="ArgumentOutOfRangeException"/>.
-    /// </summary>
-    internal static bool IsWriteFailure(Exception exception) =>
-        exception
-            is IOException
-                or UnauthorizedAccessException
-                or ObjectDisposedException
-                or ArgumentOutOfRangeException;
-
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override void Write(ReadOnlySpan<byte> buffer)
@@ -51,7 +42,7 @@ internal sealed class BestEffortStream(Stream inner) : Stream
                 inner.Write("\n"u8);
             inner.Write(buffer);
         }
-        catch (Exception e) when (IsWriteFailure(e))
+        catch (Exception e) when (StreamErrors.IsWriteFailure(e))
         {
             _failures++;
             _reason = e.Message;

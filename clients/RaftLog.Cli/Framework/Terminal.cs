@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli;
 
@@ -105,7 +104,7 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
             {
                 cliEnvironment.Error.Write(_isProgressShown ? ClearLine + text : text);
             }
-            catch (Exception e) when (BestEffortStream.IsWriteFailure(e))
+            catch (Exception e) when (StreamErrors.IsWriteFailure(e))
             {
                 // A full log disk must neither stop a change nor replace the exit code.
             }
