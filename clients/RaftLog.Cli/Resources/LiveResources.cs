@@ -7,7 +7,9 @@ namespace RaftLog.Cli.Resources;
 internal sealed class LiveResources(Invocation run, AdminClient admin)
 {
     private const int ConcurrentRequests = 16;
+    private const int AttemptsMax = 10;
     private const string VariablePrefix = "RAFTLOG_PASSWORD_";
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The reason for each requested section that the cluster does not support.</summary>
     internal Dictionary<ResourceKind, string> Unsupported { get; } = [];
@@ -70,7 +72,7 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
         var topics = (await admin.Topics.DescribeAllAsync(run.Token))
             .Where(static topic => !topic.IsInternal && !ClusterResources.IsReserved(topic.Name))
             .ToList();
-        var configs = await ReadEachAsync(topics, topic => admin.Configs.DescribeTopicAsync(topic.Name, run.Token));
+        var configs = await ReadEachAsync(topics, topic => ReadTopicConfigsAsync(topic.Name));
 
         // A partition that is being reassigned also lists its new replicas, which are not in sync yet.
         var reassignments = topics.Exists(static topic =>
@@ -80,12 +82,13 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
             : null;
         return topics
             .Zip(configs)
+            .Where(static each => each.Second is not null)
             .ToDictionary(
                 static each => each.First.Name,
                 each => new TopicResource(
                     each.First.Partitions.Count,
                     ReplicationFactorOf(each.First),
-                    OverridesOf(each.Second)
+                    OverridesOf(each.Second!) // Deleted topics are filtered out above.
                 )
             );
 
@@ -101,6 +104,27 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
                             )
                             .Count()
                 );
+    }
+
+    /// <summary>
+    /// Returns null if the topic was deleted after the listing. One broker's error does not prove that, because the
+    /// broker may not know of a new topic yet.
+    /// </summary>
+    private async Task<Dictionary<string, ConfigValue>?> ReadTopicConfigsAsync(string topic)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await admin.Configs.DescribeTopicAsync(topic, run.Token);
+            }
+            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnknownTopicOrPartition && attempt < AttemptsMax)
+            {
+                await Task.Delay(RetryDelay * attempt, run.Token);
+                if ((await admin.Topics.DescribeAllAsync(run.Token)).All(each => each.Name != topic))
+                    return null;
+            }
+        }
     }
 
     private async Task<Dictionary<string, Dictionary<string, string>>> ReadGroupsAsync()

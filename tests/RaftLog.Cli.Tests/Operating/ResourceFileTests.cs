@@ -158,6 +158,25 @@ public class ResourceFileTests(LiveCluster shared)
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_export_omits_a_topic_without_configs_only_if_it_was_deleted(bool isDeleted)
+    {
+        await using var live = await LiveCluster.StartAsync(1, isSteady: true);
+        var (scene, faults) = (new CliScenario(live), live.Cluster[1].Faults);
+        await scene.DoAsync("topic create orders");
+        var failures = isDeleted ? 100 : 1;
+        faults.FailNext("DescribeConfigs", "UNKNOWN_TOPIC_OR_PARTITION", failures);
+
+        var export = scene.DoAsync("cluster export --only topics");
+        await Waiting.UntilAsync(() => faults.CountLeft("DescribeConfigs") < failures);
+        if (isDeleted)
+            await live.Client.Admin.DeleteTopicAsync(scene.Orders, TestContext.Current.CancellationToken);
+
+        Assert.Equal(!isDeleted, (await export).Out.Contains(scene.Orders, StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("utf-8", "\r\n")]
     [InlineData("utf-16", "\r\n")]
     [InlineData("utf-16BE", "\n")]
