@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using RaftLog.Protocol.Generator;
@@ -131,6 +132,37 @@ public sealed class GeneratorTests
         );
     }
 
+    [Theory]
+    [InlineData("a", 32_767, 32_767)]
+    [InlineData("a", 32_768, 32_767)]
+    [InlineData("\U0001F600", 8192, 8191)]
+    public void An_overlong_error_message_is_truncated_and_any_other_overlong_string_is_rejected(
+        string character,
+        int count,
+        int kept
+    )
+    {
+        var type = Load(
+            """
+            [WireRecord("0")]
+            partial class R
+            {
+                public partial string Name { get; set; }
+                [Field("0+", Nullable = "0+")] public partial string? ErrorMessage { get; set; }
+            }
+            """
+        );
+        var message = (IWireMessage)Activator.CreateInstance(type)!;
+
+        type.GetProperty("ErrorMessage")!.SetValue(message, string.Concat(Enumerable.Repeat(character, count)));
+        var reader = new KafkaReader(WireFormat.Encode(message, 0));
+        type.GetProperty("Name")!.SetValue(message, new string('a', 32_768));
+
+        Assert.Equal("", reader.ReadString(flexible: false));
+        Assert.Equal(string.Concat(Enumerable.Repeat(character, kept)), reader.ReadString(flexible: false));
+        Assert.Throws<MessageNotEncodableException>(() => WireFormat.Encode(message, 0));
+    }
+
     // Editing unrelated code must not regenerate a hundred messages.
     [Fact]
     public void An_unrelated_edit_regenerates_nothing()
@@ -153,6 +185,18 @@ public sealed class GeneratorTests
             .ToArray();
         Assert.NotEmpty(outputs);
         Assert.All(outputs, output => Assert.Equal(IncrementalStepRunReason.Cached, output.Reason));
+    }
+
+    /// <summary>Compiles the declaration of a class R with its generated code.</summary>
+    private static Type Load(string declaration)
+    {
+        var compilation = Compile(declaration);
+        using var image = new MemoryStream();
+        var result = compilation
+            .AddSyntaxTrees(Run(compilation).GetRunResult().GeneratedTrees)
+            .Emit(image, cancellationToken: TestContext.Current.CancellationToken);
+        Assert.True(result.Success, string.Join('\n', result.Diagnostics));
+        return Assembly.Load(image.ToArray()).GetType("N.R", throwOnError: true)!;
     }
 
     private static GeneratorDriver Run(Compilation compilation) =>

@@ -83,7 +83,8 @@ internal static class MessageEmitter
             source.Line($"[{Root}Field(\"{FieldModel.AllVersions}\")]");
         source.Open($"{field.Accessibility} partial {field.Type} {field.Name}");
         source.Line($"get => {field.Backing}{(field.IsLazy ? " ??= new()" : "")};");
-        source.Line($"{setter} => {field.Backing} = value;");
+        var value = field.IsErrorMessage ? $"{Root}WireSize.Truncate(value)" : "value";
+        source.Line($"{setter} => {field.Backing} = {value};");
         source.Close();
     }
 

@@ -67,6 +67,12 @@ internal sealed record FieldModel
     public bool IsTagged => Tag >= 0;
 
     /// <summary>
+    /// True for an error message. It may quote a client's longest string, so it is truncated instead of rejected.
+    /// </summary>
+    public bool IsErrorMessage =>
+        Kind == WireKind.String && !IsList && Name.EndsWith("ErrorMessage", StringComparison.Ordinal);
+
+    /// <summary>
     /// True for a non-nullable list or row, which is allocated on first access. A null backing field means empty.
     /// </summary>
     public bool IsLazy => !IsNullable && (IsList || Kind == WireKind.Row);

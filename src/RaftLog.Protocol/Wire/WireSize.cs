@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Text;
+using System.Text.Unicode;
 
 namespace RaftLog.Protocol;
 
@@ -30,6 +31,16 @@ public static class WireSize
         if (length > short.MaxValue)
             ThrowTooLong(length);
         return length + (flexible ? OfUnsignedVarint((uint)length + 1) : 2);
+    }
+
+    /// <summary>Returns the longest prefix of whole characters that fits into a string's 32,767 bytes.</summary>
+    [return: NotNullIfNotNull(nameof(value))]
+    public static string? Truncate(string? value)
+    {
+        if (value is null || Encoding.UTF8.GetByteCount(value) <= short.MaxValue)
+            return value;
+        Utf8.FromUtf16(value, new byte[short.MaxValue], out var charsRead, out _);
+        return value[..charsRead];
     }
 
     /// <summary>Size of bytes with their length.</summary>
