@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using RaftLog.Chaos.Releases;
 using RaftLog.Client;
+using RaftLog.Protocol;
 
 namespace RaftLog.Upgrade.Tests;
 
@@ -28,6 +29,8 @@ public class StoredDataTests
         var producer = Assert.Single((await cluster.Client.Admin.DescribeProducersAsync("orders", Cancel))[0]);
         Assert.Equal(299, producer.LastSequence);
 
+        if (fixture.FormatLevel >= FormatLevel.Mirrors)
+            await AssertMirrorIsPromotedAsync(cluster);
         var appended = await AppendToEveryPartitionAsync(cluster);
         brokers.HasSaslListener = true;
         cluster = await brokers.StartAsync(later: 2 * SampleData.JobDelay);
@@ -60,16 +63,15 @@ public class StoredDataTests
 
         var request = JsonContent.Create(new { keepPositions = true });
         await cluster.CallAdminApiAsync(HttpMethod.Post, $"backups/{id}/restore", request);
-        await Waiting.UntilAsync(async () =>
-            (await cluster.CallAdminApiAsync(HttpMethod.Get, "backup/restores"))["waiting"]!.AsArray().Count == 0
-        );
+        await Waiting.UntilAsync(cluster.HasFinishedRestoresAsync);
 
         var restored = await new Inventory(cluster, fixture.FormatLevel).TakeAsync();
         AssertSame([.. fixture.Expected.Where(IsBackedUp)], [.. restored.Where(IsBackedUp)]);
 
-        // A restore assigns ids, replicas and producers anew. The topics late-* were written after the backup.
+        // A restore assigns ids, replicas and producers anew, and makes a mirror's topics ordinary. The topics late-*
+        // were written after the backup.
         static bool IsBackedUp(string fact) =>
-            fact.Split(' ')[0] is not ("cluster" or "topic" or "producer" or "transaction")
+            fact.Split(' ')[0] is not ("cluster" or "mirror" or "topic" or "producer" or "transaction")
             && !fact.Contains(" late-", StringComparison.Ordinal);
     }
 
@@ -102,6 +104,20 @@ public class StoredDataTests
         }
 
         return appended;
+    }
+
+    private static async Task AssertMirrorIsPromotedAsync(ClusterAccess cluster)
+    {
+        await using var producer = cluster.Client.CreateProducer<string, string>();
+        var rejected = await Assert.ThrowsAnyAsync<RaftLogException>(async () =>
+            await producer.SendAsync("mirrored", "new", "too early", ct: Cancel)
+        );
+        Assert.Equal(ErrorCode.PolicyViolation, rejected.ErrorCode);
+
+        var (path, request) = ($"mirrors/{SampleData.MirrorSource}/promote", JsonContent.Create(new { force = true }));
+        await Waiting.UntilAsync(async () =>
+            (bool)(await cluster.CallAdminApiAsync(HttpMethod.Post, path, request))["isApplied"]!
+        );
     }
 
     private static async Task AssertUsersAuthenticateAsync(string bootstrap)
@@ -147,7 +163,12 @@ public class StoredDataTests
         );
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
 
-        var deliveries = await worker.ReadAsync(timeout.Token).Take(unfinished.Length).ToListAsync(Cancel);
+        // A leader change ends the locks, and the new leader delivers those records again.
+        var deliveries = await worker
+            .ReadAsync(timeout.Token)
+            .DistinctBy(static delivery => delivery.Record.Offset)
+            .Take(unfinished.Length)
+            .ToListAsync(Cancel);
 
         var ordered = deliveries.OrderBy(static delivery => delivery.Record.Offset).ToList();
         Assert.Equal(unfinished, ordered.Select(static delivery => delivery.Record.Value));

@@ -50,6 +50,9 @@ internal sealed class ClusterAccess(string bootstrap, Uri admin, int registryPor
             throw new TimeoutException($"The backup stays incomplete: {receipt}");
     }
 
+    internal async Task<bool> HasFinishedRestoresAsync() =>
+        (await CallAdminApiAsync(HttpMethod.Get, "backup/restores"))["waiting"]!.AsArray().Count == 0;
+
     public ValueTask DisposeAsync()
     {
         _http.Dispose();

@@ -23,9 +23,9 @@ internal sealed class FixtureRecorder(string broker, int formatLevel, string fol
     {
         using var cluster = new ReleaseCluster(broker, formatLevel, brokers);
         var processes = cluster.Processes;
-        await processes.StartAllAsync();
+        await WriteAsync(cluster, brokers);
         await using (var access = cluster.Connect())
-            await WriteAndCrashAsync(processes, access, new SampleData(access, formatLevel, brokers));
+            await CrashAsync(processes, access, new SampleData(access, formatLevel, brokers));
         var fixture = new Fixture(Path.Combine(folder, name), formatLevel, DateTimeOffset.UtcNow, []);
         fixture.Pack(processes.Work);
 
@@ -40,11 +40,25 @@ internal sealed class FixtureRecorder(string broker, int formatLevel, string fol
         (fixture with { Expected = await new Inventory(reopened, formatLevel).TakeAsync() }).SaveInventory();
     }
 
-    /// <summary>The third broker shuts down cleanly, and the others are killed.</summary>
-    private async Task WriteAndCrashAsync(ChaosCluster processes, ClusterAccess access, SampleData data)
+    /// <summary>Starts the brokers, and writes the sample data.</summary>
+    private async Task WriteAsync(ReleaseCluster cluster, short brokers)
     {
+        using var source = formatLevel >= FormatLevel.Mirrors ? new ReleaseCluster(broker, formatLevel, 1) : null;
+        cluster.MirrorSourceServers = source?.Processes.Bootstrap;
+        await cluster.Processes.StartAllAsync();
+        await using var access = cluster.Connect();
+        var data = new SampleData(access, formatLevel, brokers);
         await data.WriteAsync();
+        if (source is null)
+            return;
+        await source.Processes.StartAllAsync();
+        await using var sourceAccess = source.Connect();
+        await data.MirrorAsync(sourceAccess);
+    }
 
+    /// <summary>Writes the last records. The third broker then shuts down cleanly, and the others are killed.</summary>
+    private async Task CrashAsync(ChaosCluster processes, ClusterAccess access, SampleData data)
+    {
         // One fixture has the metadata in a snapshot, and the other in its log.
         if (processes.Count == 1)
             await data.RollMetadataLogAsync();

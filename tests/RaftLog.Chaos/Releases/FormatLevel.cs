@@ -8,4 +8,7 @@ internal static class FormatLevel
 
     /// <summary>Tiered storage, backups, the write-ahead log, share groups and the schema registry.</summary>
     internal const int Tiering = 6;
+
+    /// <summary>Mirrors, restored topics, failure reasons, and retention that waits for share groups.</summary>
+    internal const int Mirrors = 8;
 }

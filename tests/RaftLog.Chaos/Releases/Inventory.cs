@@ -40,6 +40,9 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
             await AddSchemasAsync();
         }
 
+        if (formatLevel >= FormatLevel.Mirrors)
+            await AddMirrorsAsync();
+
         return [.. _lines.Order(StringComparer.Ordinal)];
     }
 
@@ -95,7 +98,7 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
     /// </summary>
     private async Task AddGroupsAsync()
     {
-        foreach (var group in (string[])["audit", "billing", "bookkeepers", "shipping"])
+        foreach (var group in (string[])["audit", "billing", "bookkeepers", "readers", "shipping"])
         {
             foreach (var (partition, offset) in await Admin.ListGroupOffsetsAsync(group))
                 _lines.Add($"group {group} is at {offset} in {partition.Topic}-{partition.Partition}");
@@ -169,6 +172,18 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
                 var references = schema["references"]?.AsArray().Select(static r => $" uses {r!["subject"]}") ?? [];
                 _lines.Add($"schema {subject} {version} has id {schema["id"]}: {text}{string.Concat(references)}");
             }
+        }
+    }
+
+    private async Task AddMirrorsAsync()
+    {
+        foreach (var mirror in (await cluster.CallAdminApiAsync(HttpMethod.Get, "mirrors"))["items"]!.AsArray())
+        {
+            var topics = mirror!["topics"]!.AsArray().Select(static topic => topic!["name"]);
+            _lines.Add(
+                $"mirror {mirror["source"]} of cluster {mirror["clusterId"]} is {mirror["state"]}, selects "
+                    + $"{mirror["settings"]!["topics"]!.ToJsonString()} and has {string.Join(' ', topics)}"
+            );
         }
     }
 

@@ -36,11 +36,22 @@ internal sealed class ReleaseCluster : IDisposable
                 );
             }
 
+            if (MirrorSourceServers is { } servers)
+            {
+                settings.AddRange(
+                    $"mirrorSources.0.name={SampleData.MirrorSource}",
+                    $"mirrorSources.0.bootstrapServers={servers}"
+                );
+            }
+
             return settings;
         };
     }
 
     internal ChaosCluster Processes { get; }
+
+    /// <summary>The bootstrap servers of a cluster that the brokers may mirror, from their next start.</summary>
+    internal string? MirrorSourceServers { get; set; }
 
     internal ClusterAccess Connect() =>
         new(Processes.Bootstrap, Processes.AdminOf(0), _registryPorts[0], TimeProvider.System);

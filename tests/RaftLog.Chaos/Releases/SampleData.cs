@@ -11,6 +11,7 @@ namespace RaftLog.Chaos.Releases;
 internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short replicas)
 {
     internal const string Password = "the password of both users";
+    internal const string MirrorSource = "primary";
 
     /// <summary>The delay of the queue's retry, and of its scheduled record.</summary>
     internal static readonly TimeSpan JobDelay = TimeSpan.FromHours(1);
@@ -39,6 +40,9 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
             await WriteSchemasAsync();
             await WriteEvictedAsync();
         }
+
+        if (formatLevel >= FormatLevel.Mirrors)
+            await RestoreEvictedAsync();
     }
 
     /// <summary>Leaves a transaction open. That stops the uploads of its partition, so take a backup first.</summary>
@@ -51,6 +55,25 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
         producer.CommitTransaction(StepMax);
         producer.BeginTransaction();
         await producer.ProduceAsync("late-transaction", new() { Value = "never committed" });
+    }
+
+    /// <summary>Mirrors a topic and a group, and stops the mirror, so that nothing needs the source again.</summary>
+    internal async Task MirrorAsync(ClusterAccess source)
+    {
+        var original = new SampleData(source, formatLevel, replicas: 1);
+        await original.CreateAsync("mirrored", 1);
+        await original.SendAsync("mirrored", 1, 300);
+        var offsets = new Dictionary<TopicPartition, long> { [new("mirrored", 0)] = 123 };
+        await original.Admin.AlterGroupOffsetsAsync("readers", offsets);
+
+        var request = JsonContent.Create(
+            new { settings = new { topics = (string[])["mirror*"], replicationFactor = replicas } }
+        );
+        await cluster.CallAdminApiAsync(HttpMethod.Post, $"mirrors/{MirrorSource}/start", request);
+
+        // The mirror stores a group's offsets after the records.
+        await UntilAsync("the mirror", async () => (await Admin.ListGroupOffsetsAsync("readers")).Count > 0);
+        await cluster.CallAdminApiAsync(HttpMethod.Post, $"mirrors/{MirrorSource}/stop", JsonContent.Create(new { }));
     }
 
     /// <summary>Fills a segment of the metadata log, which has 4 MiB, so that the broker writes a snapshot.</summary>
@@ -232,6 +255,13 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
     private async Task WriteQueueAsync()
     {
         await CreateAsync("jobs", 1, ("raftlog.share.scheduling.enable", "true"));
+        var reason = formatLevel >= FormatLevel.Mirrors ? "the printer is offline" : null;
+        if (formatLevel >= FormatLevel.Mirrors)
+        {
+            var waits = new Dictionary<string, string?> { ["share.retention.policy"] = "wait" };
+            await Admin.AlterTopicConfigAsync("jobs", waits);
+        }
+
         await CreateAsync("dlq.workers", 1, ("errors.deadletterqueue.group.enable", "true"));
         await Admin.AlterGroupConfigAsync(
             "workers",
@@ -257,8 +287,8 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
             await (
                 delivery.Record.Value switch
                 {
-                    "job 2" => delivery.RejectAsync(),
-                    "job 4" => delivery.ReleaseAsync(JobDelay),
+                    "job 2" => delivery.RejectAsync(reason),
+                    "job 4" => delivery.ReleaseAsync(JobDelay, reason),
                     _ => delivery.AcceptAsync(),
                 }
             );
@@ -314,6 +344,16 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
             var replicas = (await Admin.DescribeLogDirsAsync(leader)).SelectMany(static folder => folder.Replicas);
             return replicas.Single(static replica => replica.Key.Topic == "evicted").Value.Bytes < 3 * SegmentBytes;
         });
+    }
+
+    /// <summary>The restored topic reads the objects in the folder of the topic <c>evicted</c>.</summary>
+    private async Task RestoreEvictedAsync()
+    {
+        var backup = (await cluster.CallAdminApiAsync(HttpMethod.Get, "backups"))["items"]![0]!["id"];
+        var request = JsonContent.Create(new { topic = "evicted", newName = "restored" });
+        await cluster.CallAdminApiAsync(HttpMethod.Post, $"backups/{backup}/restore-topic", request);
+        await UntilAsync("the restore", cluster.HasFinishedRestoresAsync);
+        await SendAsync("restored", 1, 5);
     }
 
     private Task<IReadOnlyDictionary<int, long>> TrimAsync(string topic, long offset) =>
