@@ -27,7 +27,7 @@ public sealed record TopicImage
     /// <summary>True while the topic is a read-only copy of another cluster's topic.</summary>
     public bool IsMirrored => Mirror is { PromotedAtMs: 0 };
 
-    /// <summary>The first partition's number of assigned data replicas. New partitions get the same number.</summary>
+    /// <summary>The first partition's number of assigned data replicas.</summary>
     public short ReplicationFactor => (short)Partitions[0].Assignment.CopyCount();
 
     /// <summary>The Raft group of one of its partitions.</summary>

@@ -241,6 +241,20 @@ public class ReassignmentTests
         Assert.True(restored.Image.TopicsByName["t"].Partitions[0].HasTarget);
     }
 
+    [Theory]
+    [InlineData(new[] { 1, 2, 3, 4 }, 4)]
+    [InlineData(new[] { 1, 2, 4 }, 3)]
+    [InlineData(new[] { 4 }, 3)]
+    public void A_partition_added_during_a_reassignment_gets_the_larger_replication_factor(int[] target, int factor)
+    {
+        var controller = WithTopic();
+        controller.Reassign("t", 0, [.. target]);
+
+        controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 2 }], false));
+
+        Assert.Equal(factor, controller.Topic("t").Partitions[1].Replicas.Length);
+    }
+
     private static Controller WithTopic()
     {
         var controller = new Controller(4);

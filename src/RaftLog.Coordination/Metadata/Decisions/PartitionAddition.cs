@@ -115,13 +115,14 @@ internal static class PartitionAddition
     )
     {
         record = null;
-        if (ReplicaPlacement.CheckReplicationFactor(image, topic.ReplicationFactor) is { } reason)
+        var factor = ReplicationFactorOf(topic);
+        if (ReplicaPlacement.CheckReplicationFactor(image, factor) is { } reason)
         {
             return Reject(growth, ErrorCode.InvalidReplicationFactor, reason);
         }
 
         var first = topic.Partitions.Length;
-        record = new(topic.Id, first, ReplicaPlacement.Place(image, topic.Id, first, count, topic.ReplicationFactor));
+        record = new(topic.Id, first, ReplicaPlacement.Place(image, topic.Id, first, count, factor));
         return null;
     }
 
@@ -152,7 +153,7 @@ internal static class PartitionAddition
                     image,
                     brokers,
                     partition,
-                    topic.ReplicationFactor,
+                    ReplicationFactorOf(topic),
                     out var replicas
                 ) is
                 { } wrong
@@ -167,6 +168,13 @@ internal static class PartitionAddition
         record = new(topic.Id, first, partitions.MoveToImmutable());
         return null;
     }
+
+    /// <summary>
+    /// The first partition's replication factor. During a reassignment this is the larger of the old and new factors,
+    /// so that new partitions have enough replicas whether the reassignment completes or is cancelled.
+    /// </summary>
+    private static short ReplicationFactorOf(TopicImage topic) =>
+        (short)Math.Max(topic.ReplicationFactor, topic.Partitions[0].Target.CopyCount());
 
     private static CreatePartitionsResult Reject(NewPartitionsSpec growth, ErrorCode error, string? message) =>
         new(growth.Topic, error, message);
