@@ -25,16 +25,23 @@ internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(
 /// Recovers partitions that have permanently lost their majority from the best surviving log (ADR 0013). Surveys the
 /// replicas, logs the possible data loss, runs the controller's decision and waits for the new leaders.
 /// </summary>
+/// <param name="cluster">The metadata.</param>
+/// <param name="find">Describes the local replicas.</param>
+/// <param name="hasOpenedPartitions">
+/// False while this broker is starting, when its intact replicas would seem missing or corrupt.
+/// </param>
+/// <param name="peers">The inter-broker RPC client.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The logger.</param>
 internal sealed class UncleanElections(
     IClusterMetadata cluster,
     ReplicaFinder find,
+    Func<bool> hasOpenedPartitions,
     IPeerCalls peers,
     TimeProvider time,
     ILogger logger
 )
 {
-    private const string StartingMessage = "This broker has not opened its replicas yet.";
-
     /// <summary>
     /// The timeout for asking brokers to describe their replicas. A live broker responds within milliseconds unless it
     /// must open a log first.
@@ -42,9 +49,6 @@ internal sealed class UncleanElections(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-
-    /// <summary>False while this broker is starting, when its intact replicas would seem missing or corrupt.</summary>
-    internal Func<bool> HasOpenedPartitions { get; init; } = static () => true;
 
     /// <summary>Runs unclean elections. Controller only.</summary>
     /// <param name="requested">The partitions, or null for all leaderless partitions.</param>
@@ -190,10 +194,7 @@ internal sealed class UncleanElections(
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException or InvalidDataException)
         {
-            // Early in its startup, a broker has no handler for this call.
-            var isStarting =
-                e.Message.Contains(StartingMessage, StringComparison.Ordinal)
-                || e.Message.Contains(PeerCallDispatcher.UnsupportedKindMessage, StringComparison.Ordinal);
+            var isStarting = PeerCallDispatcher.IsNotServed(e);
             return broker.IsFenced && !isStarting ? [] : null;
         }
     }
@@ -202,8 +203,9 @@ internal sealed class UncleanElections(
     private Task<List<ReplicaLog>> DescribeLocalReplicasAsync(MetadataImage image, List<RaftGroupId> groups) =>
         Task.Run(() =>
         {
-            if (!HasOpenedPartitions())
-                throw new PeerCallException(StartingMessage);
+            // The same error as earlier in the startup, before the handler is registered.
+            if (!hasOpenedPartitions())
+                throw PeerCallDispatcher.NotServed(PeerCallKind.DescribeReplicas);
             var logs = new List<ReplicaLog>();
             foreach (var group in groups)
             {

@@ -168,6 +168,7 @@ internal sealed class TestBroker
             UncleanElections = new UncleanElections(
                 Cluster,
                 Find,
+                static () => true,
                 new NoPeerCalls(),
                 TimeProvider.System,
                 NullLogger.Instance

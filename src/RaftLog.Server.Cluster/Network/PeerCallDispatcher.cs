@@ -23,8 +23,11 @@ internal delegate ValueTask<ReadOnlyMemory<byte>> PeerCall(
 /// </remarks>
 internal sealed class PeerCallDispatcher : IPeerCallHandler
 {
-    /// <summary>The prefix of the error message for an unknown kind. It is the same in every release.</summary>
-    internal const string UnsupportedKindMessage = "This broker does not answer calls of kind";
+    /// <summary>
+    /// Identifies <see cref="NotServed"/>, because a failed call carries only a message. It is part of the inter-broker
+    /// protocol, and the same in every release.
+    /// </summary>
+    private const string UnsupportedKindMessage = "This broker does not answer calls of kind";
 
     private readonly Entry?[] _entries = new Entry?[256];
 
@@ -34,6 +37,14 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
     /// Wraps controller responses in their envelope. Set once, before the first controller call is accepted.
     /// </summary>
     internal Func<PeerCall, PeerCall> ControllerEnvelope { get; set; } = static call => call;
+
+    /// <summary>The error of a broker that is still starting, or whose release lacks the call.</summary>
+    internal static PeerCallException NotServed(PeerCallKind kind) =>
+        new($"{UnsupportedKindMessage} {(byte)kind} ({kind}).");
+
+    /// <summary>True if a call reached its broker, which responded with <see cref="NotServed"/>.</summary>
+    internal static bool IsNotServed(Exception failure) =>
+        failure is PeerCallException && failure.Message.StartsWith(UnsupportedKindMessage, StringComparison.Ordinal);
 
     internal void Register(PeerCallKind kind, PeerCall call) => Add(kind, new Entry(call, NeedsController: false));
 
@@ -53,7 +64,7 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
     )
     {
         if (Volatile.Read(ref _entries[kind]) is not { } entry)
-            throw new PeerCallException($"{UnsupportedKindMessage} {kind} ({(PeerCallKind)kind}).");
+            throw NotServed((PeerCallKind)kind);
         var call = entry.NeedsController ? ControllerEnvelope(entry.Call) : entry.Call;
         return call(from, request, cancellationToken);
     }

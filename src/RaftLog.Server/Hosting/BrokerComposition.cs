@@ -199,13 +199,11 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var elections = new UncleanElections(
             cluster,
             node.Host.UncleanRecovery.Describe,
+            node.HasOpenedPartitions,
             node.PeerCalls,
             time,
             loggers.CreateLogger("RaftLog.Server.Cluster")
-        )
-        {
-            HasOpenedPartitions = node.HasOpenedPartitions,
-        };
+        );
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
         node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
         var internalProducer = ServeInternalProducer(node, cluster, shares);

@@ -93,6 +93,7 @@ internal sealed class AdminHarness
             UncleanElections = new UncleanElections(
                 Cluster,
                 static (_, _, _) => [],
+                static () => true,
                 new NoPeerCalls(),
                 Time,
                 NullLogger.Instance
