@@ -27,7 +27,7 @@ internal sealed class NodeDrain()
         snapshot.RequireAllTopics();
         var placement = PlanDrain(snapshot, broker);
 
-        var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
+        var runner = new ReassignmentRunner(snapshot, placement.Reassignments) { DrainedBroker = id };
         var leaving = PartitionsOn(snapshot, id).ToList();
 
         // Warn about empty target brokers: the plan cannot distinguish a new broker from a broker that was just

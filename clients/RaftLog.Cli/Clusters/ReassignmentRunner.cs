@@ -35,6 +35,12 @@ internal sealed class ReassignmentRunner
 
     internal IReadOnlyList<PlannedReassignment> Reassignments { get; }
 
+    /// <summary>
+    /// The broker that the plan drains, if any. Every placement without that broker then counts as the target, because
+    /// the balancer may change the placement as soon as the reassignments have completed.
+    /// </summary>
+    internal int? DrainedBroker { get; init; }
+
     /// <summary>The target replicas of each partition in <see cref="Reassignments"/>.</summary>
     internal IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> Planned { get; }
 
@@ -122,8 +128,9 @@ internal sealed class ReassignmentRunner
         {
             // The cluster does not report the target replica order of an earlier reassignment, so ignore the order for
             // those partitions.
-            var isThere = Planned.TryGetValue(name, out var replicas)
-                ? replicas.SequenceEqual(state.Replicas)
+            var isThere =
+                DrainedBroker is { } drained ? !state.Replicas.Contains(drained)
+                : Planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas)
                 : targets[name].Order().SequenceEqual(state.Replicas.Order());
             if (!isThere)
                 return name;
@@ -138,11 +145,17 @@ internal sealed class ReassignmentRunner
         if (!Reassignments.Any(static move => move.ChangesWitness))
             return null;
         var status = await LiveStatus.ReadAsync(admin, new StatusQuery(), ct);
+
+        // The plan's reassignments are no longer listed, so these have started later.
+        var later = await admin.ListReassignmentsAsync(ct);
         return Reassignments
             .FirstOrDefault(move =>
                 move.ChangesWitness
                 && status.Find(move.Partition) is { Witness: { } witness } live
-                && (live.IsMoving || witness != move.Witness)
+                && (
+                    (live.IsMoving && !later.ContainsKey(move.Partition))
+                    || (DrainedBroker is { } drained ? witness == drained : witness != move.Witness)
+                )
             )
             ?.Partition;
     }

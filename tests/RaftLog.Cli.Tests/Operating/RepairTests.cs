@@ -45,6 +45,23 @@ public class RepairTests
     }
 
     [Fact]
+    public async Task A_drain_succeeds_if_its_replicas_end_on_other_brokers_than_planned()
+    {
+        await using var live = await LiveCluster.StartAsync(4);
+        var scene = new CliScenario(live);
+        await CreateAsync(scene, scene.Orders, 4);
+        await OperatorScenario.StopAsync(scene, 2);
+        await ReassignAsync(scene, scene.Orders, 2);
+        await OperatorScenario.ChangeAsync(scene, "cluster node drain 4 --dry-run");
+        var drain = scene.Shell.Start("cluster node drain 4 --yes");
+        await drain.WaitForTextAsync("The reassignments continue");
+
+        await ReassignAsync(scene, scene.Orders, 3);
+
+        Assert.Contains("Broker 4 is drained.", (await drain.Ended).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Cancelling_skips_a_refill_and_explain_does_not_suggest_it()
     {
         await using var live = await LiveCluster.StartAsync(5);
