@@ -146,7 +146,13 @@ internal sealed class Balancer(
             if (!results.Contains(new(topic, partition)))
                 continue;
             if (!each.From.SequenceEqual(each.To))
-                BalancerLog.Reassigns(logger, topic, partition, each.From, each.To);
+                BalancerLog.Reassigns(
+                    logger,
+                    topic,
+                    partition,
+                    string.Join(", ", each.From),
+                    string.Join(", ", each.To)
+                );
             if (each is { ChangesWitness: true, Witness: { } witness })
                 BalancerLog.ReassignsWitness(logger, topic, partition, witness);
         }

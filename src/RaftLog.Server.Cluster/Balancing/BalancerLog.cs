@@ -15,13 +15,7 @@ internal static partial class BalancerLog
         LogLevel.Information,
         "Balancer reassigns {Topic}-{Partition} from brokers {From} to brokers {To}"
     )]
-    internal static partial void Reassigns(
-        ILogger logger,
-        string topic,
-        int partition,
-        IReadOnlyList<int> from,
-        IReadOnlyList<int> to
-    );
+    internal static partial void Reassigns(ILogger logger, string topic, int partition, string from, string to);
 
     [LoggerMessage(
         6103,

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.Logging;
 using static RaftLog.Server.Tests.Configuration.ConfigurationReferenceTests;
@@ -12,7 +13,7 @@ public class LogEventsReferenceTests
 {
     private const string TableHead = "| Id | Event | Level | Message |\n|---|---|---|---|\n";
 
-    private static readonly List<(string Name, LoggerMessageAttribute Message)> Events =
+    private static readonly List<(string Name, LoggerMessageAttribute Message, MethodInfo Method)> Events =
     [
         .. from assembly in BrokerAssemblies(typeof(BrokerServer).Assembly, [])
         from type in assembly.GetTypes()
@@ -26,7 +27,7 @@ public class LogEventsReferenceTests
         let message = method.GetCustomAttribute<LoggerMessageAttribute>()
         where message is not null
         orderby message.EventId, method.Name
-        select (message.EventName ?? method.Name, message),
+        select (message.EventName ?? method.Name, message, method),
     ];
 
     [Fact]
@@ -50,6 +51,16 @@ public class LogEventsReferenceTests
             group each.Name by each.Message.EventId into same
             where same.Key <= 0 || same.Count() > 1
             select $"{same.Key}: {string.Join(", ", same)}"
+        );
+
+    [Fact]
+    public void No_event_has_a_collection_which_a_json_field_would_show_as_a_type_name() =>
+        Assert.Empty(
+            from each in Events
+            from parameter in each.Method.GetParameters()
+            where parameter.ParameterType != typeof(string)
+            where parameter.ParameterType.IsAssignableTo(typeof(IEnumerable))
+            select $"{each.Name}: {parameter.Name}"
         );
 
     private static string NameOf(LogLevel level) =>
