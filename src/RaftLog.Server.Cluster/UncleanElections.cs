@@ -42,6 +42,9 @@ internal sealed class UncleanElections(
     ILogger logger
 )
 {
+    /// <summary>A broker that supports this format level describes no replicas before it has opened them.</summary>
+    private const int RejectsWhileStartingLevel = 8;
+
     /// <summary>
     /// The timeout for asking brokers to describe their replicas. A live broker responds within milliseconds unless it
     /// must open a log first.
@@ -190,7 +193,12 @@ internal sealed class UncleanElections(
                 ReplicaLogsCodec.EncodeRequest(groups),
                 limit.Token
             );
-            return ReplicaLogsCodec.DecodeResponse(broker.Id, response);
+
+            // A starting broker of an earlier release describes its unopened replicas as missing or corrupt. It stays
+            // fenced until it has opened them.
+            return broker is { IsFenced: true, FormatLevelMax: < RejectsWhileStartingLevel }
+                ? null
+                : ReplicaLogsCodec.DecodeResponse(broker.Id, response);
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException or InvalidDataException)
         {
