@@ -325,6 +325,14 @@ public static class TopicConfigs
     public static ConfigRegistry Registry { get; } =
         new([.. Declared.Select(static config => config.Definition), .. Unused(), .. Obsolete()]);
 
+    /// <summary>Parses <c>cleanup.policy</c>. Ignores unknown elements, which other brokers may report.</summary>
+    public static CleanupPolicy ParseCleanupPolicy(string? list) =>
+        ConfigDefinition
+            .Elements(list ?? "")
+            .Aggregate(default(CleanupPolicy), static (policy, element) =>
+                Enum.TryParse<CleanupPolicy>(element, ignoreCase: true, out var known) ? policy | known : policy
+            );
+
     /// <summary>The configs whose values no component reads.</summary>
     private static ConfigDefinition[] Unused() =>
         [
@@ -434,13 +442,6 @@ public static class TopicConfigs
                 )
                 .Since(ClusterFeatures.SchemasLevel)
         );
-
-    private static CleanupPolicy ParseCleanupPolicy(string list) =>
-        ConfigDefinition
-            .Elements(list)
-            .Aggregate(default(CleanupPolicy), static (policy, element) =>
-                policy | Enum.Parse<CleanupPolicy>(element, ignoreCase: true)
-            );
 
     private static string? ThrottledReplicas(string value, string name)
     {

@@ -286,6 +286,18 @@ public class QueueTests(LiveCluster live)
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("compact")]
+    public async Task A_backoff_may_exceed_a_retention_that_the_cleanup_policy_does_not_apply(string policy)
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync($"topic create payments -c cleanup.policy={policy}");
+        await scene.SettleAsync();
+
+        await scene.DoAsync("queue create mailers payments --backoff 20d --retention-policy delete");
+    }
+
+    [Theory]
     [InlineData("--attempts 11")]
     [InlineData("--lock 5m")]
     [InlineData("--dead-letters no-prefix")]

@@ -1,4 +1,6 @@
 using RaftLog.Cli.Topics;
+using RaftLog.Configs;
+using TopicConfigs = RaftLog.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Queues;
 
@@ -16,6 +18,8 @@ internal sealed class PlannedTopic
     internal string Name { get; }
 
     internal bool Exists { get; private set; }
+
+    internal CleanupPolicy CleanupPolicy => TopicConfigs.ParseCleanupPolicy(this[TopicConfigs.CleanupPolicy]);
 
     private NewTopic NewTopic => new(Name) { Config = _changes };
 

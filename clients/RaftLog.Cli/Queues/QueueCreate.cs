@@ -139,7 +139,7 @@ internal sealed class QueueCreate : Verb
     )
     {
         var topic = await PlannedTopic.ReadAsync(admin, name, run.Token);
-        if (topic[TopicConfigs.CleanupPolicy]?.Contains("compact", StringComparison.Ordinal) == true)
+        if (topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
         {
             if (topic.Exists)
                 throw new CliException(
@@ -187,7 +187,7 @@ internal sealed class QueueCreate : Verb
         if (
             retentionMs >= 0
             && totalMs > retentionMs
-            && topic[TopicConfigs.CleanupPolicy] != "compact"
+            && topic.CleanupPolicy.HasFlag(CleanupPolicy.Delete)
             && topic[TopicConfigs.ShareRetentionPolicy] != TopicConfigs.ShareRetentionWait
         )
             throw new CliException(
@@ -232,7 +232,7 @@ internal sealed class QueueCreate : Verb
             );
         }
 
-        if (topic[TopicConfigs.CleanupPolicy]?.Contains("compact", StringComparison.Ordinal) == true)
+        if (topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
             run.Terminal.WriteInfo(
                 $"Topic {topic.Name} is compacted, so an unfinished record is deleted once a later record has its key."
             );

@@ -67,7 +67,7 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
             {
                 var configs = await client.Admin.DescribeTopicConfigAsync(source.Topic, run.Token);
                 var policy = configs.GetValueOrDefault(TopicConfigs.CleanupPolicy).Value;
-                _isCompacted[source.Topic] = policy?.Contains("compact", StringComparison.Ordinal) == true;
+                _isCompacted[source.Topic] = TopicConfigs.ParseCleanupPolicy(policy).HasFlag(CleanupPolicy.Compact);
             }
 
             return _isCompacted[source.Topic] ? await ReadKeysAsync(source) : null;
