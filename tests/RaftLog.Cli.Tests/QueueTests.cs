@@ -246,6 +246,22 @@ public class QueueTests(LiveCluster live)
             Assert.Contains(warning, outcome.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Retention_waits_for_a_running_queue_in_an_existing_topic_that_is_added()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        await scene.DoAsync("topic create payments");
+        await using var consumer = ConsumerOf(scene);
+        await consumer.ReadAsync(Ct).FirstAsync(Ct);
+
+        await scene.DoAsync("queue create mailers payments");
+
+        await scene.SettleAsync();
+        var configs = await live.Client.Admin.DescribeTopicConfigAsync(scene.Payments, Ct);
+        Assert.Equal("wait", configs["share.retention.policy"].Value);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData(" -t orders")]

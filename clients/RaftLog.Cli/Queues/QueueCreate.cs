@@ -90,7 +90,8 @@ internal sealed class QueueCreate : Verb
             );
         await admin.Configs.ValidateGroupAsync(group, configs, run.Token);
 
-        var topic = await PlanTopicAsync(run, admin, isNewQueue: !(isSetUp && (hasPosition || hasMembers)));
+        var readsTopic = hasPosition || IsAssigned(described, run.Get(_topic));
+        var topic = await PlanTopicAsync(run, admin, isNewQueue: !(isSetUp && readsTopic));
         CheckBackoff(topic, GroupConfig);
         if (hasPosition && (run.Has(_from) || !isSetUp))
             run.Terminal.WriteInfo(
@@ -130,6 +131,10 @@ internal sealed class QueueCreate : Verb
         string? GroupConfig(string config) =>
             configs.GetValueOrDefault(config) ?? current.GetValueOrDefault(config).Value;
     }
+
+    /// <summary>A member has its partitions before the group has a position in them.</summary>
+    private static bool IsAssigned(GroupDescription? group, string topic) =>
+        group?.Members.Any(member => member.Partitions.Any(partition => partition.Topic == topic)) == true;
 
     private static async Task<PlannedTopic> PlanDeadLettersAsync(
         Invocation run,
