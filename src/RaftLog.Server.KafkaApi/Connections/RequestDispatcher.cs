@@ -246,20 +246,7 @@ internal static class RequestDispatcher
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Fail(services, api.Handler, context, request, e);
+            HandlerFailure.Report(services.Logger, api.Handler, context, request, e);
         }
-    }
-
-    /// <summary>Sends an error response when a handler throws, so that the client is not left waiting (KP-5).</summary>
-    private static void Fail(
-        ConnectionServices services,
-        IRequestHandler handler,
-        RequestContext context,
-        IWireMessage request,
-        Exception exception
-    )
-    {
-        RequestLog.RequestFailed(services.Logger, context.Api, context.Version, context.Client, exception);
-        HandlerFailure.Respond(handler, context, request);
     }
 }

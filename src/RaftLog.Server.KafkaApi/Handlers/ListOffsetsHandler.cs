@@ -294,8 +294,7 @@ internal sealed class ListOffsetsHandler(
             catch (Exception e)
 #pragma warning restore CA1031
             {
-                RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-                HandlerFailure.Respond(handler, context, request);
+                HandlerFailure.Report(logger, handler, context, request, e);
             }
         }
 

@@ -50,8 +50,7 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            HandlerFailure.Respond(this, context, request);
+            HandlerFailure.Report(logger, this, context, request, e);
         }
     }
 

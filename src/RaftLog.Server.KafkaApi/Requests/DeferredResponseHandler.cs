@@ -38,8 +38,7 @@ internal abstract class DeferredResponseHandler<TRequest, TResponse>(ILogger log
         catch (Exception e)
         {
             // The request's exception boundary; see RequestDispatcher.
-            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            HandlerFailure.Respond(this, context, request);
+            HandlerFailure.Report(logger, this, context, request, e);
         }
     }
 

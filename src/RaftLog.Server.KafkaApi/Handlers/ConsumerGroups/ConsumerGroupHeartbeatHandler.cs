@@ -91,8 +91,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            HandlerFailure.Respond(this, context, request);
+            HandlerFailure.Report(logger, this, context, request, e);
         }
     }
 
