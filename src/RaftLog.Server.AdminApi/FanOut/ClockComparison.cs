@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using RaftLog.Replication;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
 
 namespace RaftLog.Server.AdminApi.FanOut;
@@ -41,8 +42,18 @@ internal sealed class ClockComparison(
     {
         while (true)
         {
-            var hasCompared = await TryCompareAsync(cancellationToken);
-            await Task.Delay(hasCompared ? Interval : RetryInterval, time, cancellationToken);
+            var delay = Interval;
+            try
+            {
+                if (!await TryCompareAsync(cancellationToken))
+                    delay = RetryInterval;
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+            {
+                BackgroundWorkLog.EscapedException(logger, nameof(ClockComparison), e);
+            }
+
+            await Task.Delay(delay, time, cancellationToken);
         }
     }
 
