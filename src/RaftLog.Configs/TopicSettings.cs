@@ -64,7 +64,7 @@ public sealed class TopicSettings
     private TopicSettings(object[] values) => _values = values;
 
     /// <summary>The settings if no config is set anywhere.</summary>
-    public static TopicSettings Default { get; } = Resolve(static definition => definition.Default, isInternal: false);
+    public static TopicSettings Default { get; } = Resolve(static definition => definition.Default);
 
     /// <summary><c>cleanup.policy</c></summary>
     public CleanupPolicy CleanupPolicy => Get(TopicConfigs.CleanupPolicy);
@@ -86,16 +86,9 @@ public sealed class TopicSettings
     /// Parses the text that <paramref name="valueOf"/> returns for each config. Values were validated when they were
     /// stored.
     /// </summary>
-    public static TopicSettings Resolve(Func<ConfigDefinition, string?> valueOf, bool isInternal)
-    {
+    public static TopicSettings Resolve(Func<ConfigDefinition, string?> valueOf) =>
         // No value is null, because every topic config has a default.
-        var settings = new TopicSettings([
-            .. TopicConfigs.Declared.Select(config => config.Parse(valueOf(config.Definition)!)),
-        ]);
-
-        // Coordinator state is always fsynced, regardless of the default for ordinary topics (ADR 0006).
-        return isInternal ? settings.With(TopicConfigs.RaftLogDurability, TopicDurability.QuorumFsync) : settings;
-    }
+        new([.. TopicConfigs.Declared.Select(config => config.Parse(valueOf(config.Definition)!))]);
 
     /// <summary>Returns a config's value, without parsing or allocating.</summary>
     public T Get<T>(TopicConfig<T> config) => (T)_values[config.Index];

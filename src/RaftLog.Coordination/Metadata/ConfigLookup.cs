@@ -43,10 +43,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     {
         if (_topicSettings.TryGetValue(topic, out var cached) && cached.IsValidFor(image))
             return cached.Settings;
-        var settings = Configs.TopicSettings.Resolve(
-            definition => TopicConfig(image, topic, definition).Value,
-            topic.IsInternal
-        );
+        var settings = Configs.TopicSettings.Resolve(definition => TopicConfig(image, topic, definition).Value);
         _topicSettings.AddOrUpdate(
             topic,
             new CachedTopicSettings(settings, image.BrokerConfigs, image.DefaultBrokerConfigs)
@@ -68,7 +65,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
             return new(set.Trim(), ConfigSource.TopicOverride);
         }
 
-        foreach (var synonym in definition.Synonyms.AsSpan())
+        foreach (var synonym in InheritedBy(topic, definition).AsSpan())
         {
             if (Set(image, synonym.BrokerName) is { } found)
                 return new(Scale(found.Value, synonym.Multiplier), found.Source);
@@ -116,8 +113,9 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
             candidates.Add(new(definition.Name, set, ConfigSource.TopicOverride));
         }
 
-        AddBrokerCandidates(candidates, image, definition.Synonyms.Select(static synonym => synonym.BrokerName));
-        var defaultName = definition.Synonyms.IsEmpty ? definition.Name : definition.Synonyms[0].BrokerName;
+        var inherited = InheritedBy(topic, definition);
+        AddBrokerCandidates(candidates, image, inherited.Select(static synonym => synonym.BrokerName));
+        var defaultName = inherited.IsEmpty ? definition.Name : inherited[0].BrokerName;
         if (definition.Default is not null)
             candidates.Add(new(defaultName, definition.Default, ConfigSource.Default));
         return candidates.ToImmutable();
@@ -164,6 +162,13 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
             ? [new(definition.Name, set.Trim(), ConfigSource.GroupOverride), .. inherited]
             : inherited;
     }
+
+    /// <summary>
+    /// Returns the broker configs that supply a topic's value. Coordinator state is always fsynced, regardless of the
+    /// default for ordinary topics (ADR 0006).
+    /// </summary>
+    private static ImmutableArray<ConfigSynonym> InheritedBy(TopicImage? topic, ConfigDefinition definition) =>
+        topic is { IsInternal: true } && definition.Name == TopicConfigs.RaftLogDurability ? [] : definition.Synonyms;
 
     private string? DefaultOf(ConfigDefinition definition) =>
         BrokerDefaults.GetValueOrDefault(definition.Name) ?? definition.Default;

@@ -54,11 +54,9 @@ internal sealed record BackedUpMetadata(
     /// Returns a topic's configs as its cluster applied them. Unknown defaults are those of this broker.
     /// </summary>
     internal TopicSettings SettingsOf(TopicImage topic, ConfigLookup configs) =>
-        TopicSettings.Resolve(
-            config =>
-                topic.Configs.GetValueOrDefault(config.Name)?.Trim()
-                ?? Defaults.GetValueOrDefault(config.Name)
-                ?? configs.TopicConfig(Image, topic, config).Value,
-            topic.IsInternal
+        TopicSettings.Resolve(config =>
+            topic.Configs.GetValueOrDefault(config.Name)?.Trim()
+            ?? Defaults.GetValueOrDefault(config.Name)
+            ?? configs.TopicConfig(Image, topic, config).Value
         );
 }

@@ -260,6 +260,22 @@ public class ConfigDescriberTests
         Assert.Equal(("5", "3"), (statics.Find("log.retention.ms"), statics.Find("num.partitions")));
     }
 
+    [Fact]
+    public void An_internal_topic_reports_fsync_whatever_the_default_durability()
+    {
+        const string Durability = "raftlog.durability";
+        const string Offsets = Coordination.Metadata.TopicNames.ConsumerOffsets;
+        var controller = WithTopic();
+        controller.Run(controller.Machine.DecideCreateInternalTopic(Offsets, controller.NextId(), 1));
+        controller.Alter(ConfigResource.DefaultBroker, (ConfigOperation.Set, Durability, "quorum-memory"));
+
+        var config = One(controller, ConfigResource.Topic(Offsets), Durability);
+
+        Assert.Equal(("quorum-fsync", ConfigSource.Default), (config.Value, config.Source));
+        Assert.Equal("quorum-fsync", Assert.Single(config.Synonyms).Value);
+        Assert.Equal("quorum-memory", One(controller, Topic, Durability).Value);
+    }
+
     private static Controller WithTopic()
     {
         var controller = new Controller();
