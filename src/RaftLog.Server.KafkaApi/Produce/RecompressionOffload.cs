@@ -22,10 +22,10 @@ internal sealed class RecompressionOffload(
     ILogger logger
 )
 {
-    /// <summary>Smaller requests usually take less time than two thread wake-ups.</summary>
+    /// <summary>At a default level, smaller requests usually take less time than two thread wake-ups.</summary>
     private const int RecordBytesMin = 8 << 10;
 
-    /// <summary>True if the request is large enough, and has a batch whose topic requires another codec.</summary>
+    /// <summary>True if the request has a batch whose topic requires another codec, and that may take long.</summary>
     internal bool IsNeededBy(ProduceRequest request, bool usesTopicIds)
     {
         var bytes = 0L;
@@ -35,16 +35,17 @@ internal sealed class RecompressionOffload(
                 bytes += partition.Records.Length;
         }
 
-        if (bytes < RecordBytesMin)
-            return false;
         var image = cluster.Image;
         foreach (var requested in request.TopicData)
         {
             var isKnown = usesTopicIds
                 ? image.TryGetTopic(requested.TopicId, out var topic)
                 : image.TryGetTopic(requested.Name, out topic);
+            if (!isKnown)
+                continue;
             // topic is not null when isKnown is true.
-            if (isKnown && NeedsRecompression(requested, cluster.Configs.TopicSettings(image, topic!)))
+            var settings = cluster.Configs.TopicSettings(image, topic!);
+            if ((bytes >= RecordBytesMin || HasHighLevel(settings)) && NeedsRecompression(requested, settings))
                 return true;
         }
 
@@ -86,6 +87,18 @@ internal sealed class RecompressionOffload(
                 context.PauseReading(false);
             }
         }
+    }
+
+    /// <summary>At such a level even a small request is slow, because it may decompress to megabytes.</summary>
+    private static bool HasHighLevel(TopicSettings settings)
+    {
+        var level = settings.Get(TopicConfigs.CompressionType) switch
+        {
+            TopicCompression.Lz4 => TopicConfigs.CompressionLz4Level,
+            TopicCompression.Zstd => TopicConfigs.CompressionZstdLevel,
+            _ => null,
+        };
+        return level is not null && settings.Get(level) > TopicSettings.Default.Get(level);
     }
 
     private static bool NeedsRecompression(ProduceRequest.TopicProduceData topic, TopicSettings settings)

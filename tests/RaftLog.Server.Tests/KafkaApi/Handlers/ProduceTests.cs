@@ -400,6 +400,26 @@ public sealed class ProduceTests
         Assert.Equal(values, fetched.Values());
     }
 
+    [Theory]
+    [InlineData("zstd", "19", 1)]
+    [InlineData("lz4", "17", 1)]
+    [InlineData("zstd", "3", 0)]
+    [InlineData("lz4", "9", 0)]
+    public async Task A_small_request_leaves_the_socket_thread_only_at_a_high_level(string type, string level, int jobs)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("compression.type", type), ($"compression.{type}.level", level));
+        var value = new string('a', 100_000);
+        var offered = broker.BlockingWorkOffered;
+
+        await client.ProduceAsync("t", Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Gzip }, value));
+
+        Assert.Equal(jobs, broker.BlockingWorkOffered - offered);
+        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        Assert.Equal([value], fetched.Values());
+    }
+
     [Fact]
     public async Task Zstd_needs_version_7()
     {
