@@ -52,11 +52,6 @@ internal static class BatchAdmission
         var result = BatchValidator.Validate(records, rules, out summary);
         if (result != BatchValidationResult.Valid)
             return BatchRejection.Of(result, records, rules, partition, recordErrorsLeft);
-        if (records.Length > settings.Get(TopicConfigs.SegmentBytes))
-            return new BatchRejection(
-                ErrorCode.RecordListTooLarge,
-                $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.Get(TopicConfigs.SegmentBytes)} (segment.bytes)."
-            );
 
         if (
             settings.Get(TopicConfigs.ShareSchedulingEnable)
@@ -68,11 +63,23 @@ internal static class BatchAdmission
         if (rejection is not null)
             return rejection;
         // payload is not null: KeepOrRecompress returned no rejection.
+        var storedBytes = payload!.Length;
+
+        // Kafka checks only the stored size. The log can also hold a batch that recompression has enlarged.
+        if (Math.Min(records.Length, storedBytes) > settings.Get(TopicConfigs.SegmentBytes))
+        {
+            payload.Release();
+            return new BatchRejection(
+                ErrorCode.RecordListTooLarge,
+                $"The record batch has {storedBytes} bytes, which exceeds the topic's segment size of {settings.Get(TopicConfigs.SegmentBytes)} (segment.bytes)."
+            );
+        }
+
         if (summary.MaxTimestampNeedsRepair)
-            RecordBatch.RepairMaxTimestamp(payload!.Span, summary.MaxTimestamp);
+            RecordBatch.RepairMaxTimestamp(payload.Span, summary.MaxTimestamp);
         batch = new ProducedBatch
         {
-            Payload = payload!, // payload is not null: there was no rejection.
+            Payload = payload,
             RecordSpan = summary.LastOffsetDelta + 1,
             ProducerId = summary.ProducerId,
             ProducerEpoch = summary.ProducerEpoch,

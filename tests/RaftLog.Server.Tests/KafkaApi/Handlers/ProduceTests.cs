@@ -420,6 +420,26 @@ public sealed class ProduceTests
         Assert.Equal([value], fetched.Values());
     }
 
+    [Theory]
+    [InlineData("gzip", CompressionCodec.None, ErrorCode.None)]
+    [InlineData("uncompressed", CompressionCodec.Gzip, ErrorCode.None)]
+    [InlineData("producer", CompressionCodec.None, ErrorCode.RecordListTooLarge)]
+    public async Task A_batch_must_fit_a_segment_before_or_after_recompression(
+        string type,
+        CompressionCodec codec,
+        ErrorCode expected
+    )
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("compression.type", type), ("segment.bytes", "2048"));
+        var batch = Batches.Of(new RecordBatchOptions { Codec = codec }, new string('a', 20_000));
+
+        await client.SendAsync(Batches.Produce("t", 0, batch), 9);
+
+        Assert.Equal(expected, (await client.ReadAsync<ProduceResponse>()).Only().ErrorCode);
+    }
+
     [Fact]
     public async Task Zstd_needs_version_7()
     {
