@@ -50,7 +50,7 @@ internal sealed record BackupDetail(
 /// <param name="Topic">The topic.</param>
 /// <param name="TopicId">The topic id, in the format of Kafka's tools.</param>
 /// <param name="Partition">The partition index.</param>
-/// <param name="ReplicationFactor">The topic's number of replicas in the cluster that wrote the backup.</param>
+/// <param name="ReplicationFactor">The topic's highest number of replicas in the cluster that wrote the backup.</param>
 /// <param name="Time">The restore point in Unix milliseconds; null if the partition was never uploaded.</param>
 /// <param name="StartOffset">The first offset.</param>
 /// <param name="EndOffset">The exclusive end of the records.</param>

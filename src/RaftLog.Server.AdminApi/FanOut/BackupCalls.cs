@@ -222,7 +222,7 @@ internal sealed class BackupCalls : IBackupPeers
                 point.Topic.Name,
                 point.Topic.Id.ToKafkaString(),
                 point.Index,
-                point.Topic.ReplicationFactor,
+                point.ReplicationFactor,
                 point.Backup?.TimeMs,
                 point.Backup?.StartOffset.Value ?? 0,
                 point.Backup?.EndOffset.Value ?? 0,

@@ -53,8 +53,12 @@ internal sealed record BackupSurvey(
             .. from topic in topics
             let settings = metadata.SettingsOf(topic, configs)
             let downloads = topic.IsInternal || settings.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+            let factor = (short)topic.Partitions.Max(static each => each.Assignment.CopyCount())
             from partition in topic.Partitions
-            select new RestorePoint(topic, partition.Index, TieringConfigs.Of(settings, topic).Uploads, downloads),
+            select new RestorePoint(topic, partition.Index, TieringConfigs.Of(settings, topic).Uploads, downloads)
+            {
+                ReplicationFactor = factor,
+            },
         ];
 
     /// <summary>Returns the partitions whose problems the operator has not accepted.</summary>

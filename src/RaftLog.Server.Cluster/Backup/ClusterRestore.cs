@@ -80,11 +80,11 @@ internal sealed class ClusterRestore(
             select $"The backup does not record its cluster's topic defaults, and this cluster's default {name} would delete restored records. Set it under topicDefaults."
         );
         (survey, var safeMs, var rewinds, var ofGroups) = await RewindAsync(survey, order.KeepsPositions);
-        var topics = survey.Partitions.Select(static point => point.Topic).DistinctBy(static topic => topic.Id);
+        var topics = survey.Partitions.DistinctBy(static point => point.Topic.Id).Select(RestoreStart.NewTopicOf);
         string[] ofTopics = [.. WarningsOfTopics(survey)];
         var report = await start.RunAsync(
             survey,
-            new(topics.Select(static topic => KeyValuePair.Create(topic.Id, RestoreStart.NewTopicOf(topic)))),
+            new(topics.Select(static topic => KeyValuePair.Create(topic.Id, topic))),
             safeMs,
             new Acceptance(order.Accepted),
             order.IsDryRun,

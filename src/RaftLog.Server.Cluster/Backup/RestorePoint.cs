@@ -10,6 +10,9 @@ namespace RaftLog.Server.Cluster.Backup;
 /// <param name="Downloads">True if the replicas copy the records to their disks.</param>
 internal sealed record RestorePoint(TopicImage Topic, int Index, bool IsUploaded, bool Downloads)
 {
+    /// <summary>The highest number of data replicas in the topic. A restore gives it to every partition.</summary>
+    internal required short ReplicationFactor { get; init; }
+
     /// <summary>The chosen manifest; null if the partition starts empty.</summary>
     internal PartitionBackup? Backup { get; init; }
 

@@ -43,14 +43,18 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
 
     internal bool MayVerify() => time.GetElapsedTime(_startedAt) < VerifyTime;
 
-    internal static NewTopic NewTopicOf(TopicImage topic) =>
+    /// <summary>Describes the topic of any one of its partitions.</summary>
+    internal static NewTopic NewTopicOf(RestorePoint point) =>
         new()
         {
-            Name = topic.Name,
-            Id = topic.Id,
-            Partitions = topic.Partitions.Length,
-            ReplicationFactor = (short)topic.Partitions.Max(static each => each.Assignment.CopyCount()),
-            Configs = [.. topic.Configs.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value))],
+            Name = point.Topic.Name,
+            Id = point.Topic.Id,
+            Partitions = point.Topic.Partitions.Length,
+            ReplicationFactor = point.ReplicationFactor,
+            Configs =
+            [
+                .. point.Topic.Configs.Select(static each => new KeyValuePair<string, string?>(each.Key, each.Value)),
+            ],
         };
 
     /// <param name="survey">The partitions.</param>

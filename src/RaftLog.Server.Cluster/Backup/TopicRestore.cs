@@ -83,7 +83,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var survey = Survey(order, metadata, points);
         var report = await start.RunAsync(
             survey,
-            new() { [topic.Id] = NewTopicOf(order, topic) },
+            new() { [topic.Id] = NewTopicOf(order, points[0]) },
             long.MaxValue,
             new Acceptance(order.Accepted),
             order.IsDryRun,
@@ -172,9 +172,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             yield return "The topic's remote.log.delete.on.disable would delete the restored records at once. To keep them, add --config remote.log.delete.on.disable=false.";
     }
 
-    private NewTopic NewTopicOf(TopicRestoreOrder order, TopicImage topic)
+    private NewTopic NewTopicOf(TopicRestoreOrder order, RestorePoint point)
     {
-        var stored = RestoreStart.NewTopicOf(topic);
+        var stored = RestoreStart.NewTopicOf(point);
         return stored with
         {
             Name = order.NewName,

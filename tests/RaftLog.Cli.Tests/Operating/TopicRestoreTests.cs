@@ -317,6 +317,25 @@ public class TopicRestoreTests
     }
 
     [Fact]
+    public async Task A_first_partition_with_fewer_replicas_does_not_hide_a_lowered_replication_factor()
+    {
+        var store = new TestObjectStore();
+        await using (var source = await LiveCluster.StartAsync(2, isSteady: true, store))
+        {
+            var scene = new CliScenario(source);
+            await scene.DoAsync("topic create orders --partitions 2 -r 2");
+            await scene.DoAsync("partition reassign orders-0 --to 1 --yes");
+            await BackupTests.BackUpAsync(scene);
+        }
+
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var preview = await live.Administrator().DoAsync("cluster restore --dry-run");
+
+        Assert.Contains("replication factor of 1 topic is lowered to 1", preview.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_restore_that_is_rejected_although_its_objects_are_intact_reports_no_corruption()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
