@@ -36,6 +36,9 @@ internal sealed record TopicRestoreOrder(
 /// </summary>
 internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluster, TimeProvider time)
 {
+    private const string UploadsDisabled =
+        "The topic's configs disable uploads, so its newest records are not in the backup.";
+
     /// <exception cref="BackupException">The restore is rejected, and no topic has changed.</exception>
     internal async Task<RestoreReport> RunAsync(TopicRestoreOrder order)
     {
@@ -77,8 +80,11 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             BackupSurvey.PointsOf(metadata, cluster.Configs, [topic]),
             choice.ChooseAsync
         );
+        var isReplaced = existing?.Id == topic.Id;
         if (isLive && order.BeforeMs is null)
-            points = await WithLiveProblemsAsync(points, uploads, isReplaced: existing?.Id == topic.Id);
+            points = await WithLiveProblemsAsync(points, uploads, isReplaced);
+        else if (isLive && isReplaced && !points[0].IsUploaded)
+            points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
         points = WithOwnQueues(order, points);
         var survey = Survey(order, metadata, points);
         var report = await start.RunAsync(
@@ -116,7 +122,8 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         TopicImage? existing
     )
     {
-        if (!isLive && order.BeforeMs is null && points.Min(static each => each.CompleteMs) is > 0 and var completeMs)
+        var mayLackRecords = order.BeforeMs is null ? !isLive : !points[0].IsUploaded;
+        if (mayLackRecords && points.Min(static each => each.CompleteMs) is > 0 and var completeMs)
             yield return $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.";
         if (existing is not null && existing.Id != points[0].Topic.Id)
             yield return $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.";
@@ -216,9 +223,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             if (uploads.FirstOrDefault(each => each.Partition == id) is { Problem: { } problem, Lost: null or [] })
                 return point.WithProblem(problem);
             if (!point.IsUploaded)
-                return point.WithProblem(
-                    "The topic's configs disable uploads, so its newest records are not in the backup."
-                );
+                return point.WithProblem(UploadsDisabled);
             if (!leaders.Contains(id))
                 return point.WithProblem(
                     $"It has no leader, so records after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(point.CompleteMs))} may exist only on a broker that is down."

@@ -46,6 +46,23 @@ public class TopicRestoreTests
     }
 
     [Fact]
+    public async Task A_time_at_which_uploads_were_paused_does_not_replace_the_only_copy_of_the_records()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic config set orders remote.log.copy.disable=true --yes");
+        await BackupTests.BackUpAsync(scene);
+        await scene.DoAsync("produce orders --partition 0", "local\n");
+        var restore = $"topic restore orders --before {TimeAfter(TimeSpan.Zero)}";
+
+        (await scene.RunAsync($"{restore} --replace --yes")).Fails(ExitCode.Failed, "disable uploads");
+        var copy = await scene.DoAsync($"{restore} --as payments");
+
+        Assert.Equal(FirstPartition + "local\n", (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+        Assert.Contains("may not have been uploaded", copy.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_active_group_rejects_a_replacement_and_its_dry_run()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
