@@ -62,15 +62,17 @@ internal sealed class ReplacedOffsets
     /// <summary>Commits the offsets again, within the restored offsets.</summary>
     internal async Task CommitAsync(IReadOnlyList<BackupPartition> restored)
     {
+        // A group also gets an offset where it had none, because auto.offset.reset could skip the restored records.
+        var rewound =
+            from groupId in _commits.Select(static each => each.Group).Distinct()
+            from index in _recreated
+            select (Group: groupId, Partition: new TopicPartition(_topic, index), Offset: 0L, Metadata: "");
         var kept =
-            from commit in _commits
+            from commit in rewound.UnionBy(_commits, static each => (each.Group, each.Partition))
             join partition in restored on commit.Partition.Partition equals partition.Partition
-            let start = partition.StartOffset.Value
             let end = partition.EndOffset.Value
-            let isRecreated = _recreated.Contains(partition.Partition)
-            let offset = isRecreated ? start : Math.Max(start, Math.Min(commit.Offset, end))
-            let keepsMetadata = !isRecreated
-                && offset == commit.Offset
+            let offset = Math.Max(partition.StartOffset.Value, Math.Min(commit.Offset, end))
+            let keepsMetadata = offset == commit.Offset
                 && !FinishedLetters.ListsOffsetsFrom(end, offset, commit.Metadata)
             group (commit.Partition, (offset, keepsMetadata ? commit.Metadata : "")) by commit.Group;
         foreach (var group in kept)
@@ -135,8 +137,8 @@ internal sealed class ReplacedOffsets
     }
 
     /// <summary>
-    /// Finds the existing partitions that have only newer records at the backup's offsets. Another topic id alone
-    /// proves nothing, because an earlier restore changes the id too.
+    /// Finds the partitions that the existing topic lacks, or that have only newer records at the backup's offsets.
+    /// Another topic id alone proves nothing, because an earlier restore changes the id too.
     /// </summary>
     private async Task<HashSet<int>> FindRecreatedAsync(
         TopicDescription existing,
@@ -159,6 +161,7 @@ internal sealed class ReplacedOffsets
             .. ends.Keys.Where(partition =>
                 starts[partition] < ends[partition] && newer[partition] == starts[partition]
             ),
+            .. planned.Select(static each => each.Partition).Where(index => index >= existing.Partitions.Count),
         ];
 
         Task<Dictionary<int, long>> FindAsync(Position position) =>

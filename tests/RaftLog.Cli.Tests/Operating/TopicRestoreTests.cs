@@ -137,7 +137,7 @@ public class TopicRestoreTests
 
         await scene.DoAsync($"topic restore orders --id={topicId} --replace --yes");
 
-        Assert.Equal([(0, "")], await ListCommitsAsync(live, scene));
+        Assert.Equal([(0, ""), (0, ""), (0, "")], await ListCommitsAsync(live, scene));
     }
 
     [Fact]
