@@ -60,6 +60,7 @@ internal sealed class ReplacedOffsets
     }
 
     /// <summary>Commits the offsets again, within the restored offsets.</summary>
+    /// <exception cref="CliException">A group's commit has failed. The other groups have their offsets.</exception>
     internal async Task CommitAsync(IReadOnlyList<BackupPartition> restored)
     {
         // A group also gets an offset where it had none, because auto.offset.reset could skip the restored records.
@@ -75,8 +76,26 @@ internal sealed class ReplacedOffsets
             let keepsMetadata = offset == commit.Offset
                 && !FinishedLetters.ListsOffsetsFrom(end, offset, commit.Metadata)
             group (commit.Partition, (offset, keepsMetadata ? commit.Metadata : "")) by commit.Group;
+        List<(string Group, string Reason)> failed = [];
         foreach (var group in kept)
-            await new GroupCommits(_client, group.Key).AlterAsync(group.ToDictionary(), _run.Token);
+        {
+            try
+            {
+                await new GroupCommits(_client, group.Key).AlterAsync(group.ToDictionary(), _run.Token);
+            }
+            catch (RaftLogException e)
+            {
+                failed.Add((group.Key, e.Message));
+            }
+        }
+
+        if (failed is [var first, ..])
+            throw new CliException(
+                ExitCode.Failed,
+                $"Topic {_topic} was replaced, but these groups have lost their offsets in it: {string.Join(", ", failed.Select(static each => each.Group))}.",
+                first.Reason,
+                "Stop their consumers, and set the offsets that are printed above with 'raftlog group seek'."
+            );
     }
 
     /// <summary>Fails while the offsets still exist if the user's ACLs do not allow a commit.</summary>

@@ -78,6 +78,39 @@ public class TopicRestoreTests
     }
 
     [Fact]
+    public async Task A_consumer_that_starts_during_a_replacement_costs_no_other_group_its_offsets()
+    {
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var scene = await BackedUpAsync(live);
+        var (admin, shipping) = (live.Client.Admin, scene.Own("shipping"));
+        await admin.AlterGroupOffsetsAsync(shipping, await admin.ListGroupOffsetsAsync(scene.Billing, Ct), Ct);
+        TaskCompletionSource planned = new(TaskCreationOptions.RunContinuationsAsynchronously),
+            joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        store.Store.Intercept = async (_, effect, ct) =>
+        {
+            effect();
+            if (!store.Store.Objects.Keys.Any(static key => Path.GetExtension(key) == ".plan"))
+                return;
+            planned.TrySetResult();
+            await joined.Task.WaitAsync(ct);
+        };
+        var restore = scene.RunAsync("topic restore orders --replace --yes");
+        await planned.Task.WaitAsync(RunningCommand.WaitTimeout, Ct);
+        await using var consumer = live.Client.CreateConsumer<string, string>(
+            new() { GroupId = scene.Billing, Topics = [scene.Orders] }
+        );
+        await using var batches = consumer.ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+        Assert.True(await batches.MoveNextAsync());
+
+        joined.SetResult();
+        var outcome = await restore;
+
+        Assert.Equal([1, 1, 1], (await admin.ListGroupOffsetsAsync(shipping, Ct)).Values);
+        outcome.Fails(ExitCode.Failed, "was replaced", scene.Billing);
+    }
+
+    [Fact]
     public async Task The_retention_that_would_delete_restored_records_again_must_be_replaced()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
