@@ -7,11 +7,15 @@ internal sealed class RestoredGroups(BackupApi api, string topic, ReplacedOffset
 {
     /// <summary>Subscribes the share groups to the topic, and backs up the groups' new records.</summary>
     /// <param name="restored">The share groups that have state in the topic.</param>
-    internal async Task ConnectAsync(IEnumerable<string> restored)
+    internal async Task ConnectAsync(IReadOnlyList<string> restored)
     {
         var shareGroups = restored.Union(replaced?.ShareGroups ?? []).ToList();
         if (shareGroups.Count == 0 && replaced is not { HasCommits: true })
             return;
+        if (shareGroups.Except(restored).ToList() is [_, ..] stateless)
+            api.Run.Terminal.WriteLines(
+                $"Warning: these share groups have no state in the restored topic {topic}, so their share.auto.offset.reset may skip or repeat its records: {string.Join(", ", stateless)}. Set their positions with 'raftlog group seek'."
+            );
         await SubscribeAsync(shareGroups);
 
         // The backup's offsets name the old topic id, so a restored cluster would not continue from them.

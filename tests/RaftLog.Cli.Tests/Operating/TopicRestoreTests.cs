@@ -216,6 +216,22 @@ public class TopicRestoreTests
         Assert.Contains(scene.Own("in the backup: mailers"), preview.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_copy_that_replaces_a_queue_warns_that_the_share_group_has_no_state()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        var inPlace = await scene.DoAsync("topic restore orders --replace --yes");
+        await scene.CreateAsync(scene.Payments);
+        await scene.DoAsync("produce payments", "payment\n");
+
+        var copied = await scene.DoAsync("topic restore payments --as orders --replace --yes");
+
+        Assert.DoesNotContain("have no state", inPlace.Error, StringComparison.Ordinal);
+        Assert.Contains(scene.Own("skip or repeat its records: mailers"), copied.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
