@@ -90,7 +90,7 @@ internal sealed class RestoreTopic : RestoreVerb
         async Task RestoreAsync()
         {
             var offsets = await ReadOffsetsAsync();
-            var receipt = await SendAsync(request, describes: planned is null);
+            var receipt = await WarnIfUnconfirmedAsync(run, name, offsets, SendAsync(request, planned is null));
             if (offsets is not { HasCommits: true })
                 run.Terminal.WriteInfo(
                     $"Consumer groups have no offsets in {name}. Set them with 'raftlog group seek'."
@@ -113,6 +113,28 @@ internal sealed class RestoreTopic : RestoreVerb
             if (describes && receipt.Contents is { } contents)
                 Describe(run, receipt, contents, row);
             return receipt;
+        }
+    }
+
+    /// <summary>The controller continues a restore even if the command is interrupted, or loses its broker.</summary>
+    private static async Task<RestoreReceipt> WarnIfUnconfirmedAsync(
+        Invocation run,
+        string name,
+        ReplacedOffsets? offsets,
+        Task<RestoreReceipt> restore
+    )
+    {
+        try
+        {
+            return await restore;
+        }
+        catch (Exception e) when (run.IsInterrupted || e is CliException { ExitCode: ExitCode.CannotConnect })
+        {
+            var remedy = offsets is { HasCommits: true }
+                ? " If it does, the groups lose their offsets: set those above with 'raftlog group seek'."
+                : "";
+            run.Terminal.WriteLines($"Warning: the restore of {name} may still take effect.{remedy}");
+            throw;
         }
     }
 

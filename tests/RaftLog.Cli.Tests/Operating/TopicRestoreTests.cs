@@ -85,18 +85,10 @@ public class TopicRestoreTests
         var scene = await BackedUpAsync(live);
         var (admin, shipping) = (live.Client.Admin, scene.Own("shipping"));
         await admin.AlterGroupOffsetsAsync(shipping, await admin.ListGroupOffsetsAsync(scene.Billing, Ct), Ct);
-        TaskCompletionSource planned = new(TaskCreationOptions.RunContinuationsAsynchronously),
-            joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        store.Store.Intercept = async (_, effect, ct) =>
-        {
-            effect();
-            if (!store.Store.Objects.Keys.Any(static key => Path.GetExtension(key) == ".plan"))
-                return;
-            planned.TrySetResult();
-            await joined.Task.WaitAsync(ct);
-        };
+        TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var planned = HoldAfterPlanAsync(store, joined.Task);
         var restore = scene.RunAsync("topic restore orders --replace --yes");
-        await planned.Task.WaitAsync(RunningCommand.WaitTimeout, Ct);
+        await planned;
         await using var consumer = live.Client.CreateConsumer<string, string>(
             new() { GroupId = scene.Billing, Topics = [scene.Orders] }
         );
@@ -108,6 +100,24 @@ public class TopicRestoreTests
 
         Assert.Equal([1, 1, 1], (await admin.ListGroupOffsetsAsync(shipping, Ct)).Values);
         outcome.Fails(ExitCode.Failed, "was replaced", scene.Billing);
+    }
+
+    [Fact]
+    public async Task An_interrupted_replacement_warns_that_it_may_take_effect()
+    {
+        var store = new TestObjectStore();
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var scene = await BackedUpAsync(live);
+        TaskCompletionSource interrupted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var planned = HoldAfterPlanAsync(store, interrupted.Task);
+        var restore = scene.Shell.Start(scene.Own("topic restore orders --replace --yes"));
+        await planned;
+
+        var outcome = await restore.InterruptAsync();
+        interrupted.SetResult();
+
+        outcome.Expect(ExitCode.Interrupted);
+        Assert.Contains("may still take effect. If it does, the groups lose", outcome.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -471,6 +481,21 @@ public class TopicRestoreTests
 
         List<string> ListCopies() =>
             [.. store.Store.Objects.Keys.Where(static key => Path.GetExtension(key) == ".metadata")];
+    }
+
+    /// <summary>Completes when a restore has stored its plan. The store's requests then wait for a task.</summary>
+    private static Task HoldAfterPlanAsync(TestObjectStore store, Task released)
+    {
+        TaskCompletionSource planned = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        store.Store.Intercept = async (_, effect, ct) =>
+        {
+            effect();
+            if (!store.Store.Objects.Keys.Any(static key => Path.GetExtension(key) == ".plan"))
+                return;
+            planned.TrySetResult();
+            await released.WaitAsync(ct);
+        };
+        return planned.Task.WaitAsync(RunningCommand.WaitTimeout, Ct);
     }
 
     private static string TimeAfter(TimeSpan span) =>
