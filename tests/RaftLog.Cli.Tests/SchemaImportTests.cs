@@ -196,7 +196,7 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl} --skip-subject a*");
 
         Assert.Equal(["z AVRO 2 2 BACKWARD"], (await OnAsync(_target, "list")).Rows[1..]);
-        Assert.Equal(100_005, await RegisterAsync("new.json"));
+        Assert.Equal(200_005, await RegisterAsync("new.json"));
     }
 
     [Fact]
@@ -252,7 +252,7 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         );
 
         Assert.Equal(before, await StateOfAsync(_target));
-        Assert.Equal(100_004, await RegisterAsync("new.json"));
+        Assert.Equal(200_004, await RegisterAsync("new.json"));
     }
 
     /// <summary>

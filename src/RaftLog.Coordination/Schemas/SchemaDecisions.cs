@@ -33,7 +33,7 @@ public static class SchemaDecisions
     /// The number of ids to skip after a restore. A backup can lack the last registrations, while restored records and
     /// the caches of clients still have their ids.
     /// </summary>
-    private const int RestoreIdGap = 100_000;
+    public const int RestoreIdGap = 100_000;
 
     /// <summary>Returns the new version and the image with it, or null if the check must be repeated.</summary>
     public static SchemaDecision<(SubjectVersion Key, SchemaImage Image)?> Register(

@@ -42,11 +42,33 @@ public class SchemaBackupTests
         await shell.DoAsync("schema get long");
     }
 
-    private static async Task RegisterAsync(LiveCluster live, string type)
+    [Fact]
+    public async Task A_restored_registry_and_its_imported_copy_assign_different_ids()
+    {
+        await using (var lost = await StartAsync())
+        {
+            await RegisterAsync(lost, "int");
+            await BackupTests.BackUpAsync(new CliScenario(lost));
+        }
+
+        await using var primary = await StartAsync();
+        await primary.Administrator().DoAsync("cluster restore");
+        await using var standby = await LiveCluster.StartAsync(1);
+        var shell = standby.Administrator();
+        shell.Write("password", LiveCluster.Password);
+
+        await shell.DoAsync(
+            $"schema import {primary.Cluster[1].Server!.SchemaRegistryUrl} --source-user {LiveCluster.User} --source-password-file password"
+        );
+
+        Assert.NotEqual(await RegisterAsync(primary, "long"), await RegisterAsync(standby, "string"));
+    }
+
+    private static async Task<int> RegisterAsync(LiveCluster live, string type)
     {
         var shell = live.Administrator();
         shell.Write("schema.avsc", $"\"{type}\"");
-        await shell.DoAsync($"schema register {type} schema.avsc");
+        return (await shell.DoAsync($"schema register {type} schema.avsc -o json")).Item.GetProperty("id").GetInt32();
     }
 
     private Task<LiveCluster> StartAsync() => LiveCluster.StartAsync(1, isSteady: true, _store);
