@@ -132,6 +132,19 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_source_that_overrides_all_modes_leaves_no_subject_read_only()
+    {
+        await OnAsync(_source, "config z --mode readwrite");
+        await OnAsync(_source, "config --mode readonly_override");
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        Assert.Contains("READONLY_OVERRIDE", (await OnAsync(_target, "config z")).Out, StringComparison.Ordinal);
+
+        await OnAsync(_target, "config --mode readwrite");
+
+        Assert.Contains("READWRITE", (await OnAsync(_target, "config z")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_subject_whose_route_a_gateway_breaks_fails_the_import()
     {
         await OnAsync(_source, "register shop/money new.json");

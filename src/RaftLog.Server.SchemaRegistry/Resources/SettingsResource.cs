@@ -22,13 +22,17 @@ internal static class SettingsResource
                 $"Subject '{call.Subject}' does not have subject-level compatibility configured"
             );
 
+    /// <summary>An import stores a subject's mode, so a global READONLY_OVERRIDE must not hide that mode.</summary>
     internal static JsonNode GetMode(RegistryCall call) =>
-        HasMode(call) || call.Flag("defaultToGlobal")
-            ? ModeOf(call.Image.EffectiveSettings(call.Subject).Mode)
-            : throw new RegistryException(
-                RegistryError.SubjectModeNotFound,
-                $"Subject '{call.Subject}' does not have subject-level mode configured"
-            );
+        ModeOf(
+            call.Subject.Length == 0 || call.Flag("defaultToGlobal")
+                ? call.Image.EffectiveSettings(call.Subject).Mode
+                : call.Image.OwnSettings(call.Subject).Mode
+                    ?? throw new RegistryException(
+                        RegistryError.SubjectModeNotFound,
+                        $"Subject '{call.Subject}' does not have subject-level mode configured"
+                    )
+        );
 
     internal static async Task<RegistryResponse> SetConfigAsync(RegistryCall call)
     {
