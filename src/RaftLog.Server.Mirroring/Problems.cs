@@ -76,6 +76,13 @@ internal static class Problems
             "Delete that topic, or leave it out with 'raftlog mirror start --exclude'."
         );
 
+    internal static MirrorProblem PromotedNameClash { get; } =
+        NameClash with
+        {
+            Severity = Severity.Warning,
+            Message = "The topic of this name has been promoted in this cluster, so it is not copied.",
+        };
+
     internal static MirrorProblem Lagging { get; } =
         Transient("lagging", "The source has records that are not copied yet.", Wait);
 

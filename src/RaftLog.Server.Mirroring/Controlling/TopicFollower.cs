@@ -32,7 +32,11 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
             metadata = metadata.With((await source.ReadMetadataAsync(unlisted, ct)).RequireClusterOf(mirror));
         var followed = metadata.Topics.Where(each => MirroredTopics.IsFollowed(image, mirror, each.Name)).ToList();
         var configs = await source.ReadConfigsAsync(followed.Select(static each => each.Name), ct);
-        var survey = new TopicSurvey(metadata, [], []);
+        var promoted =
+            from each in metadata.Topics
+            where mirror.Selects(each.Name) && !MirroredTopics.IsFollowed(image, mirror, each.Name)
+            select Problems.PromotedNameClash.For(each.Name);
+        var survey = new TopicSurvey(metadata, [], [.. promoted]);
         foreach (var (name, topic) in followed)
         {
             var (error, values) = configs.GetValueOrDefault(name, (ErrorCode.UnknownServerError, []));

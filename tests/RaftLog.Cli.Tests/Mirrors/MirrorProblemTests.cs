@@ -38,6 +38,23 @@ public class MirrorProblemTests
     }
 
     [Fact]
+    public async Task A_mirror_that_is_started_again_warns_of_its_promoted_topics()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.MirrorAsync();
+        await pair.AtTarget.DoAsync("mirror stop kafka");
+        await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
+
+        var excluded = await pair.AtTarget.DoAsync("mirror check kafka --exclude orders -o json");
+        var started = await pair.AtTarget.DoAsync("mirror start kafka -o json");
+
+        Assert.DoesNotContain("nameClash", MirrorPair.CodesOf(excluded.Item));
+        Assert.Contains("nameClash", MirrorPair.CodesOf(started.Item));
+        Assert.Equal(["orders"], await pair.AwaitProblemAsync("nameClash"));
+    }
+
+    [Fact]
     public async Task The_length_of_all_patterns_and_the_list_of_unmatched_patterns_are_limited()
     {
         await using var pair = await MirrorPair.StartAsync();
