@@ -200,6 +200,26 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         );
     }
 
+    [Theory]
+    [InlineData("""{ "type": "record", "name": "Order", "fields": [] }""", true)]
+    [InlineData("""{"type":"record","name":"Order","fields":[{"name":"refund","type":"int"}]}""", false)]
+    public async Task A_reference_to_a_skipped_subject_needs_the_same_schema_in_the_target(string own, bool isImported)
+    {
+        _shell.Write("own.avsc", own);
+        foreach (var line in (string[])["register z new.json", "delete z --yes", "register z own.avsc"])
+            await OnAsync(_target, line);
+
+        var import = await RunOnAsync(
+            _target.SchemaRegistryUrl,
+            $"import {_source.SchemaRegistryUrl} --skip-subject z"
+        );
+
+        if (isImported)
+            import.Expect(ExitCode.Success);
+        else
+            import.Fails(ExitCode.Failed, "version 2 of the skipped subject z");
+    }
+
     [Fact]
     public async Task The_ids_of_skipped_and_permanently_deleted_schemas_are_reserved()
     {

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using RaftLog.Client.SchemaRegistry;
 using RaftLog.Coordination.Schemas;
 using RaftLog.Server.SchemaRegistry;
 
@@ -13,6 +14,7 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
 {
     private static readonly string[] ConfigKeys = ["normalize", "compatibilityGroup", "alias"];
     private static readonly string[] RuleSetKeys = ["ruleSet", "defaultRuleSet", "overrideRuleSet"];
+    private static readonly string[] SchemaKeys = ["schema", "schemaType", "references"];
 
     internal RegistryContents Source => source;
 
@@ -78,7 +80,11 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
     {
         var copy = new InMemoryRegistry();
         await RunAsync(Steps(target, existing: null, SubjectSettings.ReadWrite, present: []));
-        return await RunAsync(Steps(source, target, Mode, present: []));
+        return
+        [
+            .. await RunAsync(Steps(source, target, Mode, present: [])),
+            .. await CheckSkippedReferencesAsync(copy, token),
+        ];
 
         async Task<List<string>> RunAsync(IEnumerable<ImportStep> steps)
         {
@@ -133,6 +139,55 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
             .. Settings(subjects, target, fallback: null),
             ImportStep.SetMode("", target.Modes.GetValueOrDefault("") ?? SubjectSettings.ReadWrite),
         ];
+    }
+
+    /// <summary>
+    /// A reference to a skipped subject resolves to the target's version. If that version has another schema, the
+    /// imported id would get another meaning.
+    /// </summary>
+    private async Task<List<string>> CheckSkippedReferencesAsync(InMemoryRegistry copy, CancellationToken token)
+    {
+        List<string> problems = [];
+        var ids = target.Versions.ToDictionary(
+            static each => (each.Subject, each.Version),
+            static each => each.Schema.Id
+        );
+        foreach (var version in source.Versions)
+        {
+            foreach (var skipped in source.SkippedReferencesOf(version))
+            {
+                if (ids.TryGetValue((skipped.Subject, skipped.Version), out var id) && await FindIdAsync(skipped) != id)
+                    problems.Add(
+                        $"{version}: It references version {skipped.Version} of the skipped subject {skipped.Subject}, which is a different schema in the target."
+                    );
+            }
+        }
+
+        return problems;
+
+        async Task<int?> FindIdAsync(CopiedVersion version)
+        {
+            var body = new JsonObject(
+                SchemaKeys.Select(key => KeyValuePair.Create(key, version.Body[key]?.DeepClone()))
+            );
+            try
+            {
+                var response = await copy.SendAsync(
+                    new(
+                        HttpMethod.Post.Method,
+                        $"/{SchemaRegistryClient.PathOf(version.Subject)}?deleted=true",
+                        Sender: null,
+                        Encoding.UTF8.GetBytes(body.ToJsonString())
+                    ),
+                    token
+                );
+                return response.Json.GetProperty("id").GetInt32();
+            }
+            catch (RegistryException)
+            {
+                return null;
+            }
+        }
     }
 
     private static IEnumerable<ImportStep> Steps(

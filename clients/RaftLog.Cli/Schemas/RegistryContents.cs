@@ -79,6 +79,30 @@ internal sealed class RegistryContents
         return contents;
     }
 
+    /// <summary>Lists the versions of skipped subjects that a version references, also through each other.</summary>
+    internal List<CopiedVersion> SkippedReferencesOf(CopiedVersion version)
+    {
+        List<CopiedVersion> found = [];
+        Stack<CopiedVersion> pending = new([version]);
+        while (pending.TryPop(out var next))
+        {
+            foreach (var reference in next.Schema.Schema.References.Where(each => _skips(each.Subject)))
+            {
+                if (
+                    _bySubject.TryGetValue(reference.Subject, out var versions)
+                    && versions.TryGetValue(reference.Version, out var referenced)
+                    && !found.Contains(referenced)
+                )
+                {
+                    found.Add(referenced);
+                    pending.Push(referenced);
+                }
+            }
+        }
+
+        return found;
+    }
+
     private static JsonObject ObjectOf(JsonElement json) => JsonObject.Create(json.Clone()) ?? [];
 
     private async Task ReadSubjectAsync(string subject)
