@@ -66,7 +66,10 @@ internal sealed class CopyProgress(long nowMs)
         lock (_gate)
         {
             var reportedFromMs = isTransient ? nowMs + GraceMs : nowMs;
-            _problem = (problem, Math.Min(reportedFromMs, _problem?.ReportedFromMs ?? long.MaxValue));
+
+            // An outage must not hide from a forced promotion that the source had another topic.
+            if (_problem?.Problem != Problems.Recreated)
+                _problem = (problem, Math.Min(reportedFromMs, _problem?.ReportedFromMs ?? long.MaxValue));
             _isCopying = false;
         }
     }

@@ -226,6 +226,24 @@ public class MirrorProblemTests
         await pair.AssertCopiedAsync("orders");
     }
 
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_recreated_topic_is_still_reported_when_the_source_is_lost()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 2);
+        await pair.MirrorAsync();
+        await pair.AtSource.DoAsync("topic delete orders --yes");
+        await pair.CreateAsync("orders", records: 5);
+        await pair.AwaitProblemAsync("recreated");
+        await pair.Source.Cluster[1].CrashAsync();
+        await pair.AwaitProblemAsync("unreachable");
+
+        var forced = await pair.AtTarget.DoAsync("mirror promote kafka --force --yes -o json");
+
+        Assert.Contains("recreated", MirrorPair.CodesOf(forced.Item));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(20)]
