@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
@@ -27,8 +28,11 @@ internal sealed class GroupOffsets(
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILogger _log = ConsumerLog.Of(client);
+
+    [SuppressMessage("Usage", "CA2213", Justification = "A disposed semaphore never completes its waiters.")]
     private readonly SemaphoreSlim _commitLock = new(1);
     private long _renewedAt = client.Time.GetTimestamp();
+    private volatile bool _isDisposed;
 
     internal string GroupId => settings.GroupId;
 
@@ -138,6 +142,7 @@ internal sealed class GroupOffsets(
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
+            Disposal.ThrowIf(_isDisposed, typeof(Consumer<,>));
             var time = client.Time;
             var unchanged =
                 membership.Identity == CommitIdentity.NoMember && !IsTransactional
@@ -178,6 +183,7 @@ internal sealed class GroupOffsets(
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
+            Disposal.ThrowIf(_isDisposed, typeof(Consumer<,>));
             await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, retryDeadline, ct)
                 .ConfigureAwait(false);
         }
@@ -220,7 +226,8 @@ internal sealed class GroupOffsets(
         return request;
     }
 
-    public void Dispose() => _commitLock.Dispose();
+    /// <summary>Fails the commits that have not begun. A commit in flight still gets its response.</summary>
+    public void Dispose() => _isDisposed = true;
 
     /// <summary>
     /// Returns true if the member epoch is changing, so that the commit should be retried with the new epoch.

@@ -279,6 +279,28 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(1, await CommittedAsync(observer, topic));
     }
 
+    [Fact]
+    public async Task Disposal_completes_a_commit_in_flight_and_fails_the_commits_that_wait_for_it()
+    {
+        await using var client = broker.Connect();
+        await using var observer = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0, 1, 2]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+        var records = await consumer.ReadAsync(Ct).Take(3).ToListAsync(Ct);
+        broker.Proxy.Plan(ApiKey.OffsetCommit, Fault.HoldResponse);
+        var inFlight = consumer.CommitRecordsAsync([records[0]], Ct);
+        await Waiting.UntilAsync(async () => await CommittedAsync(observer, topic) == 1);
+        Task[] waiting = [consumer.CommitRecordsAsync([records[1]], Ct), consumer.CommitThroughAsync(records[2], Ct)];
+
+        await consumer.DisposeAsync();
+        broker.Proxy.ReleaseHeldResponses();
+
+        Assert.Empty(await inFlight);
+        foreach (var commit in waiting)
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => commit);
+        Assert.Equal(1, await CommittedAsync(observer, topic));
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
