@@ -193,6 +193,28 @@ public sealed class BatchHandlerTests
     }
 
     [Fact]
+    public async Task An_outage_fails_the_health_check_while_its_batch_is_still_being_split()
+    {
+        await using var broker = await Records.StartBrokerAsync("a", "b", "c", "d");
+        var (journal, deserializer) = (new Journal(), new SlowOutage());
+        await using var application = await Application.StartBatchesAsync(
+            broker.BootstrapServers,
+            maxRecords: 4,
+            journal.WriteAll,
+            o => o.ValueDeserializer = deserializer
+        );
+
+        await deserializer.SecondAttempt.Task.WaitAsync(Cancel);
+        var health = await application.CheckHealthAsync();
+        deserializer.End.SetResult();
+
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Contains("orders-0 is stalled at offset 0", health.Description, StringComparison.Ordinal);
+        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Healthy);
+        Assert.Equal(["a", "b", "c", "d"], journal.Values);
+    }
+
+    [Fact]
     public async Task Invalid_options_fail_startup()
     {
         await using var broker = await Records.StartBrokerAsync();
@@ -216,4 +238,27 @@ public sealed class BatchHandlerTests
 
     private static bool Has(IReadOnlyList<ConsumedRecord<string, string>> batch, string value) =>
         batch.Any(r => r.Value == value);
+
+    /// <summary>Times out in the first attempt. Later attempts wait for the end of the outage.</summary>
+    private sealed class SlowOutage : IAsyncRecordDeserializer<string>
+    {
+        private int _calls;
+
+        internal TaskCompletionSource SecondAttempt { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public async ValueTask<string> DeserializeAsync(
+            ReadOnlyMemory<byte> data,
+            SerializationContext context,
+            CancellationToken ct
+        )
+        {
+            if (Interlocked.Increment(ref _calls) == 1)
+                throw new TimeoutException("The registry does not respond.");
+            SecondAttempt.TrySetResult();
+            await End.Task.WaitAsync(ct);
+            return Serdes.String.Deserialize(data.Span, context);
+        }
+    }
 }

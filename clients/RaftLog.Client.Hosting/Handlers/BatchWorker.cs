@@ -77,11 +77,11 @@ internal sealed class BatchWorker<TKey, TValue>(
             else
                 Consumer.Acknowledge(only);
         }
-        else if (await TryAsync(batch, stopOrRevoke.Token).ConfigureAwait(false) is { Reason: var reason })
+        else if (await TryAsync(batch, stopOrRevoke.Token).ConfigureAwait(false) is { } batchFailure)
         {
             HandlerLog.SplitsBatch(
                 handler.Log,
-                reason,
+                batchFailure.Reason,
                 handler.Status.Handler,
                 batch.Count,
                 PartitionOf(batch[0]),
@@ -90,9 +90,7 @@ internal sealed class BatchWorker<TKey, TValue>(
             foreach (var partition in batch.GroupBy(PartitionOf))
             {
                 RawRecord[] records = [.. partition];
-                Recover(records[0], run, ct =>
-                    records.Length == batch.Count ? SplitAsync(records, ct) : ProcessAsync(records, ct)
-                );
+                Recover(records[0], run, ct => IsolateAsync(records, records.Length == batch.Count, batchFailure, ct));
             }
         }
     }
@@ -126,6 +124,30 @@ internal sealed class BatchWorker<TKey, TValue>(
             }
 
             Consumer.Resume([partition]);
+        }
+    }
+
+    /// <summary>Processes one partition's records of a failed batch.</summary>
+    private async Task IsolateAsync(
+        RawRecord[] records,
+        bool isWholeBatch,
+        Failure failure,
+        CancellationToken stopOrRevoke
+    )
+    {
+        var (partition, offset) = (PartitionOf(records[0]), records[0].Offset);
+
+        // In an outage each attempt can take a whole timeout, so many minutes pass before a record fails alone.
+        if (failure.Kind == FailureKind.Outage)
+            handler.Status.SetStalled(partition, offset, failure.StallReason);
+        try
+        {
+            var processing = isWholeBatch ? SplitAsync(records, stopOrRevoke) : ProcessAsync(records, stopOrRevoke);
+            await processing.ConfigureAwait(false);
+        }
+        finally
+        {
+            handler.Status.ClearStalled(partition, offset);
         }
     }
 
