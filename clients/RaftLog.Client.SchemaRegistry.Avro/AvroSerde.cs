@@ -89,7 +89,9 @@ public sealed class AvroSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, IAsyncR
             var decoder = new BinaryDecoder(new MemoryStream(bytes));
             var branch = written is UnionSchema union ? union[decoder.ReadUnionIndex()] : written;
 
-            // Avro's null is returned as null.
+            // Avro's null is returned as null. A value type cannot hold it, so its reader rejects the branch.
+            if (branch.Tag == Schema.Type.Null && default(T) is null)
+                return default!;
             return (T)_readers.GetValue(branch, ReaderOf).Read<object?>(null, decoder)!;
         }
         catch (Exception e) when (e is not (AvroException or InvalidDataException or OutOfMemoryException))

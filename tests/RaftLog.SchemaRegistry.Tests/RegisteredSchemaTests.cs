@@ -190,6 +190,18 @@ public class RegisteredSchemaTests : BrokerTest
     }
 
     [Fact]
+    public async Task Avro_reads_the_null_branch_of_a_top_level_union_as_null_unless_the_type_cannot_hold_it()
+    {
+        var id = await RegisterAsync("t-value", SchemaFormat.Avro, $"['null','string',{new Generated().Schema}]");
+
+        Assert.Null(await DecodeAsync<string>(id, "00"));
+        Assert.Null(await DecodeAsync<Generated>(id, "00"));
+        Assert.Null(await DecodeAsync<ISpecificRecord>(id, "00"));
+        Assert.Null(await DecodeAsync<GenericRecord>(id, "00"));
+        await Assert.ThrowsAsync<AvroException>(async () => await DecodeAsync<long>(id, "00"));
+    }
+
+    [Fact]
     public async Task Avro_writes_a_time_with_the_finer_unit_of_the_selected_schema()
     {
         const string Millis = "{'name':'item','type':{'type':'int','logicalType':'time-millis'}}";
