@@ -142,7 +142,6 @@ internal sealed class GroupOffsets(
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            Disposal.ThrowIf(_isDisposed, typeof(Consumer<,>));
             var time = client.Time;
             var unchanged =
                 membership.Identity == CommitIdentity.NoMember && !IsTransactional
@@ -183,7 +182,6 @@ internal sealed class GroupOffsets(
         await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            Disposal.ThrowIf(_isDisposed, typeof(Consumer<,>));
             await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, retryDeadline, ct)
                 .ConfigureAwait(false);
         }
@@ -226,7 +224,7 @@ internal sealed class GroupOffsets(
         return request;
     }
 
-    /// <summary>Fails the commits that have not begun. A commit in flight still gets its response.</summary>
+    /// <summary>Fails later commits and retries. A commit in flight still gets its response.</summary>
     public void Dispose() => _isDisposed = true;
 
     /// <summary>
@@ -264,6 +262,7 @@ internal sealed class GroupOffsets(
     {
         while (true)
         {
+            Disposal.ThrowIf(_isDisposed, typeof(Consumer<,>));
             var due = partitions
                 .Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0))
                 .Select(p => (Partition: p, Offset: offsetOf(p)))

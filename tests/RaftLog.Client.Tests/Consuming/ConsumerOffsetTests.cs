@@ -301,6 +301,25 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         Assert.Equal(1, await CommittedAsync(observer, topic));
     }
 
+    [Fact]
+    public async Task Disposal_fails_a_commit_that_needs_a_retry()
+    {
+        await using var client = broker.Connect();
+        await using var observer = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0]);
+        await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
+        var record = await consumer.ReadAsync(Ct).FirstAsync(Ct);
+        broker.Proxy.Plan(ApiKey.OffsetCommit, Fault.HoldResponse);
+        var commit = consumer.CommitThroughAsync(record, Ct);
+        await Waiting.UntilAsync(async () => await CommittedAsync(observer, topic) == 1);
+
+        await consumer.DisposeAsync();
+        broker.Proxy.DisconnectAll();
+
+        var failure = await Assert.ThrowsAsync<ObjectDisposedException>(() => commit);
+        Assert.Equal(typeof(Consumer<,>).FullName, failure.ObjectName);
+    }
+
     private static async Task<long> CommittedAsync(RaftLogClient client, string topic) =>
         (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).GetValueOrDefault(new TopicPartition(topic, 0), -1);
 
