@@ -20,6 +20,7 @@ internal static class CliProgram
     )
     {
         var tree = new CommandTree();
+        cliEnvironment = cliEnvironment with { Out = new StdoutStream(cliEnvironment.Out) };
         try
         {
             if (arguments is [Suggest.CommandName, .. var completionArguments])
@@ -62,17 +63,11 @@ internal static class CliProgram
             // The reader closed the pipe, as head does. This is not an error.
             return (int)ExitCode.Success;
         }
-        catch (Exception e) when (StreamErrors.IsWriteFailure(e))
+        catch (Exception e)
         {
-            new Terminal(cliEnvironment).WriteError(
-                new CliException(
-                    ExitCode.Failed,
-                    "Cannot write to stdout.",
-                    e.Message,
-                    "Check the file or pipe that stdout is redirected to."
-                )
-            );
-            return (int)ExitCode.Failed;
+            var failure = Failures.Translate(e) ?? Unexpected("raftlog", e, "Include this message in a bug report.");
+            new Terminal(cliEnvironment).WriteError(failure);
+            return (int)failure.ExitCode;
         }
     }
 
@@ -105,12 +100,14 @@ internal static class CliProgram
             run.Terminal.WriteVerbose(e.ToString().Split('\n'));
             return Failures.Translate(e) is { } failure
                 ? run.WithConnectionFlags(failure)
-                : new CliException(
-                    ExitCode.Failed,
-                    $"{CliRootCommand.PathOf(verb)} failed unexpectedly.",
-                    $"{e.GetType().Name}: {e.Message}",
+                : Unexpected(
+                    CliRootCommand.PathOf(verb),
+                    e,
                     "Run it again with --verbose, and include the output in a bug report."
                 );
         }
     }
+
+    private static CliException Unexpected(string command, Exception bug, string advice) =>
+        new(ExitCode.Failed, $"{command} failed unexpectedly.", $"{bug.GetType().Name}: {bug.Message}", advice);
 }

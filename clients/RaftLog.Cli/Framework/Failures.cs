@@ -41,6 +41,12 @@ internal static class Failures
                 exception.Message,
                 "Use another version of the subject."
             ),
+            StdoutException => new CliException(
+                ExitCode.Failed,
+                "Cannot write to stdout.",
+                exception.Message,
+                "Check the file or pipe that stdout is redirected to."
+            ),
             IOException or UnauthorizedAccessException => new CliException(
                 ExitCode.Failed,
                 "A file operation failed.",

@@ -17,6 +17,19 @@ public class ProcessFailureTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_bug_outside_a_verb_is_not_reported_as_a_failure_of_stdout()
+    {
+        using var output = new Transcript();
+        var environment = live.Administrator().CliEnvironmentOf(Stream.Null, output, output) with
+        {
+            Variables = new FaultyVariables(),
+        };
+
+        Assert.Equal((int)ExitCode.Failed, await CliProgram.RunAsync(["version"], environment, Ct));
+        Assert.Contains("raftlog failed unexpectedly.", output.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_file_size_limit_on_stderr_does_not_change_the_exit_code()
     {
         using var unused = new Transcript();
@@ -39,6 +52,12 @@ public class ProcessFailureTests(LiveCluster live)
 
         Assert.Equal(exitCode, await CliProgram.RunAsync(line.Split(' '), environment, Ct));
         Assert.Equal(exitCode != 0, output.Text.Contains("working directory was deleted", StringComparison.Ordinal));
+    }
+
+    private sealed class FaultyVariables : Dictionary<string, string>, IReadOnlyDictionary<string, string>
+    {
+        bool IReadOnlyDictionary<string, string>.TryGetValue(string key, out string value) =>
+            throw new ArgumentOutOfRangeException(nameof(key));
     }
 
     /// <summary>Fails as .NET does for EFBIG.</summary>
