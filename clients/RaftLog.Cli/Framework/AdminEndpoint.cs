@@ -102,6 +102,8 @@ internal sealed class AdminEndpoint : IDisposable
                 return await SendAsync(path, json, extraTimeout, ct);
             }
 
+            if (response.StatusCode == HttpStatusCode.Unauthorized && request.Headers.Authorization?.Scheme == "Bearer")
+                throw TokenRejected();
             return response.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
                 ? (response.StatusCode, body)
                 : throw new CliException(
@@ -148,6 +150,14 @@ internal sealed class AdminEndpoint : IDisposable
                 ?.Code?.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) == true,
             _ => false,
         };
+
+    private CliException TokenRejected() =>
+        new(
+            ExitCode.NotAuthorized,
+            $"The admin endpoint {Url} denied access.",
+            "The broker rejected the token. (HTTP 401)",
+            "Renew the token if it has expired, or check its issuer and audience. The broker's log has the reason."
+        );
 
     /// <summary>
     /// Suggests a password only where the endpoint accepts one: over TLS, or if it listens on loopback.

@@ -29,7 +29,7 @@ public class AdminTokenTests(LiveCluster live)
         shell.Variables["RAFTLOG_SASL_TOKEN"] = issuer.TokenFor("anna");
         await shell.DoAsync(explain);
         shell.Variables["RAFTLOG_SASL_TOKEN"] = issuer.TokenFor("anna", lifetimeSeconds: -600);
-        (await shell.RunAsync(explain)).Fails(ExitCode.NotAuthorized, "HTTP 401");
+        (await shell.RunAsync(explain)).Fails(ExitCode.NotAuthorized, "HTTP 401", "Renew the token");
         shell.Variables["RAFTLOG_SASL_TOKEN"] = "two\nlines";
         (await shell.RunAsync(explain)).Fails(ExitCode.UsageError, "contains only the token");
     }

@@ -78,6 +78,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         token = AuthenticatingProxy.Token;
 
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, failure.ErrorCode);
+        Assert.Contains("Renew the token if it has expired", failure.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("revoked", failure.ToString(), StringComparison.Ordinal);
         Assert.Equal(0, (await producer.SendAsync(topic, "k", "v", ct: Ct)).Offset);
     }

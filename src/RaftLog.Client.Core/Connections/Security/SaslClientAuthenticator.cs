@@ -7,6 +7,8 @@ internal static class SaslClientAuthenticator
 {
     private const string Remedy =
         "Check Sasl in the client's options: the mechanism, the user and the password or token.";
+    private const string TokenRemedy =
+        "Renew the token if it has expired, or check its issuer and audience. The broker's log has the reason.";
 
     /// <summary>Authenticates or reauthenticates.</summary>
     /// <returns>The session lifetime; null if the session does not expire.</returns>
@@ -42,9 +44,11 @@ internal static class SaslClientAuthenticator
                 var body = response.Body;
                 if (body.ErrorCode != ErrorCode.None)
                 {
-                    if (conversation is BearerConversation { Token: { } rejected })
-                        services.Tokens?.Reject(rejected);
-                    throw Rejected(connection, body.ErrorCode, body.ErrorMessage);
+                    if (conversation is not BearerConversation { Token: { } rejected })
+                        throw Rejected(connection, body.ErrorCode, body.ErrorMessage);
+                    services.Tokens?.Reject(rejected);
+                    var detail = $"The broker rejected the token: {body.ErrorMessage ?? "no reason was given"}";
+                    throw Failure(connection, body.ErrorCode, detail, TokenRemedy);
                 }
 
                 token = conversation.EvaluateChallenge(body.AuthBytes.Span);
