@@ -114,7 +114,7 @@ internal static class AdminApiCall
             try
             {
                 using var endpoint = await run.Connection.OpenAdminAsync(urls[i]);
-                endpoint.WithholdsPassword = settings.IsAdminUrlGuessed;
+                endpoint.WithholdsPassword = settings.IsAdminUrlDerived;
                 if (
                     expectedClusterId is not null
                     && await GuessedEndpoint.FindMismatchAsync(run, endpoint, expectedClusterId) is { } mismatch

@@ -55,7 +55,10 @@ internal sealed class ConnectionSettings
     /// True if <see cref="AdminUrls"/> may belong to another cluster, because no admin URL is configured for the
     /// bootstrap servers.
     /// </summary>
-    internal bool IsAdminUrlGuessed => this[_options.AdminUrl] is null || IsOfOtherServers(_options.AdminUrl);
+    internal bool IsAdminUrlGuessed => IsAdminUrlDerived || IsOfOtherServers(_options.AdminUrl);
+
+    /// <summary>True if no admin URL is configured, so any program may listen at <see cref="AdminUrls"/>.</summary>
+    internal bool IsAdminUrlDerived => this[_options.AdminUrl] is null;
 
     /// <summary>The SASL mechanism, or null if SASL is not used.</summary>
     internal SaslMechanism? Mechanism =>

@@ -46,7 +46,7 @@ internal static class GuessedEndpoint
         string expectedClusterId
     )
     {
-        endpoint.WithholdsPassword = true;
+        endpoint.WithholdsPassword = run.Connection.Settings.IsAdminUrlDerived;
         var (status, body) = await endpoint.GetAsync(AdminContract.ApiPrefix[1..] + "overview", run.Token);
         if (status != HttpStatusCode.OK || ParseClusterId(body) is not { } found)
             return null;

@@ -109,6 +109,30 @@ public class GuessedEndpointTests(LiveCluster live)
         (await outcome).Fails(ExitCode.NotAuthorized, "HTTP 401");
     }
 
+    [Fact]
+    public async Task A_proxy_at_a_configured_URL_gets_the_password_for_the_comparison_of_cluster_ids()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var shell = live.Administrator();
+        shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{listener.LocalEndpoint}";
+        var cancellation = TestContext.Current.CancellationToken;
+
+        var outcome = shell.RunAsync($"cluster backups -b PLAINTEXT://{live.LoginServers}");
+        using var connection = await listener.AcceptTcpClientAsync(cancellation);
+        using var reader = new StreamReader(connection.GetStream());
+        List<string> lines = [];
+        while (await reader.ReadLineAsync(cancellation) is { Length: > 0 } line)
+            lines.Add(line);
+        await connection
+            .GetStream()
+            .WriteAsync("HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellation);
+        await outcome;
+
+        Assert.Contains("/overview", lines[0], StringComparison.Ordinal);
+        Assert.Contains(lines, static line => line.StartsWith("Authorization: Basic", StringComparison.Ordinal));
+    }
+
     private static Shell Guessing(Shell shell, LiveCluster atUsualPort)
     {
         shell.Variables.Remove("RAFTLOG_ADMIN_URL");
