@@ -127,7 +127,7 @@ internal static class AdminApiCall
                 );
                 var response = Read(endpoint.Url, status, body, typeInfo);
                 if (settings.IsAdminUrlGuessed && expectedClusterId is null)
-                    run.Terminal.WriteInfo(
+                    run.Terminal.WriteLines(
                         $"Cannot get the cluster id from {settings.BootstrapServers}. Showing the response from {endpoint.Url}; if that endpoint belongs to another cluster, use --admin-url."
                     );
                 return (urls[i], response);

@@ -72,13 +72,15 @@ public class GuessedEndpointTests(LiveCluster live)
         Assert.Contains("metrics.txt", FilesOf(shell));
     }
 
-    [Fact]
-    public async Task Explain_works_while_the_Kafka_port_is_unresponsive()
+    [Theory]
+    [InlineData("-o json")]
+    [InlineData("-o json --quiet")]
+    public async Task Explain_works_while_the_Kafka_port_is_unresponsive(string flags)
     {
         var shell = Guessing(live.Administrator(), live);
 
         var outcome = await shell.DoAsync(
-            $"{Explain} -b {live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"]} -o json"
+            $"{Explain} -b {live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"]} {flags}"
         );
 
         Assert.Equal("ProduceExplanation", outcome.Json.GetProperty("kind").GetString());
