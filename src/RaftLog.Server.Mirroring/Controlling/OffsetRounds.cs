@@ -81,12 +81,18 @@ internal sealed class OffsetRounds(
             ct
         );
         List<MirrorProblem> unknownEnds = [];
-        var ends = await topics.ReadEndsAsync(metadata, survey.Groups.Count > 0 ? mirrored : [], unknownEnds, ct);
+        var hasOffsets = survey.Groups.Count > 0 || survey.Removed.Count > 0;
+        var ends = await topics.ReadEndsAsync(metadata, hasOffsets ? mirrored : [], unknownEnds, ct);
         (_readProblems, _awaited) = (
             survey.Problems,
             [.. unknownEnds.Where(static each => !IsLost(each)).SelectMany(static each => each.Resources)]
         );
-        return _awaited.Count == 0 ? new(survey, mirrored, ends, readAtMs) : null;
+        if (_awaited.Count > 0)
+            return null;
+
+        // The source deletes a topic's offsets with the topic, which the copy's leaders may not have noticed yet.
+        var lost = mirrored.Select(static topic => topic.Name).Except(ends.Keys.Select(static each => each.Topic));
+        return new(survey.Without(lost.ToHashSet()), mirrored, ends, readAtMs);
     }
 
     /// <summary>

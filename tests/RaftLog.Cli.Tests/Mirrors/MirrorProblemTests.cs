@@ -208,6 +208,28 @@ public class MirrorProblemTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
+    public async Task A_throttled_copy_keeps_its_offsets_when_the_source_deletes_the_topic()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 2);
+        await pair.CommitAtSourceAsync("billing", "orders", 1);
+        await pair.MirrorAsync("--rate 1KiB");
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
+
+        // For a new topic, the leader reads the source's metadata just after the controller. So the controller notices
+        // the deletion first, while the leader waits for the rate limit.
+        await pair.CreateAsync("payments", records: 0);
+        await pair.AtSource.DoAsync("produce payments", new string('.', 500_000));
+        await pair.AwaitOffsetsAsync("payments");
+        await pair.Source.Client.Admin.DeleteTopicAsync("orders", Ct);
+        await pair.CommitAtSourceAsync("billing", "payments", 1);
+
+        await pair.AwaitGroupOffsetAsync("billing", "payments", 1);
+        Assert.Equal([1, 1], (await pair.Target.Client.Admin.ListGroupOffsetsAsync("billing", Ct)).Values);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_recreated_topic_keeps_its_copy_until_that_is_deleted()
     {
         await using var pair = await MirrorPair.StartAsync();
