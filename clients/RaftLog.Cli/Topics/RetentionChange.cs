@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Configs;
 using Kafka = RaftLog.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Topics;
@@ -30,7 +31,7 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
     internal bool StopsWaiting =>
         Before(Kafka.ShareRetentionPolicy) != Kafka.ShareRetentionDelete
         && After(Kafka.ShareRetentionPolicy) == Kafka.ShareRetentionDelete
-        && MayHavePolicy("delete")
+        && MayHavePolicy(CleanupPolicy.Delete)
         && !(NumberOf(After(Kafka.RetentionMs)) < 0 && NumberOf(After(Kafka.RetentionBytes)) < 0);
 
     private IEnumerable<string> DeletingConfigs =>
@@ -87,11 +88,11 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
 
     private bool WillBeTrue(string name) => bool.TryParse(After(name), out var value) && value;
 
-    private bool MayHavePolicy(string policy) =>
-        After(Kafka.CleanupPolicy)?.Contains(policy, StringComparison.Ordinal) != false;
+    private bool MayHavePolicy(CleanupPolicy policy) =>
+        After(Kafka.CleanupPolicy) is not { } list || Kafka.ParseCleanupPolicy(list).HasFlag(policy);
 
     private bool CompactsEarlier(string delay) =>
-        MayHavePolicy("compact") && !(NumberOf(After(delay)) >= NumberOf(Before(delay)));
+        MayHavePolicy(CleanupPolicy.Compact) && !(NumberOf(After(delay)) >= NumberOf(Before(delay)));
 
     /// <summary>Offsets show only the age of records. With a size limit or scheduling, every record counts.</summary>
     private async Task<bool> MayHaveExpiredRecordsAsync(AdminClient admin, string topic, CancellationToken ct)

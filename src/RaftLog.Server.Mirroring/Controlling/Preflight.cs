@@ -81,7 +81,7 @@ internal sealed class Preflight(
         if (ValueOf(TopicConfigs.RemoteStorageEnable) == "true" && !services.Cluster.Configs.HasObjectStore)
             yield return Problems.Tiered.For(topic.Name);
         if (
-            ValueOf(TopicConfigs.CleanupPolicy)?.Contains("compact", StringComparison.Ordinal) == true
+            TopicConfigs.ParseCleanupPolicy(ValueOf(TopicConfigs.CleanupPolicy)).HasFlag(CleanupPolicy.Compact)
             && long.TryParse(ValueOf(TopicConfigs.DeleteRetentionMs), CultureInfo.InvariantCulture, out var retentionMs)
             && retentionMs < DeleteRetentionMsMin
         )

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Configs;
 using Kafka = RaftLog.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Records.Copying;
@@ -37,7 +38,7 @@ internal sealed class ConfigComparison(
                 Kafka.RetentionBytes,
                 $"retention may delete records at once{(partitionRatio < 1 ? " from its fewer partitions" : "")}"
             );
-        if (HasPolicy(target, "compact") && !HasPolicy(source, "compact"))
+        if (HasPolicy(target, CleanupPolicy.Compact) && !HasPolicy(source, CleanupPolicy.Compact))
             yield return Describe(Kafka.CleanupPolicy, "compaction would keep only the last record of each key");
         if (ValueOf(target, Kafka.MessageTimestampType) == "LogAppendTime")
             yield return $"The target has {Kafka.MessageTimestampType}=LogAppendTime, so it would replace the records' timestamps.";
@@ -67,11 +68,11 @@ internal sealed class ConfigComparison(
             ? number
             : long.MaxValue;
 
-    private static bool HasPolicy(IReadOnlyDictionary<string, ConfigValue> configs, string policy) =>
-        ValueOf(configs, Kafka.CleanupPolicy)?.Contains(policy, StringComparison.Ordinal) == true;
+    private static bool HasPolicy(IReadOnlyDictionary<string, ConfigValue> configs, CleanupPolicy policy) =>
+        Kafka.ParseCleanupPolicy(ValueOf(configs, Kafka.CleanupPolicy)).HasFlag(policy);
 
     private static long RetentionOf(IReadOnlyDictionary<string, ConfigValue> configs, string name) =>
-        HasPolicy(configs, "delete") ? NumberOf(configs, name) : long.MaxValue;
+        HasPolicy(configs, CleanupPolicy.Delete) ? NumberOf(configs, name) : long.MaxValue;
 
     /// <summary>A queue's topic can keep unfinished records beyond its limits.</summary>
     private long SourceRetentionOf(string name) =>
@@ -83,7 +84,8 @@ internal sealed class ConfigComparison(
     {
         if (source.Count == 0)
             return $"The target has {name}={ValueOf(target, name)}, so {consequence}. Comparing the source's configs needs DescribeConfigs.";
-        var isInEffect = !name.StartsWith("retention.", StringComparison.Ordinal) || HasPolicy(source, "delete");
+        var isInEffect =
+            !name.StartsWith("retention.", StringComparison.Ordinal) || HasPolicy(source, CleanupPolicy.Delete);
         var atSource = isInEffect
             ? ValueOf(source, name)
             : $"no retention ({Kafka.CleanupPolicy}={ValueOf(source, Kafka.CleanupPolicy)})";

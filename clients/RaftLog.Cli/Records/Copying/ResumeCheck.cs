@@ -1,5 +1,6 @@
 using System.Globalization;
 using RaftLog.Cli.Topics;
+using RaftLog.Configs;
 using Kafka = RaftLog.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Records.Copying;
@@ -59,8 +60,9 @@ internal sealed class ResumeCheck(Invocation run, CopySource log, CopySide sourc
     {
         if (
             await source.DescribeConfigsAsync(run.Token) is { } configs
-            && configs.GetValueOrDefault(Kafka.CleanupPolicy).Value?.Contains("compact", StringComparison.Ordinal)
-                == true
+            && Kafka
+                .ParseCleanupPolicy(configs.GetValueOrDefault(Kafka.CleanupPolicy).Value)
+                .HasFlag(CleanupPolicy.Compact)
             && long.TryParse(
                 configs.GetValueOrDefault(Kafka.DeleteRetentionMs).Value,
                 CultureInfo.InvariantCulture,
