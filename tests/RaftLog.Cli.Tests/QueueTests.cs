@@ -42,6 +42,7 @@ public class QueueTests(LiveCluster live)
 
         Assert.Contains("LAG 3", (await scene.DoAsync("queue describe mailers")).Rows);
         (await scene.RunAsync("queue create billing orders")).Fails(ExitCode.Conflict, "consumer group");
+        (await scene.RunAsync("group remove-member mailers worker-1 --yes")).Fails(ExitCode.Conflict, "share group");
         (await scene.RunAsync("queue create mailers orders --attempts 99")).Fails(ExitCode.Failed, "group config get");
         await scene.DoAsync("group delete mailers --yes");
         (await scene.RunAsync("queue describe mailers")).Fails(ExitCode.NotFound);

@@ -24,6 +24,13 @@ internal sealed class GroupRemoveMember : Verb
     {
         var admin = await run.ConnectAdminAsync();
         var group = await admin.DescribeGroupAsync(run.Get(_group), run.Token);
+        if (group.IsShareGroup)
+            throw new CliException(
+                ExitCode.Conflict,
+                $"Cannot remove a member of {group.GroupId}.",
+                "It is a share group, whose members can only leave or time out.",
+                "Stop the worker, or wait until its session expires."
+            );
         await run.ConfirmAndApplyAsync(
             "GroupMemberRemove",
             [.. run.Get(_members).Select(Find).DistinctBy(static member => member.MemberId).Select(Plan)]
