@@ -44,7 +44,8 @@ internal static class ErrorRemedies
             ErrorCode.NoReassignmentInProgress => "The reassignment may have finished: list the reassignments again.",
             ErrorCode.PreferredLeaderNotAvailable =>
                 "Start the broker of the partition's first replica, or wait until it has caught up.",
-            ErrorCode.InvalidUpdateVersion => "Choose a higher level that all brokers can run.",
+            ErrorCode.InvalidUpdateVersion =>
+                "A level can only rise, and all brokers must support it. Upgrade the brokers first.",
             ErrorCode.SecurityDisabled => "Start the brokers with an authorizer: security.authorizer in RaftLog.",
             ErrorCode.ResourceNotFound => "Check the name.",
             _ when code.IsRetriable() => "Try again later.",

@@ -34,7 +34,7 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
                 ExitCode.Failed,
                 "Nothing was restored.",
                 $"{api.Url} runs an earlier release, which cannot check a restore.",
-                "Use the raftlog command of that release, or upgrade the brokers."
+                "Use the CLI of that release, or upgrade the brokers."
             )
             : api;
 

@@ -66,7 +66,7 @@ internal sealed class LetterSources(
                     (true, { MayBeAborted: true }) when !committed.ContainsKey(letter.SourceOffset) =>
                         "The record's transaction was aborted, or is not decided yet.",
                     (false, { HasCopy: false }) =>
-                        $"The letter has no copy (errors.deadletterqueue.copy.record.enable). {absence}",
+                        $"The letter has no copy, because errors.deadletterqueue.copy.record.enable was off or the record was already deleted. {absence}",
                     (false, { Transaction: not null }) when !AllowsUnknownOutcome =>
                         $"The outcome of the record's transaction is unknown. {absence} --unknown-outcome sends the copy anyway.",
                     _ => null,
