@@ -7,7 +7,7 @@ namespace RaftLog.Server.Launcher;
 /// data is dropped. Later writes are still attempted.
 /// </summary>
 /// <param name="inner">The destination. Only one thread may write at a time.</param>
-internal sealed class BestEffortStream(Stream inner) : Stream
+internal sealed class BestEffortStream(Stream inner) : WriteOnlyStream
 {
     private long _failures;
     private string _reason = "";
@@ -16,22 +16,6 @@ internal sealed class BestEffortStream(Stream inner) : Stream
     /// Called on the first successful write after failures, with the failure count and the last error message.
     /// </summary>
     internal Action<long, string>? Restored { get; set; }
-
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
@@ -60,10 +44,4 @@ internal sealed class BestEffortStream(Stream inner) : Stream
     {
         // Nothing is buffered here.
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

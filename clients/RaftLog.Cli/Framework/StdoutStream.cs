@@ -4,24 +4,8 @@ namespace RaftLog.Cli;
 /// Reports a failed write to stdout as <see cref="StdoutException"/>, because .NET uses exception types that also
 /// indicate bugs. A broken pipe is passed on unchanged.
 /// </summary>
-internal sealed class StdoutStream(Stream inner) : Stream
+internal sealed class StdoutStream(Stream inner) : WriteOnlyStream
 {
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         try
@@ -45,12 +29,6 @@ internal sealed class StdoutStream(Stream inner) : Stream
             throw new StdoutException(e);
         }
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private static bool IsFailure(Exception exception) =>
         StreamErrors.IsWriteFailure(exception) && !Printer.IsBrokenPipe(exception);

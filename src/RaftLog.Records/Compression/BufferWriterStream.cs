@@ -1,33 +1,12 @@
 using System.Buffers;
+using RaftLog.Primitives;
 
 namespace RaftLog.Records.Compression;
 
 /// <summary>Exposes a buffer writer as a <see cref="Stream"/> for encoders that require one.</summary>
-internal sealed class BufferWriterStream(IBufferWriter<byte> destination) : Stream
+internal sealed class BufferWriterStream(IBufferWriter<byte> destination) : WriteOnlyStream
 {
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
     public override void Write(ReadOnlySpan<byte> buffer) => destination.Write(buffer);
 
-    public override void Write(byte[] buffer, int offset, int count) => destination.Write(buffer.AsSpan(offset, count));
-
     public override void Flush() { }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }
