@@ -3,6 +3,9 @@ namespace RaftLog.Client;
 /// <summary>Suggested fixes for errors that retries did not resolve.</summary>
 internal static class ErrorRemedies
 {
+    internal const string RejectedToken =
+        "Renew the token if it has expired, or check its issuer and audience. The broker's log has the reason.";
+
     internal static string For(ErrorCode code) =>
         code switch
         {

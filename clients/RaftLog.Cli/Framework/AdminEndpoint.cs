@@ -156,7 +156,7 @@ internal sealed class AdminEndpoint : IDisposable
             ExitCode.NotAuthorized,
             $"The admin endpoint {Url} denied access.",
             "The broker rejected the token. (HTTP 401)",
-            "Renew the token if it has expired, or check its issuer and audience. The broker's log has the reason."
+            ErrorRemedies.RejectedToken
         );
 
     /// <summary>

@@ -7,8 +7,6 @@ internal static class SaslClientAuthenticator
 {
     private const string Remedy =
         "Check Sasl in the client's options: the mechanism, the user and the password or token.";
-    private const string TokenRemedy =
-        "Renew the token if it has expired, or check its issuer and audience. The broker's log has the reason.";
 
     /// <summary>Authenticates or reauthenticates.</summary>
     /// <returns>The session lifetime; null if the session does not expire.</returns>
@@ -48,7 +46,7 @@ internal static class SaslClientAuthenticator
                         throw Rejected(connection, body.ErrorCode, body.ErrorMessage);
                     services.Tokens?.Reject(rejected);
                     var detail = $"The broker rejected the token: {body.ErrorMessage ?? "no reason was given"}";
-                    throw Failure(connection, body.ErrorCode, detail, TokenRemedy);
+                    throw Failure(connection, body.ErrorCode, detail, ErrorRemedies.RejectedToken);
                 }
 
                 token = conversation.EvaluateChallenge(body.AuthBytes.Span);
