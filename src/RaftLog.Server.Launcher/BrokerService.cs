@@ -82,6 +82,7 @@ internal sealed class BrokerService(
         };
         var broker = await start(options, dependencies, stopping);
         HasStarted = true;
+        StartupPages.Release();
         await ReportReadyAsync(broker);
         return broker;
     }
