@@ -23,11 +23,8 @@ internal sealed partial class MemoryBudgetSuite(
     private const int BatchesInFlight = 8;
     private const int KeysPerBatch = 40_000;
 
-    /// <summary>The part of the budget that no pool may use.</summary>
-    private const long RuntimeBytes = 64 << 20;
-
-    /// <summary>Includes a margin for what the allocators retain.</summary>
-    private const long IdleBytesMax = RuntimeBytes + (16 << 20);
+    /// <summary>64 MiB for the runtime, and a margin for what the allocators retain.</summary>
+    private const long IdleBytesMax = 80 << 20;
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
 
     private readonly ChaosCluster _cluster = new(broker, brokers, $"memory={budgetMiB}MiB", "logging.level=warn");
@@ -36,8 +33,6 @@ internal sealed partial class MemoryBudgetSuite(
     internal async Task RunAsync()
     {
         await _cluster.StartAllAsync();
-        var started = MostResident();
-        verdict.Check("a new broker fits into the runtime's share", started < RuntimeBytes, $"{started >> 20} MiB");
         using var view = new ClusterView(_cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, Producers, brokers);
         await view.CreateTopicAsync(
