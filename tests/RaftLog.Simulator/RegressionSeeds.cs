@@ -92,6 +92,8 @@ internal static class RegressionSeeds
         (6357584167000389, 20_000),
         // A read error in the header of an empty last segment passes for a lost tail, and makes the replica a suspect.
         (8605520841000076, 20_000),
+        // A read error hides the entry that adds a sole voter's learner.
+        (5767817294000294, 20_000),
     ];
 
     /// <summary>Seeds of the <c>backups</c> command.</summary>

@@ -63,6 +63,29 @@ public sealed class ClosedLogTests
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 
+    [Fact]
+    public void A_sole_voter_whose_log_hides_a_change_of_members_uses_the_reported_members()
+    {
+        using var cluster = new ReplicationTestCluster(nodes: 2);
+        cluster.Open(0, new PartitionSettings(), 1);
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
+        Fill(cluster, 10);
+        cluster.CutBoth(1, 2);
+        cluster[1].Partition().SetTarget([.. cluster.Nodes.Select(n => n.Member)]);
+        var before = cluster[1].Partition().Replica.Node;
+        cluster.RunUntil(() => before.CommittedConfiguration.Learners.Count == 1, 3000, "a learner");
+        Fill(cluster, 10);
+        (cluster[1].Reported, cluster[1].ReportedIndex) = (before.Configuration, before.ConfigurationIndex);
+        HideMembers(cluster[1]);
+
+        cluster[1].Start();
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 3000, "a leader");
+
+        var after = cluster[1].Partition().Replica.Node;
+        Assert.Equal((cluster[1].Reported, cluster[1].ReportedIndex), (after.Configuration, after.ConfigurationIndex));
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+    }
+
     /// <summary>Kills the node, and zeroes the header of its configuration entry.</summary>
     private static void HideMembers(TestNode node)
     {

@@ -382,7 +382,7 @@ internal sealed class ReplicaRecovery(
     {
         var atBoundary = RaftConfiguration.Create(voters);
         var later = new List<(LogIndex Index, RaftConfiguration Configuration)>();
-        foreach (var entry in recovered.Configurations)
+        foreach (var entry in WithHiddenConfiguration(recovered))
         {
             if (!RaftConfiguration.TryRead(entry.Bytes.Span, out var configuration) || configuration is null)
                 throw new InvalidDataException(
@@ -397,4 +397,16 @@ internal sealed class ReplicaRecovery(
 
         return (atBoundary, later);
     }
+
+    /// <summary>
+    /// Returns the log's configurations, and then the reported one if corruption hides its entry. A sole voter uses
+    /// such a log, and would otherwise forget its learners.
+    /// </summary>
+    private IEnumerable<ConfigurationEntry> WithHiddenConfiguration(RecoveredLog recovered) =>
+        recovered is { MayLackConfiguration: true, HasDiscardedTail: false, Log.Corruption: null }
+        && hints.Reported is { Index: { } index } reported
+        && index <= recovered.Log.LastIndex
+        && recovered.Configurations.All(entry => entry.Index < index)
+            ? recovered.Configurations.Append(new ConfigurationEntry(index, reported.Configuration.ToBytes()))
+            : recovered.Configurations;
 }
