@@ -57,9 +57,9 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 4);
-        var group = new GroupHistory();
-        await using var first = client.CreateConsumer(group.Follow(Options(topic)));
-        await using var second = client.CreateConsumer(group.Follow(Options(topic)));
+        var (group, options) = (new GroupHistory(), await WithLongSessionAsync(client, topic));
+        await using var first = client.CreateConsumer(group.Follow(options));
+        await using var second = client.CreateConsumer(group.Follow(options));
         await using var reading = new Background(ct => group.ReadAsync(first, ct), ct => group.ReadAsync(second, ct));
 
         await group.UntilAsync(() => first.Partitions.Count == 2 && second.Partitions.Count == 2, Ct);
@@ -352,13 +352,13 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 6);
         await using var producer = client.CreateProducer<string, int>();
-        var group = new GroupHistory();
+        var (group, options) = (new GroupHistory(), await WithLongSessionAsync(client, topic));
         var members = new Queue<(Consumer<string, int> Consumer, Background Reading)>();
         var sent = Records;
 
         for (var round = 0; round < 6; round++)
         {
-            var newcomer = client.CreateConsumer(group.Follow(Options(topic)));
+            var newcomer = client.CreateConsumer(group.Follow(options));
             members.Enqueue((newcomer, new Background(ct => group.ReadAsync(newcomer, ct))));
             for (var i = 0; i < Records; i++)
                 await producer.EnqueueAsync(topic, "k", sent++, new() { Partition = i % 6 }, Ct);
@@ -513,6 +513,17 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
             Topics = [topic],
             AlterGroup = g => g with { IsClassic = isClassic, SessionTimeout = TimeSpan.FromSeconds(5) },
         };
+
+    /// <summary>For tests that forbid two owners of a partition, which an expired session can cause.</summary>
+    private async Task<ConsumerOptions<string, int>> WithLongSessionAsync(RaftLogClient client, string topic)
+    {
+        var changes = new Dictionary<string, string?> { ["consumer.session.timeout.ms"] = "60000" };
+        await client.Admin.AlterGroupConfigAsync(topic, changes, Ct);
+        return Options(topic) with
+        {
+            AlterGroup = g => g with { IsClassic = isClassic, SessionTimeout = TimeSpan.FromMinutes(1) },
+        };
+    }
 
     /// <summary>A topic with the numbers up to <see cref="Records"/>, in batches of about 25.</summary>
     private static async Task<string> FillAsync(RaftLogClient client, int partitions)
