@@ -34,8 +34,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         var late = 0;
         for (var i = 0; i < kills; i++)
         {
-            var victim = MostLeading(view);
-            var (freshGap, quickGap) = await MeasureAsync(cluster, view, () => cluster.Kill(victim), victim);
+            var (victim, freshGap, quickGap) = Measure(cluster, view, cluster.Kill);
             fresh.Add(freshGap);
             quick.Add(quickGap);
             Print($"kill {i + 1} of broker {victim + 1}", freshGap, quickGap);
@@ -47,7 +46,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         JudgeGaps("kill -9 of a leader, default client", fresh);
         JudgeGaps("kill -9 of a leader, quick client", quick);
         verdict.Check("every killed broker came back into sync", late == 0, $"{late} did not");
-        await CutsAsync(cluster, view);
+        CutOffLeaders(cluster, view);
         await TransfersAsync(cluster, view);
         await StopsAsync(cluster, view);
         if (verdict.HasFailed)
@@ -57,19 +56,15 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
     /// <summary>
     /// An isolated leader keeps responding to clients, which learn of the new leader from other brokers.
     /// </summary>
-    private async Task CutsAsync(ChaosCluster cluster, ClusterView view)
+    private void CutOffLeaders(ChaosCluster cluster, ClusterView view)
     {
         var (fresh, quick) = (new List<TimeSpan>(), new List<TimeSpan>());
         for (var i = 0; i < Cuts; i++)
         {
-            var victim = MostLeading(view);
             var faults = new PartitionFaults(cluster, new Random(i));
             var what = "";
-            var (freshGap, quickGap) = await MeasureAsync(
-                cluster,
-                view,
-                () => faults.Begin(PartitionFaults.FromAllPeers, victim, out what),
-                victim
+            var (_, freshGap, quickGap) = Measure(cluster, view, victim =>
+                faults.Begin(PartitionFaults.FromAllPeers, victim, out what)
             );
             fresh.Add(freshGap);
             quick.Add(quickGap);
@@ -147,13 +142,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         var (fresh, quick) = (new List<TimeSpan>(), new List<TimeSpan>());
         for (var i = 0; i < Stops; i++)
         {
-            var victim = MostLeading(view);
-            var (freshGap, quickGap) = await MeasureAsync(
-                cluster,
-                view,
-                () => cluster.StopAsync(victim).Wait(),
-                victim
-            );
+            var (victim, freshGap, quickGap) = Measure(cluster, view, index => cluster.StopAsync(index).Wait());
             fresh.Add(freshGap);
             quick.Add(quickGap);
             Print($"orderly stop {i + 1} of broker {victim + 1}", freshGap, quickGap);
@@ -189,19 +178,21 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
             )
         );
 
-    private static int MostLeading(ClusterView view) =>
-        (view.Leaders(Topic) ?? throw new InvalidOperationException("No metadata."))
-            .Values.Where(l => l > 0)
-            .GroupBy(l => l)
+    /// <summary>Returns the index of the broker that leads the most partitions, and those partitions.</summary>
+    private static (int Index, List<int> Partitions) MostLeading(ClusterView view)
+    {
+        var led = (view.Leaders(Topic) ?? throw new InvalidOperationException("No metadata."))
+            .Where(l => l.Value > 0)
+            .GroupBy(l => l.Value, l => l.Key)
             .OrderByDescending(g => g.Count())
-            .First()
-            .Key - 1;
+            .First();
+        return (led.Key - 1, [.. led]);
+    }
 
-    private static Task<(TimeSpan Fresh, TimeSpan Quick)> MeasureAsync(
+    private static (int Victim, TimeSpan Fresh, TimeSpan Quick) Measure(
         ChaosCluster cluster,
         ClusterView view,
-        Action fault,
-        int victim
+        Action<int> fault
     )
     {
         using var fresh = new GapClient(
@@ -214,11 +205,10 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         using var quick = new GapClient(cluster.Bootstrap, Topic, Partitions, RecordsPerSecond / 2, GapClient.Quick());
         var all = Enumerable.Range(0, Partitions).ToList();
         Await(() => fresh.Gaps.AllAcknowledged(all, 20) && quick.Gaps.AllAcknowledged(all, 20), "the clients' start");
-        // Not null: a metadata request just succeeded.
-        var led = view.Leaders(Topic)!.Where(l => l.Value == victim + 1).Select(l => l.Key).ToList();
+        var (victim, led) = MostLeading(view);
         fresh.Gaps.Restart();
         quick.Gaps.Restart();
-        fault();
+        fault(victim);
         Await(
             () => fresh.Gaps.AllAcknowledged(led, 20) && quick.Gaps.AllAcknowledged(led, 20),
             $"the loss of broker {victim + 1}"
@@ -228,7 +218,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         // that the gap has ended.
         var settled = Stopwatch.StartNew();
         SpinWait.SpinUntil(() => settled.Elapsed > TimeSpan.FromSeconds(2));
-        return Task.FromResult((fresh.Gaps.Longest(led), quick.Gaps.Longest(led)));
+        return (victim, fresh.Gaps.Longest(led), quick.Gaps.Longest(led));
     }
 
     private static void Await(Func<bool> condition, string after)
