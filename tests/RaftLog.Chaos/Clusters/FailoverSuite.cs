@@ -18,6 +18,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
     private const int Transfers = 20;
     private const int Stops = 10;
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DisconnectDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan TransferGapMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(60);
 
@@ -34,7 +35,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         var late = 0;
         for (var i = 0; i < kills; i++)
         {
-            var (victim, freshGap, quickGap) = Measure(cluster, view, cluster.Kill);
+            var (victim, _, freshGap, quickGap) = Measure(cluster, view, cluster.Kill);
             fresh.Add(freshGap);
             quick.Add(quickGap);
             Print($"kill {i + 1} of broker {victim + 1}", freshGap, quickGap);
@@ -54,27 +55,34 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
     }
 
     /// <summary>
-    /// An isolated leader keeps responding to clients, which learn of the new leader from other brokers.
+    /// An isolated leader keeps responding to clients, which learn of the new leader from other brokers. If it leads
+    /// every partition, a client may ask no other broker until the isolated one disconnects it (ADR 0008).
     /// </summary>
     private void CutOffLeaders(ChaosCluster cluster, ClusterView view)
     {
-        var (fresh, quick) = (new List<TimeSpan>(), new List<TimeSpan>());
+        var (fresh, quick, leadingAll) = (new List<TimeSpan>(), new List<TimeSpan>(), new List<TimeSpan>());
         for (var i = 0; i < Cuts; i++)
         {
             var faults = new PartitionFaults(cluster, new Random(i));
             var what = "";
-            var (_, freshGap, quickGap) = Measure(cluster, view, victim =>
+            var (_, led, freshGap, quickGap) = Measure(cluster, view, victim =>
                 faults.Begin(PartitionFaults.FromAllPeers, victim, out what)
             );
-            fresh.Add(freshGap);
-            quick.Add(quickGap);
-            Print($"cut {i + 1}, {what}", freshGap, quickGap);
+            (led == Partitions ? leadingAll : fresh).Add(freshGap);
+            (led == Partitions ? leadingAll : quick).Add(quickGap);
+            Print($"cut {i + 1}, {what}, leading {led}", freshGap, quickGap);
             faults.End();
             view.WaitUntilWhole(Topic, replicas, RecoveryMax);
         }
 
         JudgeGaps("a leader cut off from its peers, default client", fresh);
         JudgeGaps("a leader cut off from its peers, quick client", quick);
+        if (leadingAll.Count > 0)
+            JudgeGaps(
+                "the leader of every partition cut off from its peers, both clients",
+                leadingAll,
+                DisconnectDelay
+            );
     }
 
     /// <summary>
@@ -142,7 +150,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         var (fresh, quick) = (new List<TimeSpan>(), new List<TimeSpan>());
         for (var i = 0; i < Stops; i++)
         {
-            var (victim, freshGap, quickGap) = Measure(cluster, view, index => cluster.StopAsync(index).Wait());
+            var (victim, _, freshGap, quickGap) = Measure(cluster, view, index => cluster.StopAsync(index).Wait());
             fresh.Add(freshGap);
             quick.Add(quickGap);
             Print($"orderly stop {i + 1} of broker {victim + 1}", freshGap, quickGap);
@@ -156,12 +164,15 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         JudgeGaps("a broker stops in the orderly way, quick client", quick);
     }
 
-    private void JudgeGaps(string what, List<TimeSpan> gaps) =>
+    private void JudgeGaps(string what, List<TimeSpan> gaps, TimeSpan extra = default)
+    {
+        var limit = (GapMax * slack) + extra;
         verdict.Check(
-            $"{what}: at most {GapMax.TotalSeconds * slack} s in every one of {gaps.Count}",
-            gaps.TrueForAll(g => g <= GapMax * slack),
+            $"{what}: at most {limit.TotalSeconds} s in every one of {gaps.Count}",
+            gaps.Count > 0 && gaps.Max() <= limit,
             Quantiles.Of(gaps)
         );
+    }
 
     private void JudgeTransfers(string what, List<TimeSpan> gaps) =>
         verdict.Check(
@@ -189,7 +200,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         return (led.Key - 1, [.. led]);
     }
 
-    private static (int Victim, TimeSpan Fresh, TimeSpan Quick) Measure(
+    private static (int Victim, int Led, TimeSpan Fresh, TimeSpan Quick) Measure(
         ChaosCluster cluster,
         ClusterView view,
         Action<int> fault
@@ -218,7 +229,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
         // that the gap has ended.
         var settled = Stopwatch.StartNew();
         SpinWait.SpinUntil(() => settled.Elapsed > TimeSpan.FromSeconds(2));
-        return (victim, fresh.Gaps.Longest(led), quick.Gaps.Longest(led));
+        return (victim, led.Count, fresh.Gaps.Longest(led), quick.Gaps.Longest(led));
     }
 
     private static void Await(Func<bool> condition, string after)
