@@ -29,6 +29,7 @@ internal sealed class RackLossSuite(IReadOnlyList<string> broker, string cli, in
         )
         {
             Seeds = Racks,
+            BypassesMesh = true,
             OwnSettings = static index => [$"node.rack=rack-{index % Racks}"],
         };
         await cluster.StartAllAsync();
