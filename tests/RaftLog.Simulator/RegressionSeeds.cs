@@ -94,6 +94,8 @@ internal static class RegressionSeeds
         (8605520841000076, 20_000),
         // A read error hides the entry that adds a sole voter's learner.
         (5767817294000294, 20_000),
+        // A read error hides a membership change of the only full replica, which has not reported it yet.
+        (5397180369000018, 20_000),
     ];
 
     /// <summary>Seeds of the <c>backups</c> command.</summary>

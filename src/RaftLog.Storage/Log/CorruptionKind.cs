@@ -22,8 +22,9 @@ public enum CorruptionKind : byte
     BadSnapshot,
 
     /// <summary>
-    /// An I/O error prevents reading the end of the last segment, a segment header or the only snapshot. The data may
-    /// be acknowledged and the error may be transient, so the log is neither truncated nor used.
+    /// An I/O error prevents reading the end of the last segment, a segment header, the only snapshot or the latest
+    /// configuration. The data may be acknowledged and the error may be transient, so the log is neither truncated nor
+    /// used.
     /// </summary>
     UnreadableEnd,
 

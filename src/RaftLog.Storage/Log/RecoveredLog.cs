@@ -34,6 +34,9 @@ public sealed record RecoveredLog
     /// </summary>
     public bool MayLackConfiguration { get; init; }
 
+    /// <summary>A read error that may hide the latest configuration, which a later open may then find.</summary>
+    public LogCorruption? UnreadableConfiguration { get; init; }
+
     /// <summary>
     /// The configurations in and after the latest snapshot, by ascending index. The last is in force; a truncation may
     /// revert to the previous one. Empty if the group still has its initial configuration, and may be empty if the log

@@ -3,7 +3,9 @@ using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
+using static RaftLog.Replication.Tests.Brokers.CorruptTailTests;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
 namespace RaftLog.Replication.Tests.Brokers;
@@ -13,6 +15,8 @@ namespace RaftLog.Replication.Tests.Brokers;
 /// </summary>
 public sealed class ClosedLogTests
 {
+    private const int HeaderBytes = 64;
+
     /// <summary>
     /// The other replicas are a majority of the last readable configuration, but may still lack this log's entries.
     /// </summary>
@@ -66,16 +70,7 @@ public sealed class ClosedLogTests
     [Fact]
     public void A_sole_voter_whose_log_hides_a_change_of_members_uses_the_reported_members()
     {
-        using var cluster = new ReplicationTestCluster(nodes: 2);
-        cluster.Open(0, new PartitionSettings(), 1);
-        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
-        Fill(cluster, 10);
-        cluster.CutBoth(1, 2);
-        cluster[1].Partition().SetTarget([.. cluster.Nodes.Select(n => n.Member)]);
-        var before = cluster[1].Partition().Replica.Node;
-        cluster.RunUntil(() => before.CommittedConfiguration.Learners.Count == 1, 3000, "a learner");
-        Fill(cluster, 10);
-        (cluster[1].Reported, cluster[1].ReportedIndex) = (before.Configuration, before.ConfigurationIndex);
+        using var cluster = SoleVoterWithReportedLearner();
         HideMembers(cluster[1]);
 
         cluster[1].Start();
@@ -86,16 +81,62 @@ public sealed class ClosedLogTests
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }
 
+    [Fact]
+    public void A_sole_voter_with_a_learner_stays_offline_while_a_read_error_may_hide_a_change_of_members()
+    {
+        using var cluster = SoleVoterWithReportedLearner();
+        var before = cluster[1].Partition().Replica.Node;
+        cluster[1].Partition().SetTarget([cluster[1].Member]);
+        cluster.RunUntil(() => before.CommittedConfiguration.Learners.Count == 0, 3000, "no learner");
+        Fill(cluster, 200);
+        cluster[1].Kill(isNoticed: true);
+        cluster[1].Disk.LoseSector(LogOf(cluster[1]), HeaderPosition(cluster[1], before.Configuration) / 512);
+
+        var failure = Assert.Throws<StorageFailedException>(() => cluster[1].Start());
+        Assert.Contains("may hide a membership change", failure.Message, StringComparison.Ordinal);
+        cluster[1].Kill(isNoticed: true);
+
+        cluster[1].Disk.ReturnSectors();
+        cluster[1].Start();
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 3000, "a leader");
+        var after = cluster[1].Partition().Replica.Node;
+        Assert.Equal(
+            (before.Configuration, before.ConfigurationIndex),
+            (after.Configuration, after.ConfigurationIndex)
+        );
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+    }
+
+    private static ReplicationTestCluster SoleVoterWithReportedLearner()
+    {
+        var cluster = new ReplicationTestCluster(nodes: 2);
+        cluster.Open(0, new PartitionSettings(), 1);
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
+        Fill(cluster, 10);
+        cluster.CutBoth(1, 2);
+        cluster[1].Partition().SetTarget([.. cluster.Nodes.Select(n => n.Member)]);
+        var node = cluster[1].Partition().Replica.Node;
+        cluster.RunUntil(() => node.CommittedConfiguration.Learners.Count == 1, 3000, "a learner");
+        Fill(cluster, 200);
+        (cluster[1].Reported, cluster[1].ReportedIndex) = (node.Configuration, node.ConfigurationIndex);
+        return cluster;
+    }
+
     /// <summary>Kills the node, and zeroes the header of its configuration entry.</summary>
     private static void HideMembers(TestNode node)
     {
-        const int headerBytes = 64;
-        var members = node.Partition().Replica.Node.Configuration.ToBytes();
+        var members = node.Partition().Replica.Node.Configuration;
         node.Kill(isNoticed: true);
-        using var file = node.Disk.Open($"{FolderOf(node)}/00000000000000000001.log", DiskOpenMode.ReadWrite);
+        using var file = node.Disk.Open(LogOf(node), DiskOpenMode.ReadWrite);
+        file.Write(new byte[HeaderBytes], HeaderPosition(node, members));
+        file.SyncData();
+    }
+
+    private static int HeaderPosition(TestNode node, RaftConfiguration members)
+    {
+        using var file = node.Disk.Open(LogOf(node), DiskOpenMode.Read);
         var bytes = new byte[file.Length];
         file.Read(bytes, 0);
-        file.Write(new byte[headerBytes], bytes.AsSpan().IndexOf(members) - headerBytes);
-        file.SyncData();
+        return bytes.AsSpan().LastIndexOf(members.ToBytes()) - HeaderBytes;
     }
 }

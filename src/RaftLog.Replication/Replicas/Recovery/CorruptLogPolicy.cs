@@ -33,6 +33,11 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
             log = open(tolerance);
         }
 
+        // No other replica can repair a sole replica's membership, and its next snapshot would make an obsolete one
+        // permanent. If other members depend on it, the replica waits for a read error to pass.
+        if (log is { Log.Corruption: null, UnreadableConfiguration: { } unreadable } && IsAlone(log) && HasPeers(log))
+            return Close(log, unreadable);
+
         if (log.Log.Corruption is null && (log.HasDiscardedTail || KnowsMembers(log)))
             return log;
 
@@ -90,16 +95,17 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
         return (log.MayLackConfiguration ? reportedMembers ?? known : known ?? reportedMembers) ?? initial;
     }
 
-    /// <summary>
-    /// True if neither the log nor the reported membership has another full replica. Both are checked because either
-    /// may be stale.
-    /// </summary>
+    /// <summary>True if no other voter is a full replica.</summary>
     private bool IsAlone(RecoveredLog log) =>
-        !RedundancyCheck.HasOtherCopies(Newest(log) ?? initial, self)
-        && (
-            reported?.NotBefore(log) is not { } reportedMembers
-            || !RedundancyCheck.HasOtherCopies(reportedMembers, self)
-        );
+        !AnyMembership(log, members => RedundancyCheck.HasOtherCopies(members, self));
+
+    /// <summary>True if the group has another member, which may be a witness or a learner.</summary>
+    private bool HasPeers(RecoveredLog log) =>
+        AnyMembership(log, members => members.HasOthersThan(self.Node) || members.Learners.Count > 0);
+
+    /// <summary>Tests both the log's membership and the reported one, because either may be stale.</summary>
+    private bool AnyMembership(RecoveredLog log, Func<RaftConfiguration, bool> predicate) =>
+        predicate(Newest(log) ?? initial) || (reported?.NotBefore(log) is { } members && predicate(members));
 
     /// <summary>
     /// False if the corruption may hide a membership change, since the replica would then hold elections with obsolete

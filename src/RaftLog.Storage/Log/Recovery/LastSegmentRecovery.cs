@@ -225,9 +225,10 @@ internal sealed class LastSegmentRecovery(
         var nextIntact = reader.HasEntry
             ? reader.Following
             : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null, out hasUnreadable);
+        hasUnreadable |= reader.HasUnreadable;
 
         // The read error may be transient, and this replica may have the only copy of the tail.
-        if (nextIntact is null && (reader.HasUnreadable || hasUnreadable))
+        if (nextIntact is null && hasUnreadable)
             return IsUnreadable(bad);
         if (nextIntact is not { } next)
             return TryAcceptLostTail(reader.Problem);
@@ -239,6 +240,7 @@ internal sealed class LastSegmentRecovery(
                 Offset = bad.Offset,
                 EndOffset = next.Offset,
                 MayHideConfiguration = CorruptRangeFinder.MayHideConfiguration(reader, file, bad, next),
+                IsUnreadable = hasUnreadable,
             }
         );
         (Corruption, BytesTruncated) = (null, 0);

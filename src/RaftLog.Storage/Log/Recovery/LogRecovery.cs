@@ -100,6 +100,7 @@ internal sealed class LogRecovery(
             SkippedRanges = _skippedRanges,
             HasDiscardedTail = _last?.HasDiscardedTail ?? false,
             MayLackConfiguration = hasUnreadableEnd || _terms.MayLackConfiguration(_skippedRanges),
+            UnreadableConfiguration = _terms.UnreadableConfiguration(_skippedRanges),
             Configurations =
                 Corruption is null || hasUnreadableEnd || tolerance != CorruptionTolerance.None ? Configurations : [],
             LatestSnapshot = Corruption is null ? _latestSnapshot : null,

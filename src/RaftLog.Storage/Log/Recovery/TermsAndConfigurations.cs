@@ -6,8 +6,11 @@ namespace RaftLog.Storage.Log.Recovery;
 /// <summary>Collects the terms and the Raft configurations of a log, as recovery scans its segments in order.</summary>
 internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionTolerance tolerance)
 {
-    /// <summary>A configuration below this index may have been unreadable.</summary>
-    private LogIndex _unreadEnd;
+    /// <summary>The configuration entries that were corrupt or unreadable, each up to its segment's end.</summary>
+    private readonly List<LogCorruption> _badEntries = [];
+
+    /// <summary>The configurations below this index were in a snapshot that is lost.</summary>
+    private LogIndex _lostSnapshotEnd;
 
     public EpochTable Epochs { get; private set; } = EpochTable.Empty;
 
@@ -29,7 +32,7 @@ internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionToler
         if (first.FirstIndex.Value == 1)
             return;
         Epochs = Epochs.With(first.PreviousTerm, first.FirstIndex - 1, first.BaseOffset);
-        _unreadEnd = first.FirstIndex;
+        _lostSnapshotEnd = first.FirstIndex;
     }
 
     /// <summary>Adds the terms and configurations a segment holds.</summary>
@@ -54,12 +57,12 @@ internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionToler
         Span<byte> bytes = stackalloc byte[EntryHeader.Length];
         foreach (var position in content.ConfigurationPositions)
         {
-            BlockwiseRead.Read(file, bytes, position, out _);
+            BlockwiseRead.Read(file, bytes, position, out var hasHeader);
             var header = EntryHeader.Read(bytes);
             var payload = new byte[
                 Math.Max(0, Math.Min(header.PayloadLength, content.Bytes - position - EntryHeader.Length))
             ];
-            var length = BlockwiseRead.Read(file, payload, position + EntryHeader.Length, out _);
+            var length = BlockwiseRead.Read(file, payload, position + EntryHeader.Length, out var hasPayload);
             if (
                 length != header.PayloadLength
                 || header.Kind != EntryKind.Configuration
@@ -67,16 +70,23 @@ internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionToler
                 || !EntryHeader.PassesUnchainedCheck(bytes, segment.ChainSeed)
             )
             {
-                _unreadEnd = LogIndex.Max(_unreadEnd, content.LastIndex + 1);
-                if (tolerance != CorruptionTolerance.None)
-                    continue;
-                throw LogCorruptException.Of(
+                var corruption = new LogCorruption(
                     CorruptionKind.BadEntry,
                     files.LogPath(segment),
                     position,
                     segment.FirstIndex,
                     "a configuration entry is corrupt"
                 );
+                if (tolerance == CorruptionTolerance.None)
+                    throw new LogCorruptException(corruption);
+                _badEntries.Add(
+                    corruption with
+                    {
+                        NextIndex = content.LastIndex + 1,
+                        IsUnreadable = !hasHeader || !hasPayload,
+                    }
+                );
+                continue;
             }
 
             Configurations.Add(new ConfigurationEntry(header.Index, payload));
@@ -92,18 +102,27 @@ internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionToler
 
     public void TrimTo(Segment first) => Epochs = Epochs.TrimmedTo(first.FirstIndex - 1);
 
-    /// <summary>
-    /// True if an unreadable range may hold a configuration entry, and no later configuration was read.
-    /// </summary>
-    public bool MayLackConfiguration(List<LogCorruption> skippedRanges)
-    {
-        var end = _unreadEnd;
-        foreach (var corruption in skippedRanges)
-        {
-            if (corruption.MayHideConfiguration)
-                end = LogIndex.Max(end, corruption.NextIndex);
-        }
+    /// <summary>True if corruption or a read error may hide the latest configuration.</summary>
+    public bool MayLackConfiguration(List<LogCorruption> skippedRanges) =>
+        HasNoConfigurationFrom(_lostSnapshotEnd) || RangesHidingConfiguration(skippedRanges).Any();
 
-        return end > LogIndex.Zero && (Configurations.Count == 0 || Configurations[^1].Index < end);
-    }
+    /// <summary>Returns the read error that may hide the latest configuration, or null.</summary>
+    public LogCorruption? UnreadableConfiguration(List<LogCorruption> skippedRanges) =>
+        RangesHidingConfiguration(skippedRanges).FirstOrDefault(static range => range.IsUnreadable) is { } unreadable
+            ? unreadable with
+            {
+                Kind = CorruptionKind.UnreadableEnd,
+                Problem =
+                    $"a read error at byte {unreadable.Position} may hide a membership change. {BlockwiseRead.Advice}",
+            }
+            : null;
+
+    private IEnumerable<LogCorruption> RangesHidingConfiguration(List<LogCorruption> skippedRanges) =>
+        skippedRanges
+            .Where(static range => range.MayHideConfiguration)
+            .Concat(_badEntries)
+            .Where(range => HasNoConfigurationFrom(range.NextIndex));
+
+    private bool HasNoConfigurationFrom(LogIndex index) =>
+        index > LogIndex.Zero && (Configurations.Count == 0 || Configurations[^1].Index < index);
 }
