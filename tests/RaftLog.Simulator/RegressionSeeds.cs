@@ -117,6 +117,8 @@ internal static class RegressionSeeds
         633304275,
         // A cluster leaves its folder while its garbage is collected.
         633304718,
+        // A read just after an outage gets the failure that the broker has cached.
+        964887598,
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

@@ -25,6 +25,9 @@ internal sealed class RecordLedger(DeterministicRandom random)
 
     private static readonly long EpochMs = EventLoop.Epoch.ToUnixTimeMilliseconds();
 
+    /// <summary>Outlasts a failure that the broker has cached during an outage of the store.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
     private readonly List<ImmutableList<ModelRecord>> _histories = [];
     private readonly HashSet<ModelRecord> _givenUp = [];
 
@@ -71,12 +74,13 @@ internal sealed class RecordLedger(DeterministicRandom random)
         var reading = new Reading(partition.Status.LogStartOffset, [], [], partition.Settings.Compaction is not null);
         for (var next = reading.Start; next < partition.Status.HighWatermark; )
         {
-            var read = cluster.Broker.Await(() =>
-                partition.ReadFromDisk(next, 4000, atLeastOne: true, onlyStable: true)
-                    is { Status: not ReadStatus.Remote } local
-                    ? Task.FromResult(local)
-                    : partition.Tiering.ReadAsync(next, 4000, atLeastOne: true, onlyStable: true)
-            );
+            var read = Fetch(cluster, partition, next);
+            if (read.Status == ReadStatus.StorageError && !cluster.FindLost(partition, next).Any())
+            {
+                cluster.Bucket.Loop.Pass(RetryDelay, slack: TimeSpan.Zero);
+                read = Fetch(cluster, partition, next);
+            }
+
             using var batches = read.Batches;
             if (read.Status != ReadStatus.Ok || batches is null)
             {
@@ -140,4 +144,12 @@ internal sealed class RecordLedger(DeterministicRandom random)
         if (reading.Start != ledger.Start)
             throw new ViolationException(claim, $"{subject} starts at {reading.Start} instead of {ledger.Start}");
     }
+
+    private static PartitionRead Fetch(ModelCluster cluster, Partition partition, Offset from) =>
+        cluster.Broker.Await(() =>
+            partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: true)
+                is { Status: not ReadStatus.Remote } local
+                ? Task.FromResult(local)
+                : partition.Tiering.ReadAsync(from, 4000, atLeastOne: true, onlyStable: true)
+        );
 }
