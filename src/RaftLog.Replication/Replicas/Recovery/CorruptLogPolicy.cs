@@ -33,9 +33,13 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
             log = open(tolerance);
         }
 
-        // No other replica can repair a sole replica's membership, and its next snapshot would make an obsolete one
-        // permanent. If other members depend on it, the replica waits for a read error to pass.
-        if (log is { Log.Corruption: null, UnreadableConfiguration: { } unreadable } && IsAlone(log) && HasPeers(log))
+        // The only full replica cannot fetch a hidden membership change, and its next snapshot would make the obsolete
+        // membership permanent. If the group has a witness or a learner, it waits for a read error to pass.
+        if (
+            log is { Log.Corruption: null, UnreadableConfiguration: { } unreadable }
+            && IsAlone(log)
+            && HasOtherMembers(log)
+        )
             return Close(log, unreadable);
 
         if (log.Log.Corruption is null && (log.HasDiscardedTail || KnowsMembers(log)))
@@ -100,7 +104,7 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
         !AnyMembership(log, members => RedundancyCheck.HasOtherCopies(members, self));
 
     /// <summary>True if the group has another member, which may be a witness or a learner.</summary>
-    private bool HasPeers(RecoveredLog log) =>
+    private bool HasOtherMembers(RecoveredLog log) =>
         AnyMembership(log, members => members.HasOthersThan(self.Node) || members.Learners.Count > 0);
 
     /// <summary>Tests both the log's membership and the reported one, because either may be stale.</summary>
