@@ -48,8 +48,12 @@ public sealed class MirrorTests
             ["num.partitions=3", "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0"]
         );
         using var producer = Client.Producer(address, static config =>
-            (config.EnableIdempotence, config.MessageTimeoutMs) = (true, (int)StartMax.TotalMilliseconds)
-        );
+        {
+            config.EnableIdempotence = true;
+
+            // Both timeouts run from the first record, while Kafka is still starting.
+            config.MessageTimeoutMs = config.TopicMetadataPropagationMaxMs = (int)StartMax.TotalMilliseconds;
+        });
         await Task.WhenAll(
             Enumerable
                 .Range(0, Records)
