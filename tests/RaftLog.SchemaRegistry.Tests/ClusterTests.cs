@@ -1,3 +1,4 @@
+using System.Text.Json;
 using RaftLog.Client;
 using RaftLog.Client.SchemaRegistry;
 using RaftLog.Testing;
@@ -90,20 +91,34 @@ public class ClusterTests
     {
         await using var cluster = await TestCluster.StartAsync(3, cancellationToken: Cancel);
         var brokers = cluster.Brokers.Select(static broker => new Rest(broker.SchemaRegistryUrl)).ToList();
-        await brokers[0].RegisterAsync("a", RecordOf(), "id 1 v1");
-        var deleted = (await LookUpAsync())[0];
-        await brokers[0].ExpectAsync("DELETE /subjects/a", "[1]");
-        await brokers[0].ExpectAsync("DELETE /subjects/a?permanent=true", "[1]");
+        var (id, deleted) = await CacheAndDeleteAsync();
         await brokers[0].SendAsync("PUT /mode", new { mode = "IMPORT" });
-        await brokers[0].ExpectAsync("POST /subjects/b/versions", "id 1 v1", new { schema = "\"int\"", id = 1 });
+        await brokers[0].ExpectAsync("POST /subjects/b/versions", $"id {id} v1", new { schema = "\"int\"", id });
         await cluster.Time.AdvanceAsync(TimeSpan.FromSeconds(6));
 
         cluster.Isolate(1);
         cluster.Isolate(2);
 
-        Assert.DoesNotContain(deleted, await LookUpAsync());
+        Assert.DoesNotContain(deleted, await LookUpAsync(id));
 
-        Task<string[]> LookUpAsync() =>
-            Task.WhenAll(brokers.Select(static async broker => $"{await broker.SendAsync("GET /schemas/ids/1")}"));
+        // An election can leave a deletion unacknowledged, and only an acknowledged one clears the caches.
+        async Task<(int Id, string Lookup)> CacheAndDeleteAsync()
+        {
+            var registered = await brokers[0].SendAsync("POST /subjects/a/versions", new { schema = RecordOf() });
+            var id = registered.GetProperty("id").GetInt32();
+            var lookup = (await LookUpAsync(id))[0];
+            foreach (var line in (string[])["DELETE /subjects/a", "DELETE /subjects/a?permanent=true"])
+            {
+                var response = await brokers[0].SendAsync(line);
+                if (Rest.Summarize(response) == "error 50002")
+                    return await CacheAndDeleteAsync();
+                Assert.True(response.ValueKind == JsonValueKind.Array, $"{line} returned {response}");
+            }
+
+            return (id, lookup);
+        }
+
+        Task<string[]> LookUpAsync(int id) =>
+            Task.WhenAll(brokers.Select(async broker => $"{await broker.SendAsync($"GET /schemas/ids/{id}")}"));
     }
 }
