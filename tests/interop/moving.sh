@@ -164,8 +164,10 @@ promotes_quickly() {
   raftlog mirror promote kafka --topics wide --profile new && echo "$((SECONDS - start)) s" && [ $((SECONDS - start)) -lt 15 ]
 }
 
+# A mirror that has not yet seen the deletion may report "diverged" instead.
 stops_at_a_recreated_topic() {
-  raftlog topic delete trimmed --profile old && soon raftlog topic create trimmed --profile old && echo other | kcat -P -b "$old" -t trimmed || return
+  raftlog topic delete trimmed --profile old && soon has_problem deleted trimmed-0 &&
+    soon raftlog topic create trimmed --profile old && echo other | kcat -P -b "$old" -t trimmed || return
   local start=$SECONDS
   soon has_problem recreated trimmed-0 && [ $((SECONDS - start)) -lt 30 ] &&
     gives 'any(.item.causes[]; .code == "mirrorFailed")' explain partition trimmed-0 --profile new &&

@@ -237,9 +237,7 @@ public class MirrorProblemTests
         await pair.MirrorAsync();
         var copied = await MirrorPair.ReadAsync(pair.Target, "orders");
 
-        await pair.AtSource.DoAsync("topic delete orders --yes");
-        await pair.AwaitProblemAsync("deleted");
-        await pair.CreateAsync("orders", records: 5);
+        await RecreateAtSourceAsync(pair, "orders");
 
         Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("recreated"));
         await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorFailed");
@@ -250,13 +248,30 @@ public class MirrorProblemTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
+    public async Task A_topic_that_is_recreated_at_once_fails_and_keeps_its_copy()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 2);
+        await pair.MirrorAsync();
+        var copied = await MirrorPair.ReadAsync(pair.Target, "orders");
+
+        await pair.AtSource.DoAsync("topic delete orders --yes");
+        await pair.CreateAsync("orders", records: 5);
+
+        await pair.AtTarget.UntilAsync("mirror status -o json", static status =>
+            status.Items is [var mirror] && MirrorPair.CodesOf(mirror) is ["recreated" or "diverged"]
+        );
+        Assert.Equal(copied, await MirrorPair.ReadAsync(pair.Target, "orders"));
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_recreated_topic_is_still_reported_when_the_source_is_lost()
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("orders", records: 2);
         await pair.MirrorAsync();
-        await pair.AtSource.DoAsync("topic delete orders --yes");
-        await pair.CreateAsync("orders", records: 5);
+        await RecreateAtSourceAsync(pair, "orders");
         await pair.AwaitProblemAsync("recreated");
         await pair.Source.Cluster[1].CrashAsync();
         await pair.AwaitProblemAsync("unreachable");
@@ -418,6 +433,14 @@ public class MirrorProblemTests
             outcome.ExitCode == ExitCode.Conflict
             && outcome.Out.Contains("__consumer_offsets-0", StringComparison.Ordinal)
         );
+    }
+
+    /// <summary>A mirror that has not yet seen the deletion may report <c>diverged</c> instead.</summary>
+    private static async Task RecreateAtSourceAsync(MirrorPair pair, string topic)
+    {
+        await pair.AtSource.DoAsync($"topic delete {topic} --yes");
+        await pair.AwaitProblemAsync("deleted");
+        await pair.CreateAsync(topic, records: 5);
     }
 
     private static AclRule DenyRead(string topic) =>
