@@ -4,7 +4,7 @@
 passed=0 failed=0 skipped=0
 pattern=""
 
-# A suite that runs longer than this hangs, and fails. No suite is skipped or shortened for lack of time.
+# A suite that runs longer than this fails. No suite is skipped or shortened for lack of time.
 suite_timeout=30m
 
 work=$(mktemp -d)
