@@ -4,14 +4,18 @@ namespace RaftLog.Admin;
 
 internal static class ProductVersion
 {
-    private static readonly string[] Parts = (
-        typeof(ProductVersion)
-            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
-            ?.InformationalVersion
-        ?? "0.0.0"
-    ).Split('+', 2);
+    private static readonly Assembly Assembly = typeof(ProductVersion).Assembly;
 
-    internal static string Version => Parts[0];
+    internal static string Version { get; } =
+        Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0";
 
-    internal static string Commit => Parts.Length > 1 ? Parts[1] : "unknown";
+    /// <summary>The git commit, or "unknown" for a build outside a repository.</summary>
+    internal static string Commit { get; } = ReadCommit();
+
+    private static string ReadCommit()
+    {
+        // The project file always embeds this resource.
+        using var reader = new StreamReader(Assembly.GetManifestResourceStream("commit")!);
+        return reader.ReadToEnd().Trim();
+    }
 }
