@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 
 namespace RaftLog.Server.Security.Authentication;
@@ -49,10 +48,7 @@ internal sealed class PlainExchange(UserDirectory users, Func<Func<SaslStep>, Ta
     private SaslStep Check(string user, ReadOnlySpan<byte> password)
     {
         var (mechanism, known, isReal) = users.FindForPassword(user);
-        var given = ScramKeys.OfPassword(mechanism, password, known.Salt, known.Iterations);
-        var isValid =
-            CryptographicOperations.FixedTimeEquals(given.StoredKey.AsSpan(), known.StoredKey.AsSpan()) & isReal;
-        return isValid
+        return users.Passwords.Matches(mechanism, known, password) & isReal
             ? new SaslStep([], user)
             : SaslStep.Fail(
                 "wrong user or password",

@@ -16,6 +16,8 @@ internal sealed class UserDirectory(Func<MetadataImage> metadata, Administrator?
     private readonly Lock _lock = new();
     private CredentialSnapshot? _known;
 
+    internal PasswordVerifier Passwords { get; } = new();
+
     /// <summary>Returns the credential to check, and whether it is real or a decoy.</summary>
     internal (ScramCredential Credential, bool IsReal) Find(string name, ScramMechanism mechanism) =>
         Current().Find(name, mechanism);
