@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// System calls that .NET does not expose: fdatasync, directory fsync, syncfs, flock, statx, and a rename that never
-/// falls back to a copy.
+/// System calls that .NET does not expose: syncs that report their errors, flock, statx, and a rename that never falls
+/// back to a copy.
 /// </summary>
 internal static partial class PosixCalls
 {
@@ -16,6 +16,7 @@ internal static partial class PosixCalls
     public const int SetStatusFlags = 4;
 
     private const int Interrupted = 4;
+    private const int FullFSyncMac = 51;
     private const int OpenCloseOnExecLinux = 0x80000;
     private const int OpenCloseOnExecMac = 0x1000000;
 
@@ -28,6 +29,9 @@ internal static partial class PosixCalls
     public static int FDataSync(SafeFileHandle file) => RetryOnEintr(file, FDataSyncOnce);
 
     public static int FSync(SafeFileHandle file) => RetryOnEintr(file, FSyncOnce);
+
+    /// <summary>fcntl(F_FULLFSYNC) of macOS. The caller retries on EINTR.</summary>
+    public static int FullFSyncOnce(SafeFileHandle file) => FControlWithoutArgument(file, FullFSyncMac);
 
     public static int SyncFs(SafeFileHandle file) => RetryOnEintr(file, SyncFsOnce);
 
@@ -78,6 +82,10 @@ internal static partial class PosixCalls
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSyncOnce(SafeFileHandle file);
+
+    /// <summary>Passes no variadic argument, and so also fits the calling convention of macOS on Arm64.</summary>
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int FControlWithoutArgument(SafeFileHandle file, int command);
 
     [LibraryImport("libc", EntryPoint = "syncfs", SetLastError = true)]
     private static partial int SyncFsOnce(SafeFileHandle file);

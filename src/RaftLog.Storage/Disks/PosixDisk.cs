@@ -153,10 +153,7 @@ public sealed class PosixDisk : IDisk
         if (OperatingSystem.IsWindows())
             return;
         using var handle = OpenDirectory(full);
-        if (!OperatingSystem.IsLinux())
-            PosixDiskFile.SyncByDotNet(handle, full);
-        else if (PosixCalls.FSync(handle) != 0)
-            throw DiskErrors.FromLastError(full, "fsync");
+        FileSync.SyncAll(handle, full);
     }
 
     /// <summary>

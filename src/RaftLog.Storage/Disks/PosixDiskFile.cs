@@ -142,43 +142,22 @@ internal sealed class PosixDiskFile(
 
     public void SyncData()
     {
-        if (OperatingSystem.IsLinux())
+        try
         {
-            if (PosixCalls.FDataSync(handle) != 0)
-                throw SyncFailed(path, DiskErrors.FromLastError(path, "fdatasync"));
-            return;
+            FileSync.SyncData(handle, path);
         }
-
-        SyncByDotNet(handle, path);
+        catch (DiskException e)
+        {
+            // No fsync error is retriable, because the disk's contents are unknown afterwards. With delayed
+            // allocation, even ENOSPC can surface here, and it loses data just as EIO does.
+            throw new DiskException(DiskFailure.Io, path, $"fsync failed, unsynced data may be lost: {e.Message}", e);
+        }
     }
 
     public void Dispose() => handle.Dispose();
 
     /// <summary>
-    /// Syncs a file or a folder on systems without fdatasync. On macOS this uses F_FULLFSYNC, because a plain fsync
-    /// leaves the bytes in the drive's cache. On Windows it uses FlushFileBuffers.
-    /// </summary>
-    internal static void SyncByDotNet(SafeFileHandle handle, string path)
-    {
-        try
-        {
-            RandomAccess.FlushToDisk(handle);
-        }
-        catch (Exception e) when (DiskErrors.IsDiskError(e))
-        {
-            throw SyncFailed(path, DiskErrors.Wrap(e, path));
-        }
-    }
-
-    /// <summary>
     /// The full fence ensures that a reader is either counted here or sees the new <see cref="DirectWriter"/>.
     /// </summary>
     private bool IsBeingRead() => Interlocked.Add(ref _readers, 0) > 0;
-
-    /// <summary>
-    /// Classifies every fsync error as non-retriable, because the disk's contents are unknown afterwards. With delayed
-    /// allocation, even ENOSPC can surface here, and it loses data just as EIO does.
-    /// </summary>
-    private static DiskException SyncFailed(string path, DiskException cause) =>
-        new(DiskFailure.Io, path, $"fsync failed, unsynced data may be lost: {cause.Message}", cause);
 }

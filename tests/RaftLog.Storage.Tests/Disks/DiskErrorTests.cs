@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Disks;
@@ -76,27 +75,6 @@ public sealed class DiskErrorTests
             Marshal.SetLastPInvokeError(errors.Dequeue());
             return Marshal.GetLastPInvokeError() == 0 ? 7 : -1;
         }
-    }
-
-    /// <summary>
-    /// On macOS, folders are synced through .NET, which flushes the drive cache. This test shows that .NET accepts a
-    /// folder.
-    /// </summary>
-    [Fact]
-    public void A_folder_can_be_synced_by_dotnet()
-    {
-        if (OperatingSystem.IsWindows())
-            Assert.Skip("Windows syncs no folders");
-        using var folder = new TemporaryFolder();
-        using var handle = new SafeFileHandle(
-            PosixCalls.Open(folder.Path, PosixCalls.OpenDirectoryFlags),
-            ownsHandle: true
-        );
-
-        PosixDiskFile.SyncByDotNet(handle, folder.Path);
-
-        handle.Close();
-        Assert.ThrowsAny<ObjectDisposedException>(() => PosixDiskFile.SyncByDotNet(handle, folder.Path));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using RaftLog.Records;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Cli.Records.Copying;
 
@@ -160,7 +161,8 @@ internal sealed class CheckpointFile : IDisposable
         using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write))
         {
             JsonSerializer.Serialize(file, checkpoint, CheckpointJson.Default.CopyCheckpoint);
-            file.Flush(flushToDisk: true);
+            file.Flush();
+            FileSync.SyncAll(file.SafeFileHandle, temporary);
         }
 
         File.Move(temporary, Path, overwrite: true);
