@@ -3,13 +3,18 @@ using System.Net.Sockets;
 
 namespace RaftLog.Testing;
 
-/// <summary>Reserves a stopped broker's port until the broker restarts. Clients get "connection refused".</summary>
+/// <summary>
+/// Reserves a stopped broker's port until the broker restarts, except on macOS. Clients get "connection refused".
+/// </summary>
 internal sealed class ReservedPort : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
     internal ReservedPort(int port)
     {
+        // macOS drops a SYN to a port that is bound without listening, so clients would wait for their timeout.
+        if (OperatingSystem.IsMacOS())
+            return;
         try
         {
             _socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
