@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RaftLog.Client;
@@ -12,17 +10,14 @@ public sealed class ReadmeTests
     [Fact]
     public async Task Code_for_a_broker_and_its_client_works()
     {
-        // Reserve a port by binding without listening. The broker can still listen on it.
-        using var held = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        held.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var held = HeldPort.ForListener();
         string[] args =
         [
-            // The socket is bound, so it has a local endpoint.
             "--Broker:Node:DataDir=:memory:",
             "--Broker:Listeners:0:Address=127.0.0.1",
-            $"--Broker:Listeners:0:Port={((IPEndPoint)held.LocalEndPoint!).Port}",
+            $"--Broker:Listeners:0:Port={held.EndPoint.Port}",
             "--Broker:Admin:Port=0",
-            $"--RaftLog:BootstrapServers={held.LocalEndPoint}",
+            $"--RaftLog:BootstrapServers={held.EndPoint}",
         ];
 
         var builder = Host.CreateApplicationBuilder(args);

@@ -101,7 +101,7 @@ public class UseTests(LiveCluster live)
     [Fact]
     public async Task A_command_to_an_unresponsive_broker_ends_by_timeout_or_interrupt()
     {
-        using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         var (shell, line) = (live.WithoutBroker(), $"topic list -b {silent.LocalEndpoint}");
 
@@ -136,12 +136,11 @@ public class UseTests(LiveCluster live)
     [Fact]
     public async Task A_wrong_password_is_reported_even_if_one_broker_is_down()
     {
-        using var down = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        down.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var down = HeldPort.Refusing();
         var shell = live.Administrator();
         shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
         shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] =
-            $"{down.LocalEndPoint},{shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}";
+            $"{down.EndPoint},{shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}";
 
         (await shell.RunAsync("topic list")).Fails(ExitCode.NotAuthorized, "Cannot authenticate to");
     }

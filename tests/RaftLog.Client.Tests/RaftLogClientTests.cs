@@ -15,10 +15,8 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     [Fact]
     public async Task A_client_bootstraps_from_any_address_that_responds()
     {
-        using var deaf = Deaf();
-        await using var client = broker.Connect(o =>
-            o.BootstrapServers = $"{deaf.LocalEndPoint}, {broker.Proxy.Address}"
-        );
+        using var deaf = HeldPort.Refusing();
+        await using var client = broker.Connect(o => o.BootstrapServers = $"{deaf.EndPoint}, {broker.Proxy.Address}");
 
         await client.ConnectAsync(Ct);
 
@@ -28,14 +26,14 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     [Fact]
     public async Task An_address_where_no_broker_listens_is_named()
     {
-        using var deaf = Deaf();
-        await using var client = new RaftLogClient(deaf.LocalEndPoint!.ToString()!); // the socket is bound
+        using var deaf = HeldPort.Refusing();
+        await using var client = new RaftLogClient($"{deaf.EndPoint}");
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
         Assert.Equal(ErrorCode.NetworkException, failure.ErrorCode);
         Assert.StartsWith(
-            $"Connecting to {deaf.LocalEndPoint} failed at {deaf.LocalEndPoint}",
+            $"Connecting to {deaf.EndPoint} failed at {deaf.EndPoint}",
             failure.Message,
             StringComparison.Ordinal
         );
@@ -193,14 +191,6 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         return listener;
-    }
-
-    /// <summary>A reserved port that refuses connections.</summary>
-    private static Socket Deaf()
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return socket;
     }
 }
 

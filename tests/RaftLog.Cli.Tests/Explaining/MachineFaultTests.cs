@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
 using RaftLog.Storage.Disks;
@@ -115,21 +113,12 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         );
     }
 
-    private sealed class Machine : TimeProvider, IAsyncDisposable
+    private sealed class Machine(int id) : TimeProvider, IAsyncDisposable
     {
         private readonly MemoryDisk _disk = new();
+        private readonly HeldPort _held = HeldPort.ForListener();
 
-        /// <summary>Reserves the port. On Linux the broker can still listen on it.</summary>
-        private readonly Socket _held = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        private readonly int _port;
-
-        internal Machine(int id)
-        {
-            _held.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-            (Id, _port) = (id, ((IPEndPoint)_held.LocalEndPoint!).Port);
-        }
-
-        internal int Id { get; }
+        internal int Id => id;
 
         internal TimeSpan Ahead { get; set; }
 
@@ -146,8 +135,6 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
 
         internal async Task StartAsync(Machine[] all, string certificate, string authority, CancellationToken giveUp)
         {
-            if (!OperatingSystem.IsLinux())
-                _held.Dispose();
             var options = new BrokerOptions
             {
                 Node = { Id = Id, DataDir = "/data" },
@@ -158,7 +145,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
                     Listener =
                     {
                         Address = "127.0.0.1",
-                        Port = _port,
+                        Port = _held.EndPoint.Port,
                         Tls =
                         {
                             Certificate = certificate,
@@ -171,7 +158,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
                         .. all.Select(static machine => new SeedOptions
                         {
                             Id = machine.Id,
-                            Address = $"127.0.0.1:{machine._port}",
+                            Address = $"{machine._held.EndPoint}",
                         }),
                     ],
                 },

@@ -1,6 +1,4 @@
-using System.Net;
 using System.Net.Http.Json;
-using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using RaftLog.Cli.Tests;
@@ -25,7 +23,7 @@ public sealed class LiveCluster : IAsyncLifetime
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-cli-");
 
     /// <summary>Bound but not listening, so the port is reserved and refuses connections.</summary>
-    private readonly Socket _nobody = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private readonly HeldPort _nobody = HeldPort.Refusing();
 
     private int _nodes = 3;
 
@@ -103,7 +101,6 @@ public sealed class LiveCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var token = Path.Combine(_folder.FullName, "token");
         await File.WriteAllTextAsync(token, "a-token-that-makes-the-admin-endpoint-want-logins");
         await File.WriteAllTextAsync(PasswordFile, Password);
@@ -160,7 +157,7 @@ public sealed class LiveCluster : IAsyncLifetime
     internal Shell UnauthorizedUser() => ShellAt(Cluster.BootstrapServers, AdminUrl);
 
     /// <summary>A shell whose cluster does not run.</summary>
-    internal Shell WithoutBroker() => ShellAt($"{_nobody.LocalEndPoint}", $"http://{_nobody.LocalEndPoint}");
+    internal Shell WithoutBroker() => ShellAt($"{_nobody.EndPoint}", $"http://{_nobody.EndPoint}");
 
     private Shell ShellAt(string servers, string adminUrl) =>
         new(_folder.CreateSubdirectory(CliScenario.Unique("shell")).FullName)

@@ -35,9 +35,8 @@ public sealed class SourceClusterTests
     [Fact]
     public async Task A_refused_connection_is_reported_without_a_wait()
     {
-        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        await using var source = SourceAt(closed.LocalEndPoint);
+        using var closed = HeldPort.Refusing();
+        await using var source = SourceAt(closed.EndPoint);
 
         var failure = await Assert.ThrowsAsync<SourceException>(() =>
             source.ReadMetadataAsync([], Ct).WaitAsync(TestCluster.WaitTimeout, Ct)
