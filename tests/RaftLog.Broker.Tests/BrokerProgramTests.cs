@@ -80,12 +80,16 @@ public sealed class BrokerProgramTests : IDisposable
         Assert.Equal("raftlog-broker: cannot start: port 9092 on 127.0.0.1 is already in use\n", _stderr.ToString());
     }
 
-    /// <summary>Root can list the directory anyway. The test then passes without proving anything.</summary>
     [Fact]
     public async Task Unlistable_data_directory_fails_startup_with_one_message()
     {
         if (OperatingSystem.IsWindows())
+        {
+            Assert.Skip("Windows has no Unix file modes.");
             return;
+        }
+
+        Assert.SkipWhen(Environment.IsPrivilegedProcess, "Root can list any directory.");
         var folder = Directory.CreateTempSubdirectory("raftlog-closed-").FullName;
         File.SetUnixFileMode(folder, UnixFileMode.None);
         _broker.StartFailure = new IOException("the data directory cannot be read");

@@ -8,7 +8,13 @@ public sealed class KafkaVolumesTests : IDisposable
 {
     private const string ImageDataDir = "/var/lib/raftlog/data";
 
-    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("raftlog-volumes-");
+    private readonly DirectoryInfo _root;
+
+    public KafkaVolumesTests()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The volumes of a Linux container have Unix paths.");
+        _root = Directory.CreateTempSubdirectory("raftlog-volumes-");
+    }
 
     public void Dispose() => _root.Delete(recursive: true);
 

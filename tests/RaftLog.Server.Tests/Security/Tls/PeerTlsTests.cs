@@ -129,6 +129,7 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public async Task Files_behind_links_are_renewed_by_exchanging_their_folder()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Symbolic links need a privilege on Windows.");
         using var authority = new TestAuthority("ours");
         using var next = new TestAuthority("next");
         var files = _folder.Write("one", authority);
