@@ -29,9 +29,9 @@ public class StoredDataTests
         var producer = Assert.Single((await cluster.Client.Admin.DescribeProducersAsync("orders", Cancel))[0]);
         Assert.Equal(299, producer.LastSequence);
 
+        var appended = await AppendToWritablePartitionsAsync(cluster);
         if (fixture.FormatLevel >= FormatLevel.Mirrors)
-            await AssertMirrorIsPromotedAsync(cluster);
-        var appended = await AppendToEveryPartitionAsync(cluster);
+            appended.Add(await PromoteMirrorAndAppendAsync(cluster));
         brokers.HasSaslListener = true;
         cluster = await brokers.StartAsync(later: 2 * SampleData.JobDelay);
 
@@ -89,13 +89,13 @@ public class StoredDataTests
         Assert.True(difference.Count == 0, $"Facts that are missing (-) or new (+):\n{string.Join('\n', difference)}");
     }
 
-    private static async Task<List<RecordMetadata>> AppendToEveryPartitionAsync(ClusterAccess cluster)
+    private static async Task<List<RecordMetadata>> AppendToWritablePartitionsAsync(ClusterAccess cluster)
     {
         List<RecordMetadata> appended = [];
         await using var producer = cluster.Client.CreateProducer<string, string>();
         await foreach (var topic in cluster.Client.Admin.ListTopicsAsync(Cancel))
         {
-            if (topic.IsInternal || topic.Name.StartsWith('_'))
+            if (topic.IsInternal || topic.Name.StartsWith('_') || topic.Name == "mirrored")
                 continue;
             for (var partition = 0; partition < topic.Partitions; partition++)
                 appended.Add(
@@ -106,7 +106,7 @@ public class StoredDataTests
         return appended;
     }
 
-    private static async Task AssertMirrorIsPromotedAsync(ClusterAccess cluster)
+    private static async Task<RecordMetadata> PromoteMirrorAndAppendAsync(ClusterAccess cluster)
     {
         await using var producer = cluster.Client.CreateProducer<string, string>();
         var rejected = await Assert.ThrowsAnyAsync<RaftLogException>(async () =>
@@ -114,10 +114,9 @@ public class StoredDataTests
         );
         Assert.Equal(ErrorCode.PolicyViolation, rejected.ErrorCode);
 
-        var (path, request) = ($"mirrors/{SampleData.MirrorSource}/promote", JsonContent.Create(new { force = true }));
-        await Waiting.UntilAsync(async () =>
-            (bool)(await cluster.CallAdminApiAsync(HttpMethod.Post, path, request))["isApplied"]!
-        );
+        await Waiting.UntilAsync(() => cluster.TryChangeMirrorAsync("promote", new { force = true }));
+        await using var successor = cluster.Client.CreateProducer<string, string>();
+        return await successor.SendAsync("mirrored", "new", "appended", ct: Cancel);
     }
 
     private static async Task AssertUsersAuthenticateAsync(string bootstrap)

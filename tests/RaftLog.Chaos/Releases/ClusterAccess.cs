@@ -50,6 +50,13 @@ internal sealed class ClusterAccess(string bootstrap, Uri admin, int registryPor
             throw new TimeoutException($"The backup stays incomplete: {receipt}");
     }
 
+    /// <summary>Starts, stops or promotes the mirror. Returns false if a problem prevents the change.</summary>
+    internal async Task<bool> TryChangeMirrorAsync(string change, object request)
+    {
+        var path = $"mirrors/{SampleData.MirrorSource}/{change}";
+        return (bool)(await CallAdminApiAsync(HttpMethod.Post, path, JsonContent.Create(request)))["isApplied"]!;
+    }
+
     internal async Task<bool> HasFinishedRestoresAsync() =>
         (await CallAdminApiAsync(HttpMethod.Get, "backup/restores"))["waiting"]!.AsArray().Count == 0;
 

@@ -23,7 +23,7 @@ internal sealed class FixtureRecorder(string broker, int formatLevel, string fol
     {
         using var cluster = new ReleaseCluster(broker, formatLevel, brokers);
         var processes = cluster.Processes;
-        await WriteAsync(cluster, brokers);
+        await cluster.StartWithSampleDataAsync();
         await using (var access = cluster.Connect())
             await CrashAsync(processes, access, new SampleData(access, formatLevel, brokers));
         var fixture = new Fixture(Path.Combine(folder, name), formatLevel, DateTimeOffset.UtcNow, []);
@@ -38,22 +38,6 @@ internal sealed class FixtureRecorder(string broker, int formatLevel, string fol
             $"{lastRecords}"
         );
         (fixture with { Expected = await new Inventory(reopened, formatLevel).TakeAsync() }).SaveInventory();
-    }
-
-    /// <summary>Starts the brokers, and writes the sample data.</summary>
-    private async Task WriteAsync(ReleaseCluster cluster, short brokers)
-    {
-        using var source = formatLevel >= FormatLevel.Mirrors ? new ReleaseCluster(broker, formatLevel, 1) : null;
-        cluster.MirrorSourceServers = source?.Processes.Bootstrap;
-        await cluster.Processes.StartAllAsync();
-        await using var access = cluster.Connect();
-        var data = new SampleData(access, formatLevel, brokers);
-        await data.WriteAsync();
-        if (source is null)
-            return;
-        await source.Processes.StartAllAsync();
-        await using var sourceAccess = source.Connect();
-        await data.MirrorAsync(sourceAccess);
     }
 
     /// <summary>Writes the last records. The third broker then shuts down cleanly, and the others are killed.</summary>

@@ -1,3 +1,5 @@
+using RaftLog.Client;
+
 namespace RaftLog.Chaos.Releases;
 
 /// <summary>The format levels of the releases that added to <see cref="SampleData"/>.</summary>
@@ -9,6 +11,16 @@ internal static class FormatLevel
     /// <summary>Tiered storage, backups, the write-ahead log, share groups and the schema registry.</summary>
     internal const int Tiering = 6;
 
-    /// <summary>Mirrors, restored topics, failure reasons, and retention that waits for share groups.</summary>
+    /// <summary>
+    /// Mirrors, and level 7's restored topics, failure reasons, retention that waits for share groups, and Protobuf's
+    /// edition 2026.
+    /// </summary>
     internal const int Mirrors = 8;
+
+    /// <summary>Returns the cluster's level, and the highest level of the broker that responds.</summary>
+    internal static async Task<FeatureDescription> DescribeAsync(string bootstrap)
+    {
+        await using var client = new RaftLogClient(bootstrap);
+        return (await client.Admin.DescribeFeaturesAsync())["raftlog.format.level"];
+    }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using RaftLog.Client;
 using RaftLog.Protocol;
 
@@ -177,14 +178,39 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
 
     private async Task AddMirrorsAsync()
     {
-        foreach (var mirror in (await cluster.CallAdminApiAsync(HttpMethod.Get, "mirrors"))["items"]!.AsArray())
+        foreach (var mirror in await ListMirrorsAsync())
         {
-            var topics = mirror!["topics"]!.AsArray().Select(static topic => topic!["name"]);
+            var topics = mirror!["topics"]!.AsArray();
+            var names = topics.Select(static topic => topic!["name"]);
             _lines.Add(
                 $"mirror {mirror["source"]} of cluster {mirror["clusterId"]} is {mirror["state"]}, selects "
-                    + $"{mirror["settings"]!["topics"]!.ToJsonString()} and has {string.Join(' ', topics)}"
+                    + $"{mirror["settings"]!["topics"]!.ToJsonString()} and has {string.Join(' ', names)}"
+            );
+            _lines.AddRange(
+                from topic in topics
+                from partition in topic!["partitions"]!.AsArray()
+                where (string?)partition!["state"] == "promoted"
+                select $"mirror {mirror["source"]} promoted {partition["topic"]}-{partition["partition"]} "
+                    + $"at {partition["endOffset"]}, and aborted {partition["abortedTransactions"]}"
             );
         }
+    }
+
+    /// <summary>A partition's state is unknown while its leader is elected.</summary>
+    private async Task<JsonArray> ListMirrorsAsync()
+    {
+        JsonArray mirrors = [];
+        await Polling.UntilAsync(
+            async () =>
+            {
+                mirrors = (await cluster.CallAdminApiAsync(HttpMethod.Get, "mirrors?partitions=true"))[
+                    "items"
+                ]!.AsArray();
+                return mirrors.All(static mirror => (string?)mirror!["state"] != "unknown");
+            },
+            TimeSpan.FromSeconds(90)
+        );
+        return mirrors;
     }
 
     private void AddConfigs(string owner, IReadOnlyDictionary<string, ConfigValue> configs, ConfigSource source) =>

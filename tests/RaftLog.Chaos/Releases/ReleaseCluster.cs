@@ -5,10 +5,14 @@ namespace RaftLog.Chaos.Releases;
 /// <summary>Broker processes of a release, with the settings that <see cref="SampleData"/> needs.</summary>
 internal sealed class ReleaseCluster : IDisposable
 {
+    private readonly string _broker;
+    private readonly int _formatLevel;
     private readonly List<int> _registryPorts;
+    private string? _mirrorSourceServers;
 
     internal ReleaseCluster(string broker, int formatLevel, int brokers)
     {
+        (_broker, _formatLevel) = (broker, formatLevel);
         Processes = new ChaosCluster([broker], brokers, "groups.offsets.topic.num.partitions=2")
         {
             BypassesMesh = true,
@@ -36,7 +40,7 @@ internal sealed class ReleaseCluster : IDisposable
                 );
             }
 
-            if (MirrorSourceServers is { } servers)
+            if (_mirrorSourceServers is { } servers)
             {
                 settings.AddRange(
                     $"mirrorSources.0.name={SampleData.MirrorSource}",
@@ -50,8 +54,21 @@ internal sealed class ReleaseCluster : IDisposable
 
     internal ChaosCluster Processes { get; }
 
-    /// <summary>The bootstrap servers of a cluster that the brokers may mirror, from their next start.</summary>
-    internal string? MirrorSourceServers { get; set; }
+    /// <summary>Starts the brokers, and writes the sample data. A mirror's source runs only during this call.</summary>
+    internal async Task StartWithSampleDataAsync()
+    {
+        using var source = _formatLevel >= FormatLevel.Mirrors ? new ReleaseCluster(_broker, _formatLevel, 1) : null;
+        _mirrorSourceServers = source?.Processes.Bootstrap;
+        await Processes.StartAllAsync();
+        await using var access = Connect();
+        var data = new SampleData(access, _formatLevel, (short)Processes.Count);
+        await data.WriteAsync();
+        if (source is null)
+            return;
+        await source.Processes.StartAllAsync();
+        await using var sourceAccess = source.Connect();
+        await data.MirrorAsync(sourceAccess);
+    }
 
     internal ClusterAccess Connect() =>
         new(Processes.Bootstrap, Processes.AdminOf(0), _registryPorts[0], TimeProvider.System);

@@ -49,15 +49,13 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
     internal async Task OpenTransactionAsync()
     {
         await CreateAsync("late-transaction", 1);
-        using var producer = TransactionalProducer("unfinished");
-        producer.BeginTransaction();
-        await producer.ProduceAsync("late-transaction", new() { Value = "committed" });
-        producer.CommitTransaction(StepMax);
-        producer.BeginTransaction();
-        await producer.ProduceAsync("late-transaction", new() { Value = "never committed" });
+        await LeaveTransactionOpenAsync("late-transaction");
     }
 
-    /// <summary>Mirrors a topic and a group, and stops the mirror, so that nothing needs the source again.</summary>
+    /// <summary>
+    /// Mirrors two topics and a group, and promotes one topic by force, which aborts its open transaction. Then stops
+    /// the mirror, so that nothing needs the source again.
+    /// </summary>
     internal async Task MirrorAsync(ClusterAccess source)
     {
         var original = new SampleData(source, formatLevel, replicas: 1);
@@ -65,15 +63,25 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
         await original.SendAsync("mirrored", 1, 300);
         var offsets = new Dictionary<TopicPartition, long> { [new("mirrored", 0)] = 123 };
         await original.Admin.AlterGroupOffsetsAsync("readers", offsets);
+        await original.CreateAsync("promoted", 1);
 
-        var request = JsonContent.Create(
-            new { settings = new { topics = (string[])["mirror*"], replicationFactor = replicas } }
-        );
-        await cluster.CallAdminApiAsync(HttpMethod.Post, $"mirrors/{MirrorSource}/start", request);
+        var settings = new { topics = (string[])["mirror*", "promoted"], replicationFactor = replicas };
+        await ChangeMirrorAsync("start", new { settings });
 
-        // The mirror stores a group's offsets after the records.
+        // The mirror stores a group's offsets after the records, and not while a transaction is open.
         await UntilAsync("the mirror", async () => (await Admin.ListGroupOffsetsAsync("readers")).Count > 0);
-        await cluster.CallAdminApiAsync(HttpMethod.Post, $"mirrors/{MirrorSource}/stop", JsonContent.Create(new { }));
+        await original.LeaveTransactionOpenAsync("promoted");
+        await UntilAsync("the copy of the open transaction", async () =>
+            (await cluster.ReadAsync("promoted", Isolation.ReadUncommitted)).Count == 2
+        );
+        await ChangeMirrorAsync("promote", new { topics = (string[])["promoted"], force = true });
+
+        // The segment's roll writes the promotion into a snapshot.
+        await SendAsync("promoted", 1, 120);
+        await ChangeMirrorAsync("stop", new { });
+
+        Task ChangeMirrorAsync(string change, object request) =>
+            UntilAsync($"the mirror's {change}", () => cluster.TryChangeMirrorAsync(change, request));
     }
 
     /// <summary>Fills a segment of the metadata log, which has 4 MiB, so that the broker writes a snapshot.</summary>
@@ -215,6 +223,16 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
         await TrimAsync("ledger", 110);
     }
 
+    private async Task LeaveTransactionOpenAsync(string topic)
+    {
+        using var producer = TransactionalProducer("unfinished");
+        producer.BeginTransaction();
+        await producer.ProduceAsync(topic, new() { Value = "committed" });
+        producer.CommitTransaction(StepMax);
+        producer.BeginTransaction();
+        await producer.ProduceAsync(topic, new() { Value = "never committed" });
+    }
+
     private Kafka.IProducer<Kafka.Null, string> TransactionalProducer(string id)
     {
         var config = new Kafka.ProducerConfig
@@ -325,6 +343,8 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
                 },
             }
         );
+        if (formatLevel >= FormatLevel.Mirrors)
+            await RegisterAsync("c", new { schemaType = "PROTOBUF", schema = """edition = "2026"; message C {}""" });
         var config = JsonContent.Create(new { compatibility = "FULL" });
         await cluster.CallRegistryAsync(HttpMethod.Put, "config/orders-value", config);
         await cluster.CallRegistryAsync(HttpMethod.Delete, "subjects/orders-value/versions/1");
