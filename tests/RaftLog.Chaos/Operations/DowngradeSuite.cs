@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using RaftLog.Chaos.Clusters;
+using RaftLog.Chaos.Releases;
 using RaftLog.Client;
 
 namespace RaftLog.Chaos.Operations;
 
 /// <summary>
-/// Under load, a cluster of the previous release is upgraded with the format level held, uses its features, and is
-/// downgraded. It is then upgraded again, and its level is raised.
+/// Under load, a cluster of the previous release is upgraded with the format level held, uses that level's
+/// features, and is downgraded. It is then upgraded again. If this release has a higher format level, the features of
+/// that level are rejected until the suite raises the level.
 /// </summary>
 /// <param name="broker">This release's broker.</param>
 /// <param name="previous">The previous release's broker.</param>
@@ -20,6 +22,8 @@ internal sealed class DowngradeSuite(IReadOnlyList<string> broker, string previo
 
     internal async Task RunAsync()
     {
+        using var source = new ReleaseCluster(previous, FormatLevel.Mirrors, 1);
+        await source.Processes.StartAllAsync();
         using var cluster = new ChaosCluster(
             broker,
             Brokers,
@@ -35,6 +39,8 @@ internal sealed class DowngradeSuite(IReadOnlyList<string> broker, string previo
                 $"tiering.url=file://{bucket}",
                 $"cluster.secretFile={secret}",
                 $"schemaRegistry.port={registries[index]}",
+                "mirrorSources.0.name=primary",
+                $"mirrorSources.0.bootstrapServers={source.Processes.Bootstrap}",
             ];
 
         // The working directory's broker.yaml has keys that the previous release does not know.
@@ -52,8 +58,12 @@ internal sealed class DowngradeSuite(IReadOnlyList<string> broker, string previo
         using var load = new ClusterLoad(cluster.Bootstrap, "t", partitions: 6, producers: 2, recordsPerSecond: 1000);
         string[] held = [.. broker, "--set", "cluster.holdFormatLevel=true"];
 
+        var heldLevel = (await FormatLevel.DescribeAsync(cluster.Bootstrap)).Level;
+        var features = GatedFeature.All(cluster.Work, registry, cli, source.Processes.Bootstrap);
+
         await ReplaceAllAsync("the upgrade", held);
-        await shell.CheckEventuallyAsync("the format level is held", IsHeld);
+        var highestLevel = (await FormatLevel.DescribeAsync(cluster.Bootstrap)).LevelMax;
+        await CheckLevelIsHeldAsync("after the upgrade");
         await shell.CheckAsync(
             "queues, schemas and backups work at the held level",
             $$"""
@@ -65,13 +75,13 @@ internal sealed class DowngradeSuite(IReadOnlyList<string> broker, string previo
             raftlog cluster backup
             """
         );
+        foreach (var feature in features)
+            await (
+                feature.Level <= heldLevel
+                    ? feature.CheckStartsAsync(shell)
+                    : feature.CheckIsRejectedAsync(shell, verdict)
+            );
         await WorkAsync(cluster, shell, "1 2 3 4");
-        var premature = await shell.RunAsync("raftlog topic config set jobs share.retention.policy=wait");
-        verdict.Check(
-            "a config that the previous release does not know is rejected",
-            !premature.Succeeded && premature.Output.Contains("features upgrade", StringComparison.Ordinal),
-            premature.Output.ReplaceLineEndings(" ")
-        );
 
         await File.WriteAllTextAsync(secret, "the secret that the previous release starts with");
         verdict.Check(
@@ -98,22 +108,36 @@ internal sealed class DowngradeSuite(IReadOnlyList<string> broker, string previo
             curl -fsS -H 'Content-Type: application/json' -d '{"{}"}' {cluster.AdminOf(0)}api/v1/backups; echo
             """
         );
-
+        foreach (var feature in features.Where(feature => feature.Level <= heldLevel))
+            await feature.CheckWorksAsync(shell, "in the previous release");
         await WorkAsync(cluster, shell, "5 6 7 8");
 
         await ReplaceAllAsync("the second upgrade", held);
-        await shell.CheckEventuallyAsync("the format level is held again", IsHeld);
-        await shell.CheckAsync(
-            "one command raises the level",
-            "raftlog cluster features upgrade raftlog.format.level --yes"
-        );
-        await shell.CheckEventuallyAsync(
-            "the new level's features work",
-            "raftlog topic config set jobs share.retention.policy=wait; raftlog cluster backup"
-        );
+        await CheckLevelIsHeldAsync("after the second upgrade");
+        if (highestLevel > heldLevel)
+        {
+            await shell.CheckAsync(
+                "one command raises the level",
+                "raftlog cluster features upgrade raftlog.format.level --yes"
+            );
+        }
+
+        foreach (var feature in features.Where(feature => feature.Level > heldLevel))
+            await feature.CheckStartsAsync(shell);
+        foreach (var feature in features)
+            await feature.CheckWorksAsync(shell, $"at level {highestLevel}");
+        await shell.CheckEventuallyAsync($"a backup works at level {highestLevel}", "raftlog cluster backup");
         await load.FinishAsync(verdict);
         if (verdict.HasFailed)
             cluster.KeepWork();
+
+        async Task CheckLevelIsHeldAsync(string step)
+        {
+            if (highestLevel > heldLevel)
+                await shell.CheckEventuallyAsync($"the health report shows the held level {step}", IsHeld);
+            var level = (await FormatLevel.DescribeAsync(cluster.Bootstrap)).Level;
+            verdict.Check($"the format level is {heldLevel} {step}", level == heldLevel, $"{level}");
+        }
 
         // One broker is killed, so that the other release recovers its write-ahead log.
         async Task ReplaceAllAsync(string step, string[] command)

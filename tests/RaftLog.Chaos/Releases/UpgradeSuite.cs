@@ -4,7 +4,8 @@ namespace RaftLog.Chaos.Releases;
 
 /// <summary>
 /// Three brokers of the previous release store <see cref="SampleData"/>, and are replaced one at a time under load.
-/// Clients see the same data after each step, and after the format level has risen by itself.
+/// Clients see the same data after each step. If this release has a higher format level, the cluster's level rises by
+/// itself, but only after the last step.
 /// </summary>
 /// <param name="broker">This release's broker.</param>
 /// <param name="previous">The previous release's broker.</param>
@@ -20,11 +21,9 @@ internal sealed class UpgradeSuite(string broker, string previous, int previousL
     {
         using var cluster = new ReleaseCluster(previous, previousLevel, Brokers);
         var processes = cluster.Processes;
-        await processes.StartAllAsync();
+        await cluster.StartWithSampleDataAsync();
         await using var access = cluster.Connect();
-        var data = new SampleData(access, previousLevel, Brokers);
-        await data.WriteAsync();
-        await data.OpenTransactionAsync();
+        await new SampleData(access, previousLevel, Brokers).OpenTransactionAsync();
         await access.Client.Admin.CreateTopicAsync(new(LoadTopic) { Partitions = 6, ReplicationFactor = Brokers });
         var inventory = new Inventory(access, previousLevel);
         var expected = await inventory.TakeAsync(exceptTopic: LoadTopic);
@@ -32,6 +31,12 @@ internal sealed class UpgradeSuite(string broker, string previous, int previousL
         using var load = new ClusterLoad(processes.Bootstrap, LoadTopic, 6, producers: 2, recordsPerSecond: 1000);
         for (var index = 0; index < Brokers; index++)
         {
+            var level = (await FormatLevel.DescribeAsync(processes.Bootstrap)).Level;
+            verdict.Check(
+                $"the format level is {previousLevel} while broker {index + 1} runs the previous release",
+                level == previousLevel,
+                $"{level}"
+            );
             await processes.StopAsync(index);
             processes.SetCommand(index, [broker]);
             await processes.StartAsync(index);
@@ -43,8 +48,16 @@ internal sealed class UpgradeSuite(string broker, string previous, int previousL
             await CheckDataAsync($"after broker {index + 1}");
         }
 
-        verdict.Check("the format level rises", await Polling.UntilAsync(HasHighestLevelAsync, StepMax), "by itself");
-        await CheckDataAsync("at the new format level");
+        var highest = (await FormatLevel.DescribeAsync(processes.Bootstrap)).LevelMax;
+        verdict.Check(
+            $"the format level {(highest > previousLevel ? "rises by itself to" : "stays at")} {highest}",
+            await Polling.UntilAsync(
+                async () => (await FormatLevel.DescribeAsync(processes.Bootstrap)).Level == highest,
+                StepMax
+            ),
+            "the highest level of this release"
+        );
+        await CheckDataAsync($"at format level {highest}");
         await load.FinishAsync(verdict);
         if (verdict.HasFailed)
             processes.KeepWork();
@@ -54,12 +67,6 @@ internal sealed class UpgradeSuite(string broker, string previous, int previousL
             var difference = Inventory.Difference(expected, await inventory.TakeAsync(exceptTopic: LoadTopic));
             var detail = difference.Count == 0 ? $"{expected.Count} facts" : string.Join("; ", difference);
             verdict.Check($"the data is unchanged {step}", difference.Count == 0, detail);
-        }
-
-        async Task<bool> HasHighestLevelAsync()
-        {
-            var feature = (await access.Client.Admin.DescribeFeaturesAsync())["raftlog.format.level"];
-            return feature.Level == feature.LevelMax;
         }
     }
 }
