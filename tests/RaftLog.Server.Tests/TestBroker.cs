@@ -32,6 +32,7 @@ using RaftLog.Server.Security.Tls;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests;
 

@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -4,6 +4,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Configuration;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using CsCheck;
 using RaftLog.Net;
 using RaftLog.Primitives;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Net;
 
@@ -25,7 +26,7 @@ public sealed class FrameCollectorTests
                     var pool = new PayloadPool();
                     var frames = new FrameCollector(pool, Large);
 
-                    var found = Receive(frames, [.. contents.SelectMany(Pieces.Framed)], [.. arrivals, 100_000]);
+                    var found = Receive(frames, [.. contents.SelectMany(KafkaFrames.Framed)], [.. arrivals, 100_000]);
 
                     Assert.Equal(contents.Count, found.Count);
                     Assert.All(contents.Zip(found), static pair =>
@@ -42,7 +43,7 @@ public sealed class FrameCollectorTests
     {
         var pool = new PayloadPool();
         var frames = new FrameCollector(pool, Large);
-        var stream = Pieces.Framed(Content(Large, 0));
+        var stream = KafkaFrames.Framed(Content(Large, 0));
 
         Offer((Large / 16) - 1);
         Assert.Equal(((Large / 16) - 1, 0L), (frames.WantedBytes, pool.AllocatedBytes));

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using CsCheck;
 using RaftLog.Net;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Net;
 
@@ -15,7 +16,7 @@ public sealed class FrameReaderTests
             .ForAll(
                 (contents, pieceBytes) =>
                 {
-                    var stream = contents.SelectMany(Pieces.Framed).ToArray();
+                    var stream = contents.SelectMany(KafkaFrames.Framed).ToArray();
                     var buffer = Pieces.Of(stream.Chunk(pieceBytes));
                     var found = new List<byte[]>();
                     while (FrameReader.TryRead(ref buffer, 100, out var content, out _) == FrameStatus.Done)
@@ -32,7 +33,7 @@ public sealed class FrameReaderTests
     [Fact]
     public void A_truncated_frame_waits_and_consumes_nothing()
     {
-        var stream = Pieces.Framed([1, 2, 3, 4, 5]);
+        var stream = KafkaFrames.Framed([1, 2, 3, 4, 5]);
         for (var length = 0; length < stream.Length; length++)
         {
             var buffer = new ReadOnlySequence<byte>(stream, 0, length);

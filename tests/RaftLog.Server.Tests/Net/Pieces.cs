@@ -1,19 +1,10 @@
 using System.Buffers;
-using System.Buffers.Binary;
 
 namespace RaftLog.Server.Tests.Net;
 
-/// <summary>Builds connection input: frames and multi-segment byte sequences.</summary>
+/// <summary>Builds multi-segment byte sequences.</summary>
 internal static class Pieces
 {
-    internal static byte[] Framed(byte[] content)
-    {
-        var frame = new byte[content.Length + 4];
-        BinaryPrimitives.WriteInt32BigEndian(frame, content.Length);
-        content.CopyTo(frame, 4);
-        return frame;
-    }
-
     internal static ReadOnlySequence<byte> Of(IEnumerable<byte[]> pieces)
     {
         Segment? first = null;

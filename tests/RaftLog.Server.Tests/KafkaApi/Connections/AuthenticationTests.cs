@@ -6,6 +6,7 @@ using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security.Authentication;
 using RaftLog.Simulation.Wire;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
 

@@ -3,6 +3,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Fetch;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 

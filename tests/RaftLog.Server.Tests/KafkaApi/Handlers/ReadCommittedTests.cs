@@ -1,6 +1,7 @@
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Replication.Writing;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 

@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 

@@ -1,6 +1,7 @@
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Limits;
 

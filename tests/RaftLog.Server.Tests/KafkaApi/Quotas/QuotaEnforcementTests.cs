@@ -3,6 +3,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Quotas;
 

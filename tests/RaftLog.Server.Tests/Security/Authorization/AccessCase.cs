@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Server.Security.Authorization;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 

@@ -4,6 +4,7 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 

@@ -4,6 +4,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 

@@ -6,9 +6,8 @@ using System.Net.Sockets;
 using System.Text;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Tests.Net;
 
-namespace RaftLog.Server.Tests;
+namespace RaftLog.TestKit.Brokers;
 
 /// <summary>
 /// A low-level Kafka client that sends any request, including pipelined and malformed ones, and reads responses one at
@@ -137,7 +136,7 @@ internal sealed class RawClient : IDisposable
     public async Task SendRawAsync(ReadOnlyMemory<byte> bytes) => await _stream.WriteAsync(bytes, Cancellation);
 
     /// <summary>Sends a frame whose content is <paramref name="content"/>.</summary>
-    public Task SendFrameAsync(byte[] content) => SendRawAsync(Pieces.Framed(content));
+    public Task SendFrameAsync(byte[] content) => SendRawAsync(KafkaFrames.Framed(content));
 
     /// <summary>Reads the next response, which must match the oldest in-flight request.</summary>
     public async Task<TResponse> ReadAsync<TResponse>()
