@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -15,16 +14,16 @@ namespace RaftLog.TestKit.Brokers;
 /// </summary>
 internal sealed class RawClient : IDisposable
 {
-    private const int ResponseBytesMax = 128 << 20;
-
     private readonly Socket _socket;
     private readonly Stream _stream;
+    private readonly CancellationToken? _cancel;
     private int _correlationId;
 
-    private RawClient(Socket socket, Stream? stream = null)
+    private RawClient(Socket socket, Stream? stream = null, CancellationToken? cancel = null)
     {
         _socket = socket;
         _stream = stream ?? new NetworkStream(socket);
+        _cancel = cancel;
     }
 
     /// <summary>The client id of its requests.</summary>
@@ -36,30 +35,44 @@ internal sealed class RawClient : IDisposable
     /// <summary>In-flight requests, with the information needed to decode their responses.</summary>
     private Queue<(ApiKey Api, short Version, int CorrelationId)> Sent { get; } = new();
 
-    public static async Task<RawClient> ConnectAsync(IPEndPoint endPoint, int? receiveBufferBytes = null)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        if (receiveBufferBytes is { } bytes)
-            socket.ReceiveBufferSize = bytes;
-        await socket.ConnectAsync(endPoint, Cancellation);
-        return new RawClient(socket);
-    }
+    private CancellationToken Cancellation => _cancel ?? TestContext.Current.CancellationToken;
+
+    public static async Task<RawClient> ConnectAsync(IPEndPoint endPoint, int? receiveBufferBytes = null) =>
+        new(await ConnectSocketAsync(endPoint, receiveBufferBytes, TestContext.Current.CancellationToken));
 
     /// <summary>Connects over TLS.</summary>
     public static async Task<RawClient> ConnectAsync(IPEndPoint endPoint, SslClientAuthenticationOptions tls)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var cancel = TestContext.Current.CancellationToken;
+        var socket = await ConnectSocketAsync(endPoint, receiveBufferBytes: null, cancel);
         try
         {
-            await socket.ConnectAsync(endPoint, Cancellation);
             var stream = new SslStream(new NetworkStream(socket));
-            await stream.AuthenticateAsClientAsync(tls, Cancellation);
+            await stream.AuthenticateAsClientAsync(tls, cancel);
             return new RawClient(socket, stream);
         }
         catch
         {
             socket.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>Connects to a bootstrap address.</summary>
+    /// <param name="address">The broker's <c>host:port</c>.</param>
+    /// <param name="cancel">Cancels all of the client's operations, in place of the current test's token.</param>
+    /// <exception cref="IOException">The broker is unreachable.</exception>
+    public static async Task<RawClient> OpenAsync(string address, CancellationToken cancel)
+    {
+        var url = new Uri($"tcp://{address}");
+        try
+        {
+            var socket = await ConnectSocketAsync(new DnsEndPoint(url.IdnHost, url.Port), null, cancel);
+            return new RawClient(socket, cancel: cancel);
+        }
+        catch (SocketException e)
+        {
+            throw new IOException($"{address}: {e.Message}", e);
         }
     }
 
@@ -89,13 +102,8 @@ internal sealed class RawClient : IDisposable
     /// <summary>Sends a request of any API, and returns the untyped response.</summary>
     public async Task<IWireMessage> RoundTripAsync(ApiKey api, IWireMessage request, short version)
     {
-        var output = new ArrayBufferWriter<byte>();
-        FrameEncoder.WriteRequest(output, api, version, ++_correlationId, ClientId, request);
-        await _stream.WriteAsync(output.WrittenMemory, Cancellation);
-        var frame = await ReadFrameAsync();
-        Assert.NotNull(frame);
-        Assert.Equal(DecodeStatus.Done, ResponseDecoder.TryDecode(frame, api, version, out _, out var response));
-        return response!; // decoded
+        await SendRawAsync(Encode(api, request, version));
+        return await ReadAsync(api, version, _correlationId);
     }
 
     /// <summary>Authenticates with SASL/PLAIN.</summary>
@@ -124,12 +132,10 @@ internal sealed class RawClient : IDisposable
     public ReadOnlyMemory<byte> Encode<TRequest>(TRequest request, short version, bool expectsAnswer = true)
         where TRequest : class, IKafkaMessage<TRequest>
     {
-        var output = new ArrayBufferWriter<byte>();
-        var correlationId = ++_correlationId;
-        FrameEncoder.WriteRequest(output, TRequest.Api, version, correlationId, ClientId, request);
+        var frame = Encode(TRequest.Api, request, version);
         if (expectsAnswer)
-            Sent.Enqueue((TRequest.Api, version, correlationId));
-        return output.WrittenMemory;
+            Sent.Enqueue((TRequest.Api, version, _correlationId));
+        return frame;
     }
 
     /// <summary>Sends bytes as they are.</summary>
@@ -139,17 +145,14 @@ internal sealed class RawClient : IDisposable
     public Task SendFrameAsync(byte[] content) => SendRawAsync(KafkaFrames.Framed(content));
 
     /// <summary>Reads the next response, which must match the oldest in-flight request.</summary>
+    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <exception cref="InvalidDataException">The response is malformed, or belongs to another request.</exception>
     public async Task<TResponse> ReadAsync<TResponse>()
         where TResponse : class, IKafkaMessage<TResponse>
     {
         var (api, version, correlationId) = Sent.Dequeue();
-        var frame = await ReadFrameAsync();
-        Assert.NotNull(frame);
-        Assert.Equal(correlationId, BinaryPrimitives.ReadInt32BigEndian(frame));
         Assert.Equal(TResponse.Api, api);
-        var status = ResponseDecoder.TryDecode(frame, api, version, out _, out var response);
-        Assert.Equal(DecodeStatus.Done, status);
-        return Assert.IsType<TResponse>(response);
+        return Assert.IsType<TResponse>(await ReadAsync(api, version, correlationId));
     }
 
     /// <summary>Reads the next frame's content; null when the connection has ended.</summary>
@@ -157,16 +160,7 @@ internal sealed class RawClient : IDisposable
     {
         try
         {
-            var prefix = new byte[4];
-            var read = await _stream.ReadAtLeastAsync(prefix, prefix.Length, throwOnEndOfStream: false, Cancellation);
-            if (read == 0)
-                return null;
-            Assert.Equal(prefix.Length, read);
-            var length = BinaryPrimitives.ReadInt32BigEndian(prefix);
-            Assert.InRange(length, 0, ResponseBytesMax);
-            var content = new byte[length];
-            await _stream.ReadExactlyAsync(content, Cancellation);
-            return content;
+            return await KafkaFrames.ReadAsync(_stream, Cancellation);
         }
         catch (IOException e) when (e.InnerException is SocketException)
         {
@@ -204,5 +198,43 @@ internal sealed class RawClient : IDisposable
         _socket.Dispose();
     }
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static async Task<Socket> ConnectSocketAsync(
+        EndPoint endPoint,
+        int? receiveBufferBytes,
+        CancellationToken cancel
+    )
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            if (receiveBufferBytes is { } bytes)
+                socket.ReceiveBufferSize = bytes;
+            await socket.ConnectAsync(endPoint, cancel);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private ReadOnlyMemory<byte> Encode(ApiKey api, IWireMessage request, short version)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        FrameEncoder.WriteRequest(output, api, version, ++_correlationId, ClientId, request);
+        return output.WrittenMemory;
+    }
+
+    private async Task<IWireMessage> ReadAsync(ApiKey api, short version, int correlationId)
+    {
+        var frame = await ReadFrameAsync()
+            ?? throw new IOException($"The connection ended before the response to {api}.");
+        var status = ResponseDecoder.TryDecode(frame, api, version, out var header, out var response);
+        if (status != DecodeStatus.Done)
+            throw new InvalidDataException($"The response to {api} v{version} cannot be decoded: {status}.");
+        if (header.CorrelationId != correlationId)
+            throw new InvalidDataException($"Got correlation id {header.CorrelationId}; expected {correlationId}.");
+        return response!; // decoded
+    }
 }

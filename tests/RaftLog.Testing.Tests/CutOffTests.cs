@@ -1,15 +1,15 @@
-using System.Buffers;
-using System.Net;
-using System.Net.Sockets;
 using RaftLog.Client;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Testing.Tests;
 
 /// <summary>One client that is cut off from one broker.</summary>
 public sealed class CutOffTests
 {
+    private const short Version = 4;
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -19,15 +19,15 @@ public sealed class CutOffTests
         broker.Faults.DisconnectClient("cut", "CreateTopics");
         broker.Faults.LoseNextAnswer("CreateTopics");
 
-        Assert.False(await RespondsAsync(broker, "cut", ApiKey.CreateTopics, Creation()));
-        Assert.True(await RespondsAsync(broker, "cut", ApiKey.Metadata, new MetadataRequest()));
+        Assert.False(await RespondsAsync(broker, "cut", Creation()));
+        Assert.True(await RespondsAsync(broker, "cut", new MetadataRequest()));
         Assert.Equal(1, broker.Faults.CountLeft("CreateTopics"));
         await using var other = new RaftLogClient(broker.BootstrapServers);
         Assert.Empty(await other.Admin.ListTopicsAsync(Ct).ToListAsync(Ct));
 
         await broker.Faults.HealAsync();
 
-        Assert.True(await RespondsAsync(broker, "cut", ApiKey.CreateTopics, Creation()));
+        Assert.True(await RespondsAsync(broker, "cut", Creation()));
 
         static CreateTopicsRequest Creation() =>
             new()
@@ -52,9 +52,9 @@ public sealed class CutOffTests
 
         cluster[1].Faults.DisconnectClient("cut");
 
-        Assert.False(await RespondsAsync(cluster[1], "cut", ApiKey.Metadata, new MetadataRequest()));
-        Assert.True(await RespondsAsync(cluster[1], "other", ApiKey.Metadata, new MetadataRequest()));
-        Assert.True(await RespondsAsync(cluster[2], "cut", ApiKey.Metadata, new MetadataRequest()));
+        Assert.False(await RespondsAsync(cluster[1], "cut", new MetadataRequest()));
+        Assert.True(await RespondsAsync(cluster[1], "other", new MetadataRequest()));
+        Assert.True(await RespondsAsync(cluster[2], "cut", new MetadataRequest()));
     }
 
     [Fact]
@@ -62,16 +62,16 @@ public sealed class CutOffTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
         broker.Faults.SilenceClient("cut", "Metadata");
-        using var socket = await SendAsync(broker, "cut", ApiKey.Metadata, new MetadataRequest());
-        var response = ReceivesAsync(socket);
-        await AwaitHandlingAsync(broker, socket);
+        using var connection = await SendAsync(broker, "cut", new MetadataRequest());
+        var response = connection.ReadFrameAsync();
+        await AwaitHandlingAsync(broker, connection);
 
         Assert.False(response.IsCompleted);
 
         broker.Faults.HealClient("cut");
 
-        Assert.False(await response);
-        Assert.True(await RespondsAsync(broker, "cut", ApiKey.Metadata, new MetadataRequest()));
+        Assert.Null(await response);
+        Assert.True(await RespondsAsync(broker, "cut", new MetadataRequest()));
     }
 
     [Fact]
@@ -84,15 +84,15 @@ public sealed class CutOffTests
             MinBytes = 1,
             Topics = [new() { Topic = "orders", Partitions = [new() { PartitionMaxBytes = 1000 }] }],
         };
-        using var socket = await SendAsync(broker, "cut", ApiKey.Fetch, fetch);
-        await AwaitHandlingAsync(broker, socket);
+        using var connection = await SendAsync(broker, "cut", fetch);
+        await AwaitHandlingAsync(broker, connection);
 
         broker.Faults.SilenceClient("cut");
         await broker.SendAsync("orders", "unseen");
         await broker.CrashAsync();
         await broker.StartAgainAsync(Ct);
 
-        Assert.False(await ReceivesAsync(socket));
+        await connection.AssertClosedAsync();
         Assert.Equal(["unseen"], await broker.ReadAsync("orders"));
     }
 
@@ -127,54 +127,26 @@ public sealed class CutOffTests
     /// Waits until the broker has dispatched the earlier requests of a connection, by sending one behind them that uses
     /// up a fault.
     /// </summary>
-    private static async Task AwaitHandlingAsync(EmbeddedBroker broker, Socket socket)
+    private static async Task AwaitHandlingAsync(EmbeddedBroker broker, RawClient connection)
     {
         broker.Faults.DelayNext("ListGroups", TimeSpan.Zero);
-        await socket.SendAsync(Encode("cut", ApiKey.ListGroups, new ListGroupsRequest()), Ct);
+        await connection.SendAsync(new ListGroupsRequest(), Version);
         await Waiting.UntilAsync(() => broker.Faults.CountLeft("ListGroups") == 0);
     }
 
-    private static async Task<bool> RespondsAsync(
-        EmbeddedBroker broker,
-        string clientId,
-        ApiKey api,
-        IWireMessage request
-    )
+    private static async Task<bool> RespondsAsync<TRequest>(EmbeddedBroker broker, string clientId, TRequest request)
+        where TRequest : class, IKafkaMessage<TRequest>
     {
-        using var socket = await SendAsync(broker, clientId, api, request);
-        return await ReceivesAsync(socket);
+        using var connection = await SendAsync(broker, clientId, request);
+        return await connection.ReadFrameAsync() is not null;
     }
 
-    private static async Task<Socket> SendAsync(
-        EmbeddedBroker broker,
-        string clientId,
-        ApiKey api,
-        IWireMessage request
-    )
+    private static async Task<RawClient> SendAsync<TRequest>(EmbeddedBroker broker, string clientId, TRequest request)
+        where TRequest : class, IKafkaMessage<TRequest>
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers), Ct);
-        await socket.SendAsync(Encode(clientId, api, request), Ct);
-        return socket;
-    }
-
-    private static ReadOnlyMemory<byte> Encode(string clientId, ApiKey api, IWireMessage request)
-    {
-        var frame = new ArrayBufferWriter<byte>();
-        FrameEncoder.WriteRequest(frame, api, version: 4, correlationId: 1, clientId, request);
-        return frame.WrittenMemory;
-    }
-
-    /// <summary>True when a response begins, false when the connection ends.</summary>
-    private static async Task<bool> ReceivesAsync(Socket socket)
-    {
-        try
-        {
-            return await socket.ReceiveAsync(new byte[1], Ct) > 0;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
+        var connection = await RawClient.OpenAsync(broker.BootstrapServers, Ct);
+        connection.ClientId = clientId;
+        await connection.SendAsync(request, Version);
+        return connection;
     }
 }

@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
-using System.Net;
-using System.Net.Sockets;
 using Confluent.Kafka;
 using RaftLog.Client;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Testing.Tests;
 
@@ -178,14 +177,10 @@ public sealed class FaultTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
         broker.Faults.FailNext("ApiVersions", "CLUSTER_AUTHORIZATION_FAILED");
-        using var socket = new TcpClient();
-        await socket.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers), Cancel);
+        using var client = await RawClient.OpenAsync(broker.BootstrapServers, Cancel);
 
-        Assert.Equal((short)ErrorCode.UnsupportedVersion, await AskVersionsAsync(socket.GetStream(), version: 99));
-        Assert.Equal(
-            (short)ErrorCode.ClusterAuthorizationFailed,
-            await AskVersionsAsync(socket.GetStream(), version: 0)
-        );
+        Assert.Equal((short)ErrorCode.UnsupportedVersion, await AskVersionsAsync(client, version: 99));
+        Assert.Equal((short)ErrorCode.ClusterAuthorizationFailed, await AskVersionsAsync(client, version: 0));
     }
 
     [Fact]
@@ -208,12 +203,9 @@ public sealed class FaultTests
     }
 
     /// <summary>Sends an ApiVersions request without a client id, and returns the response's error code.</summary>
-    private static async Task<short> AskVersionsAsync(Stream broker, byte version)
+    private static async Task<short> AskVersionsAsync(RawClient client, byte version)
     {
-        await broker.WriteAsync(new byte[] { 0, 0, 0, 10, 0, 18, 0, version, 0, 0, 0, 1, 255, 255 }, Cancel);
-        var start = new byte[10];
-        await broker.ReadExactlyAsync(start, Cancel);
-        await broker.ReadExactlyAsync(new byte[BinaryPrimitives.ReadInt32BigEndian(start) - 6], Cancel);
-        return BinaryPrimitives.ReadInt16BigEndian(start.AsSpan(8));
+        await client.SendFrameAsync([0, 18, 0, version, 0, 0, 0, 1, 255, 255]);
+        return BinaryPrimitives.ReadInt16BigEndian((await client.ReadFrameAsync()).AsSpan(sizeof(int)));
     }
 }

@@ -1,7 +1,4 @@
-using System.Buffers;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
@@ -201,19 +198,13 @@ internal sealed class ModelCluster : IAsyncDisposable
                 new() { Name = topic, PartitionData = [new() { Index = partition, Records = new WireRecords(batch) }] },
             ],
         };
-        var frame = new ArrayBufferWriter<byte>();
-        FrameEncoder.WriteRequest(frame, ApiKey.Produce, version: 9, correlationId: 1, "raw", request);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        var leader = _cluster[await _cluster.LeaderOfAsync(topic, partition, ct)];
         try
         {
-            await socket.ConnectAsync(
-                IPEndPoint.Parse(_cluster[await _cluster.LeaderOfAsync(topic, partition, ct)].BootstrapServers),
-                ct
-            );
-            await socket.SendAsync(frame.WrittenMemory, ct);
-            _ = await socket.ReceiveAsync(new byte[256], ct);
+            using var client = await TestKit.Brokers.RawClient.OpenAsync(leader.BootstrapServers, ct);
+            await client.RoundTripAsync(ApiKey.Produce, request, version: 9);
         }
-        catch (SocketException)
+        catch (IOException)
         {
             // An injected fault hit the request. The log shows whether the record was written.
         }
