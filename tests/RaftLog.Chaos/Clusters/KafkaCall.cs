@@ -1,15 +1,12 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using System.Globalization;
-using System.Net.Sockets;
 using RaftLog.Protocol;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>Sends requests that the client library does not support, on a dedicated connection.</summary>
 internal static class KafkaCall
 {
-    private const int ResponseBytesMax = 64 << 20;
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(30);
 
     /// <exception cref="IOException">The broker could not be reached, or closed the connection.</exception>
@@ -35,34 +32,17 @@ internal static class KafkaCall
         where TResponse : class, IKafkaMessage<TResponse>
     {
         using var limit = new CancellationTokenSource(AnswerMax);
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
-        {
-            NoDelay = true,
-        };
-        var colon = broker.LastIndexOf(':');
-        try
-        {
-            await socket.ConnectAsync(
-                broker[..colon],
-                int.Parse(broker.AsSpan(colon + 1), CultureInfo.InvariantCulture),
-                limit.Token
-            );
-        }
-        catch (SocketException e)
-        {
-            throw new IOException($"{broker}: {e.Message}", e);
-        }
-
-        using var stream = new NetworkStream(socket);
-        var output = new ArrayBufferWriter<byte>();
-        for (var i = 0; i < requests.Count; i++)
-            FrameEncoder.WriteRequest(output, TRequest.Api, version, i, "chaos", requests[i]);
+        using var client = await RawClient.OpenAsync(broker, limit.Token);
+        client.ClientId = "chaos";
+        var frames = new ArrayBufferWriter<byte>();
+        foreach (var request in requests)
+            frames.Write(client.Encode(request, version).Span);
 
         // The broker may stop reading requests until the client reads its responses.
-        var sending = stream.WriteAsync(output.WrittenMemory, limit.Token).AsTask();
+        var sending = client.SendRawAsync(frames.WrittenMemory);
         var responses = new List<TResponse>(requests.Count);
         while (responses.Count < requests.Count)
-            responses.Add(await ReadAsync<TRequest, TResponse>(broker, stream, version, limit.Token));
+            responses.Add(await client.ReadAsync<TResponse>());
         await sending;
         return responses;
     }
@@ -79,28 +59,5 @@ internal static class KafkaCall
             3
         );
         return response.ApiKeys.Any(a => a.ApiKey == (short)api);
-    }
-
-    private static async Task<TResponse> ReadAsync<TRequest, TResponse>(
-        string broker,
-        NetworkStream stream,
-        short version,
-        CancellationToken cancel
-    )
-        where TRequest : class, IKafkaMessage<TRequest>
-        where TResponse : class, IKafkaMessage<TResponse>
-    {
-        var prefix = new byte[4];
-        await stream.ReadExactlyAsync(prefix, cancel);
-        var length = BinaryPrimitives.ReadInt32BigEndian(prefix);
-        if (length is < 4 or > ResponseBytesMax)
-            throw new InvalidDataException($"{broker} announces an answer of {length} bytes.");
-        var frame = new byte[length];
-        await stream.ReadExactlyAsync(frame, cancel);
-        return
-            ResponseDecoder.TryDecode(frame, TRequest.Api, version, out _, out var response) == DecodeStatus.Done
-            && response is TResponse answer
-            ? answer
-            : throw new InvalidDataException($"{broker} answers {TRequest.Api} with something else.");
     }
 }
