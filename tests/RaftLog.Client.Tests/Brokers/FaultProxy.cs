@@ -1,11 +1,9 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Sockets;
-using System.Threading.Channels;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Network;
 
 namespace RaftLog.Client.Tests.Brokers;
 
@@ -15,20 +13,14 @@ namespace RaftLog.Client.Tests.Brokers;
 /// </summary>
 internal sealed class FaultProxy : IAsyncDisposable
 {
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpProxy _proxy;
     private readonly ConcurrentDictionary<ApiKey, ConcurrentQueue<(Fault Fault, Task Release)>> _faults = new();
-    private readonly ConcurrentDictionary<TcpClient, bool> _open = new();
-    private readonly Task _accepting;
     private readonly TaskCompletionSource _thaw = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _heldResponseGate = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal FaultProxy()
-    {
-        _listener.Start();
-        _accepting = AcceptAllAsync();
-    }
+    internal FaultProxy() => _proxy = new TcpProxy(ServeAsync);
 
-    internal string Address => _listener.LocalEndpoint.ToString()!; // the socket is bound
+    internal string Address => _proxy.EndPoint.ToString();
 
     /// <summary>The upstream broker.</summary>
     internal IPEndPoint? Broker { get; set; }
@@ -39,7 +31,7 @@ internal sealed class FaultProxy : IAsyncDisposable
     /// <summary>The number of requests received per API.</summary>
     internal ConcurrentDictionary<ApiKey, int> Requests { get; } = new();
 
-    /// <summary>Called with each request's API and frame.</summary>
+    /// <summary>Called with each request's API and frame, without the size.</summary>
     internal Action<ApiKey, byte[]>? OnRequest { get; set; }
 
     /// <summary>Plans a fault for each of the next requests of an API.</summary>
@@ -74,128 +66,55 @@ internal sealed class FaultProxy : IAsyncDisposable
     }
 
     /// <summary>Cuts all connections.</summary>
-    internal void DisconnectAll()
-    {
-        foreach (var connection in _open.Keys)
-            connection.Dispose();
-    }
+    internal void DisconnectAll() => _proxy.CloseConnections();
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        _listener.Stop();
-        DisconnectAll();
+        _proxy.Dispose();
         _thaw.TrySetResult();
-        await _accepting;
+        return ValueTask.CompletedTask;
     }
 
-    /// <summary>Reads a frame with its size.</summary>
-    internal static async Task<byte[]> ReadAsync(Stream stream)
+    private async Task ServeAsync(ProxyConnection connection)
     {
-        var size = new byte[sizeof(int)];
-        await stream.ReadExactlyAsync(size);
-        var frame = new byte[sizeof(int) + BinaryPrimitives.ReadInt32BigEndian(size)];
-        size.CopyTo(frame, 0);
-        await stream.ReadExactlyAsync(frame.AsMemory(sizeof(int)));
-        return frame;
+        await connection.ConnectAsync(Broker!); // set before any client knows the address
+        await KafkaRelay.RunAsync(connection, connection.Client, Handle);
     }
 
-    private async Task AcceptAllAsync()
+    private KafkaRelay.Handling Handle(byte[] request)
     {
-        try
-        {
-            while (true)
-                _ = ServeAsync(await _listener.AcceptTcpClientAsync());
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
-        {
-            // Closed.
-        }
-    }
+        var api = (ApiKey)BinaryPrimitives.ReadInt16BigEndian(request);
+        var version = BinaryPrimitives.ReadInt16BigEndian(request.AsSpan(sizeof(short)));
+        Requests.AddOrUpdate(api, 1, static (_, count) => count + 1);
+        OnRequest?.Invoke(api, request);
+        var (fault, release) =
+            _faults.TryGetValue(api, out var planned) && planned.TryDequeue(out var next)
+                ? next
+                : (Fault.None, Task.CompletedTask);
+        if (fault == Fault.CutBeforeRequest)
+            throw new IOException("Cut, as planned.");
+        var isRefused = fault is Fault.RespondNotLeader or Fault.RespondUnknownTopic or Fault.RespondLoading;
+        return new(isRefused ? Refusal(request) : null, OnResponseAsync);
 
-    private async Task ServeAsync(TcpClient client)
-    {
-        using var broker = new TcpClient { NoDelay = true };
-        client.NoDelay = true;
-        _open[client] = true;
-        try
+        async Task<byte[]> OnResponseAsync(byte[] response)
         {
-            await broker.ConnectAsync(Broker!); // set before any client knows the address
-            var responses = Channel.CreateUnbounded<Planned>();
-            var ends = new[]
-            {
-                ForwardRequestsAsync(client, broker, responses.Writer),
-                ForwardAnswersAsync(broker, client, responses.Reader),
-            };
-            await await Task.WhenAny(ends);
-        }
-        catch (Exception e)
-            when (e is IOException or SocketException or ObjectDisposedException or InvalidOperationException)
-        {
-            // The connection was closed by a fault, the client or the broker.
-        }
-        finally
-        {
-            _open.TryRemove(client, out _);
-            client.Dispose();
-        }
-    }
-
-    private async Task ForwardRequestsAsync(TcpClient client, TcpClient broker, ChannelWriter<Planned> responses)
-    {
-        while (true)
-        {
-            var frame = await ReadAsync(client.GetStream());
-            var api = (ApiKey)BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(int)));
-            Requests.AddOrUpdate(api, 1, static (_, count) => count + 1);
-            OnRequest?.Invoke(api, frame);
-            var (fault, release) =
-                _faults.TryGetValue(api, out var planned) && planned.TryDequeue(out var next)
-                    ? next
-                    : (Fault.None, Task.CompletedTask);
-            if (fault == Fault.CutBeforeRequest)
-                throw new IOException("Cut, as planned.");
-            var own = fault is Fault.RespondNotLeader or Fault.RespondUnknownTopic or Fault.RespondLoading
-                ? Refusal(frame)
-                : null;
-            if (own is null)
-                await broker.GetStream().WriteAsync(frame);
-            await responses.WriteAsync(
-                new Planned(
-                    fault,
-                    release,
-                    own,
-                    api,
-                    BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(int) + sizeof(short)))
-                )
-            );
-        }
-    }
-
-    private async Task ForwardAnswersAsync(TcpClient broker, TcpClient client, ChannelReader<Planned> responses)
-    {
-        await foreach (var (fault, release, own, api, version) in responses.ReadAllAsync())
-        {
-            var frame = own ?? await ReadAsync(broker.GetStream());
             if (fault == Fault.HideLastLeader)
-                frame = WithoutLastLeader(frame, api, version);
+                response = KafkaRelay.Rewrite<MetadataResponse>(response, version, HideLastLeader);
             if (fault == Fault.RespondTimedOut)
-                frame = WithTimeOver(frame, api, version);
+                response = KafkaRelay.Rewrite<ProduceResponse>(response, version, TimeOut);
             if (fault == Fault.CutBeforeResponse)
                 throw new IOException("Cut, as planned.");
             if (fault == Fault.HoldResponse)
                 await release;
             if (IsFrozen)
                 await _thaw.Task;
-            await client.GetStream().WriteAsync(frame);
+            return response;
         }
     }
 
-    private static byte[] Refusal(byte[] frame)
+    private static byte[] Refusal(byte[] request)
     {
-        Assert.Equal(
-            DecodeStatus.Done,
-            RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out var header, out var body)
-        );
+        Assert.Equal(DecodeStatus.Done, RequestDecoder.TryDecode(request, out var header, out var body));
         IWireMessage response = body switch
         {
             ProduceRequest produce => new ProduceResponse
@@ -255,45 +174,18 @@ internal sealed class FaultProxy : IAsyncDisposable
             },
             _ => throw new InvalidOperationException($"No such answer to {header.RequestApiKey}."),
         };
-        return Encode(header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, response);
+        return KafkaRelay.Encode(header.RequestApiKey, header.RequestApiVersion, header.CorrelationId, response);
     }
 
-    private static byte[] WithoutLastLeader(byte[] frame, ApiKey api, short version)
+    private static void HideLastLeader(MetadataResponse response)
     {
-        Assert.Equal(
-            DecodeStatus.Done,
-            ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body)
-        );
-        // The body was decoded, and every topic has partitions.
-        foreach (var topic in ((MetadataResponse)body!).Topics)
-            topic.Partitions.MaxBy(static p => p.PartitionIndex)!.LeaderId = -1;
-        return Encode(api, version, header.CorrelationId, body);
+        foreach (var topic in response.Topics)
+            topic.Partitions.MaxBy(static p => p.PartitionIndex)!.LeaderId = -1; // every topic has partitions
     }
 
-    private static byte[] WithTimeOver(byte[] frame, ApiKey api, short version)
+    private static void TimeOut(ProduceResponse response)
     {
-        Assert.Equal(
-            DecodeStatus.Done,
-            ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out var header, out var body)
-        );
-        // Not null after decoding.
-        foreach (var partition in ((ProduceResponse)body!).Responses.SelectMany(static t => t.PartitionResponses))
+        foreach (var partition in response.Responses.SelectMany(static t => t.PartitionResponses))
             (partition.ErrorCode, partition.BaseOffset) = (ErrorCode.RequestTimedOut, -1);
-        return Encode(api, version, header.CorrelationId, body);
     }
-
-    private static byte[] Encode(ApiKey api, short version, int correlationId, IWireMessage response)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        FrameEncoder.WriteResponse(output, api, version, correlationId, response);
-        return output.WrittenSpan.ToArray();
-    }
-
-    /// <summary>A pending response.</summary>
-    /// <param name="Fault">The fault to inject.</param>
-    /// <param name="Release">Completes when a held response is released.</param>
-    /// <param name="Own">The proxy's own response; null to forward the broker's.</param>
-    /// <param name="Api">The request's API.</param>
-    /// <param name="Version">The request's version.</param>
-    private sealed record Planned(Fault Fault, Task Release, byte[]? Own, ApiKey Api, short Version);
 }

@@ -22,10 +22,7 @@ public abstract class IncrementalFetchTests : IDisposable
         _broker = broker;
         broker.Proxy.OnRequest = (api, frame) =>
         {
-            if (
-                api == ApiKey.Fetch
-                && RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out _, out var body) == DecodeStatus.Done
-            )
+            if (api == ApiKey.Fetch && RequestDecoder.TryDecode(frame, out _, out var body) == DecodeStatus.Done)
                 _fetches.Enqueue((FetchRequest)body!);
         };
     }

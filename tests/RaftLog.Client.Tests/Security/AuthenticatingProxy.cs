@@ -1,39 +1,35 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Text;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Network;
 
 namespace RaftLog.Client.Tests.Security;
 
-/// <summary>
-/// A broker proxy with optional TLS that forwards requests only after authentication. Handles one request at a time.
-/// </summary>
+/// <summary>A broker proxy with optional TLS that forwards requests only after authentication.</summary>
 internal sealed class AuthenticatingProxy : IAsyncDisposable
 {
     internal const string Username = "alice";
     internal const string Password = "not for logs";
     internal const string Token = "header.payload.signature";
 
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly EndPoint _broker;
+    private readonly TcpProxy _proxy;
+    private readonly IPEndPoint _broker;
     private readonly SslServerAuthenticationOptions? _tls;
-    private readonly Task _accepting;
     private int _connections;
     private int _logins;
     private int _refusals;
 
-    internal AuthenticatingProxy(EndPoint broker, SslServerAuthenticationOptions? tls = null)
+    internal AuthenticatingProxy(IPEndPoint broker, SslServerAuthenticationOptions? tls = null)
     {
         (_broker, _tls) = (broker, tls);
-        _listener.Start();
-        _accepting = AcceptAllAsync();
+        _proxy = new TcpProxy(ServeAsync);
     }
 
-    internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+    internal int Port => _proxy.EndPoint.Port;
 
     /// <summary>Uses the host name, which is also advertised to clients.</summary>
     internal string Address => $"localhost:{Port}";
@@ -53,128 +49,80 @@ internal sealed class AuthenticatingProxy : IAsyncDisposable
 
     internal int Refusals => Volatile.Read(ref _refusals);
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        _listener.Stop();
-        await _accepting;
+        _proxy.Dispose();
+        return ValueTask.CompletedTask;
     }
 
-    private async Task AcceptAllAsync()
+    private async Task ServeAsync(ProxyConnection connection)
     {
-        try
-        {
-            while (true)
-                _ = ServeAsync(await _listener.AcceptTcpClientAsync());
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
-        {
-            // Closed.
-        }
-    }
-
-    private async Task ServeAsync(TcpClient client)
-    {
-        using var socket = client;
-        using var broker = new TcpClient { NoDelay = true };
         Interlocked.Increment(ref _connections);
+        await connection.ConnectAsync(_broker);
+        await using Stream client = _tls is null ? connection.Client : new SslStream(connection.Client);
         try
         {
-            await broker.Client.ConnectAsync(_broker);
-            Stream stream = client.GetStream();
-            if (_tls is not null)
-            {
-                var secured = new SslStream(stream);
-                await secured.AuthenticateAsServerAsync(_tls);
-                stream = secured;
-            }
-
-            await ServeAsync(stream, broker.GetStream());
+            if (client is SslStream secured)
+                await secured.AuthenticateAsServerAsync(_tls!); // checked above
         }
-        catch (Exception)
+        catch (AuthenticationException)
         {
-            // The client or broker disconnected or violated the protocol.
+            return;
         }
+
+        var isAuthenticated = Mechanism is null;
+        await KafkaRelay.RunAsync(connection, client, request => Handle(request, ref isAuthenticated));
     }
 
-    private async Task ServeAsync(Stream client, Stream broker)
+    private KafkaRelay.Handling Handle(byte[] request, ref bool isAuthenticated)
     {
-        var isLoggedIn = false;
-        while (true)
+        if (RequestDecoder.TryDecode(request, out var header, out var body) != DecodeStatus.Done)
+            throw new IOException("The request is malformed.");
+        var (api, version) = (header.RequestApiKey, header.RequestApiVersion);
+        if (RespondToSasl(body) is { } own)
         {
-            var frame = await FaultProxy.ReadAsync(client);
-            if (
-                RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out var header, out var body) != DecodeStatus.Done
-            )
-                return;
-            IWireMessage? response = Mechanism is null
-                ? null
-                : body switch
-                {
-                    SaslHandshakeRequest handshake => new SaslHandshakeResponse
-                    {
-                        ErrorCode =
-                            handshake.Mechanism == Mechanism ? ErrorCode.None : ErrorCode.UnsupportedSaslMechanism,
-                        Mechanisms = [Mechanism],
-                    },
-                    SaslAuthenticateRequest authenticate => Judge(authenticate.AuthBytes.ToArray()),
-                    _ => null,
-                };
-            if (response is SaslAuthenticateResponse { ErrorCode: ErrorCode.None, AuthBytes.IsEmpty: true })
-                isLoggedIn = true;
-            if (response is null)
-            {
-                if (Mechanism is not null && header.RequestApiKey != ApiKey.ApiVersions && !isLoggedIn)
-                    return;
-                await broker.WriteAsync(frame);
-                frame = await FaultProxy.ReadAsync(broker);
-                if (header.RequestApiKey is not (ApiKey.ApiVersions or ApiKey.Metadata))
-                {
-                    await client.WriteAsync(frame);
-                    continue;
-                }
-
-                response = Alter(frame, header.RequestApiKey, header.RequestApiVersion);
-            }
-
-            var output = new ArrayBufferWriter<byte>();
-            FrameEncoder.WriteResponse(
-                output,
-                header.RequestApiKey,
-                header.RequestApiVersion,
-                header.CorrelationId,
-                response
-            );
-            await client.WriteAsync(output.WrittenMemory);
+            isAuthenticated |= own is SaslAuthenticateResponse { ErrorCode: ErrorCode.None, AuthBytes.IsEmpty: true };
+            return new(KafkaRelay.Encode(api, version, header.CorrelationId, own));
         }
+
+        if (!isAuthenticated && api != ApiKey.ApiVersions)
+            throw new IOException($"The client has sent {api} before authenticating.");
+        return api switch
+        {
+            ApiKey.Metadata => Rewriting<MetadataResponse>(AdvertiseProxy),
+            ApiKey.ApiVersions when Mechanism is not null => Rewriting<ApiVersionsResponse>(AdvertiseSasl),
+            _ => new(),
+        };
+
+        KafkaRelay.Handling Rewriting<TResponse>(Action<TResponse> change)
+            where TResponse : class, IKafkaMessage<TResponse> =>
+            new(OnResponse: response => Task.FromResult(KafkaRelay.Rewrite(response, version, change)));
     }
 
-    /// <summary>Rewrites the broker's response so that it describes this proxy.</summary>
-    private IWireMessage Alter(byte[] frame, ApiKey api, short version)
-    {
-        Assert.Equal(
-            DecodeStatus.Done,
-            ResponseDecoder.TryDecode(frame.AsMemory(sizeof(int)), api, version, out _, out var body)
-        );
-        if (body is MetadataResponse metadata)
+    private IWireMessage? RespondToSasl(IWireMessage? request) =>
+        request switch
         {
-            foreach (var broker in metadata.Brokers)
-                (broker.Host, broker.Port) = ("localhost", Port);
-        }
-        else if (Mechanism is not null)
-        {
-            var versions = (ApiVersionsResponse)body!; // not null after decoding
-            versions.ApiKeys.RemoveAll(static a =>
-                a.ApiKey is (short)ApiKey.SaslHandshake or (short)ApiKey.SaslAuthenticate
-            );
-            versions.ApiKeys.Add(
-                new ApiVersionsResponse.ApiVersion { ApiKey = (short)ApiKey.SaslHandshake, MaxVersion = 1 }
-            );
-            versions.ApiKeys.Add(
-                new ApiVersionsResponse.ApiVersion { ApiKey = (short)ApiKey.SaslAuthenticate, MaxVersion = 2 }
-            );
-        }
+            _ when Mechanism is null => null,
+            SaslHandshakeRequest handshake => new SaslHandshakeResponse
+            {
+                ErrorCode = handshake.Mechanism == Mechanism ? ErrorCode.None : ErrorCode.UnsupportedSaslMechanism,
+                Mechanisms = [Mechanism],
+            },
+            SaslAuthenticateRequest authenticate => Judge(authenticate.AuthBytes.ToArray()),
+            _ => null,
+        };
 
-        return body!; // not null after decoding
+    private void AdvertiseProxy(MetadataResponse metadata)
+    {
+        foreach (var broker in metadata.Brokers)
+            (broker.Host, broker.Port) = ("localhost", Port);
+    }
+
+    private static void AdvertiseSasl(ApiVersionsResponse versions)
+    {
+        versions.ApiKeys.RemoveAll(static a => (ApiKey)a.ApiKey is ApiKey.SaslHandshake or ApiKey.SaslAuthenticate);
+        versions.ApiKeys.Add(new() { ApiKey = (short)ApiKey.SaslHandshake, MaxVersion = 1 });
+        versions.ApiKeys.Add(new() { ApiKey = (short)ApiKey.SaslAuthenticate, MaxVersion = 2 });
     }
 
     private SaslAuthenticateResponse Judge(byte[] token)

@@ -1,28 +1,23 @@
 using System.Net;
-using System.Net.Sockets;
+using RaftLog.TestKit.Network;
 
 namespace RaftLog.PeerProtocol.Tests.Support;
 
 /// <summary>A TCP proxy that can close connections, drop traffic, or change its target.</summary>
 internal sealed class FaultProxy : IAsyncDisposable
 {
-    private readonly Socket _listener = new(SocketType.Stream, ProtocolType.Tcp);
-    private readonly List<Socket> _sockets = [];
+    private readonly TcpProxy _proxy;
     private readonly Lock _gate = new();
-    private readonly Task _accepting;
     private volatile bool _isSwallowing;
     private volatile bool _isRefusing;
 
     internal FaultProxy(PeerAddress target)
     {
         Target = target;
-        _listener.Bind(new IPEndPoint(IPAddress.IPv6Loopback, 0));
-        _listener.Listen();
-        Address = new PeerAddress("::1", ((IPEndPoint)_listener.LocalEndPoint!).Port);
-        _accepting = AcceptAsync();
+        _proxy = new TcpProxy(ServeAsync, CloseWith.Reset, new IPEndPoint(IPAddress.IPv6Loopback, 0));
     }
 
-    internal PeerAddress Address { get; }
+    internal PeerAddress Address => new("::1", _proxy.EndPoint.Port);
 
     internal PeerAddress Target { get; set; }
 
@@ -45,7 +40,7 @@ internal sealed class FaultProxy : IAsyncDisposable
     /// <summary>Closes existing connections, and forwards new ones again.</summary>
     internal void Heal()
     {
-        // Must be atomic, or a connection made in between would work and then be closed.
+        // Must be atomic, or a connection made in between would be refused or lose its handshake.
         lock (_gate)
         {
             Cut();
@@ -54,79 +49,34 @@ internal sealed class FaultProxy : IAsyncDisposable
     }
 
     /// <summary>Closes all connections.</summary>
-    internal void Cut()
+    internal void Cut() => _proxy.CloseConnections();
+
+    /// <summary>Closes one open connection, counted in the order of acceptance.</summary>
+    internal void Cut(int connection) => _proxy.Connections[connection].Dispose();
+
+    public ValueTask DisposeAsync()
+    {
+        _proxy.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private async Task ServeAsync(ProxyConnection connection)
     {
         lock (_gate)
         {
-            foreach (var socket in _sockets)
-                socket.Dispose();
-            _sockets.Clear();
+            if (_isRefusing)
+                return;
         }
+
+        await connection.ConnectAsync(new IPEndPoint(IPAddress.Parse(Target.Host), Target.Port));
+        await connection.RelayBytesAsync(ForwardAsync);
     }
 
-    /// <summary>Closes one connection, counted in the order of acceptance.</summary>
-    internal void Cut(int connection)
+    private async ValueTask ForwardAsync(Memory<byte> chunk, Stream to)
     {
-        lock (_gate)
-            _sockets.GetRange(2 * connection, 2).ForEach(static socket => socket.Dispose());
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        _listener.Dispose();
-        Cut();
-        await _accepting;
-    }
-
-    private async Task AcceptAsync()
-    {
-        try
-        {
-            while (true)
-            {
-                var inner = await _listener.AcceptAsync();
-                if (_isRefusing)
-                {
-                    inner.Dispose();
-                    continue;
-                }
-
-                var outer = new Socket(SocketType.Stream, ProtocolType.Tcp);
-                await outer.ConnectAsync(Target.Host, Target.Port);
-                lock (_gate)
-                    _sockets.AddRange([inner, outer]);
-                _ = CarryAsync(inner, outer);
-                _ = CarryAsync(outer, inner);
-            }
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The proxy is disposed, or its target is gone.
-        }
-    }
-
-    private async Task CarryAsync(Socket from, Socket to)
-    {
-        var buffer = new byte[64 * 1024];
-        try
-        {
-            while (true)
-            {
-                var length = await from.ReceiveAsync(buffer);
-                if (length == 0)
-                    break;
-                if (_isSwallowing)
-                    Swallowed?.Invoke();
-                else
-                    await to.SendAsync(buffer.AsMemory(0, length));
-            }
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The connection was closed.
-        }
-
-        to.Dispose();
-        from.Dispose();
+        if (_isSwallowing)
+            Swallowed?.Invoke();
+        else
+            await to.WriteAsync(chunk);
     }
 }

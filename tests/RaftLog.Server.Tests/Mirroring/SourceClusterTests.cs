@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Server.Mirroring.Sources;
 using RaftLog.TestKit.Brokers;
+using RaftLog.TestKit.Network;
 
 namespace RaftLog.Server.Tests.Mirroring;
 
@@ -17,17 +18,18 @@ public sealed class SourceClusterTests
     public async Task The_metadata_is_read_although_the_first_handshake_takes_three_seconds()
     {
         await using var cluster = await TestCluster.FormedAsync(1, isSteady: true);
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        await using var source = SourceAt(listener.LocalEndpoint);
+        var requested = new TaskCompletionSource();
+        using var proxy = new TcpProxy(async connection =>
+        {
+            await requested.Task;
+            _clock.Advance(TimeSpan.FromSeconds(3));
+            await connection.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+            await connection.RelayBytesAsync(static (chunk, to) => to.WriteAsync(chunk, Ct));
+        });
+        await using var source = SourceAt(proxy.EndPoint);
 
         var reading = source.ReadMetadataAsync([], Ct);
-        using var client = await listener.AcceptTcpClientAsync(Ct);
-        _clock.Advance(TimeSpan.FromSeconds(3));
-        using var broker = new TcpClient();
-        await broker.ConnectAsync(IPEndPoint.Parse($"{cluster[1].KafkaEndpoints[0]}"), Ct);
-        _ = client.GetStream().CopyToAsync(broker.GetStream(), Ct);
-        _ = broker.GetStream().CopyToAsync(client.GetStream(), Ct);
+        requested.SetResult();
 
         Assert.NotEmpty((await reading.WaitAsync(TestCluster.WaitTimeout, Ct)).ClusterId);
     }
