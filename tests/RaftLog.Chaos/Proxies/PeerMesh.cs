@@ -1,6 +1,7 @@
-using System.Diagnostics;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using RaftLog.TestKit.Network;
 
 namespace RaftLog.Chaos.Proxies;
 
@@ -14,14 +15,12 @@ namespace RaftLog.Chaos.Proxies;
 /// </remarks>
 internal sealed class PeerMesh : IDisposable
 {
-    private const int BufferBytes = 64 << 10;
-
     private readonly int[] _targets;
     private readonly SocketOwners? _owners;
     private readonly Link[,] _links;
-    private readonly List<TcpListener> _listeners = [];
+    private readonly List<TcpProxy> _proxies = [];
     private readonly CancellationTokenSource _stop = new();
-    private readonly HashSet<(int From, int To, Socket Near, Socket Far)> _open = [];
+    private readonly ConcurrentDictionary<ProxyConnection, (int From, int To)> _routes = [];
     private int _rejectedConnections;
 
     /// <summary>Listens on one port per broker and forwards to that broker.</summary>
@@ -38,13 +37,10 @@ internal sealed class PeerMesh : IDisposable
         _links = new Link[places, places];
         for (var i = 0; i < _links.Length; i++)
             _links[i / places, i % places] = new Link();
-        for (var i = 0; i < fronts.Count; i++)
-        {
-            var listener = new TcpListener(IPAddress.Loopback, fronts[i]);
-            listener.Start();
-            _listeners.Add(listener);
-            _ = AcceptAsync(listener, i);
-        }
+
+        // Connections end with RST, as a kernel ends an unknown connection.
+        foreach (var (to, port) in fronts.Index())
+            _proxies.Add(new(connection => ServeAsync(connection, to), CloseWith.Reset, new(IPAddress.Loopback, port)));
     }
 
     /// <summary>
@@ -66,132 +62,69 @@ internal sealed class PeerMesh : IDisposable
     /// <summary>Resets every connection between two brokers, in both directions.</summary>
     internal void Reset(int one, int other)
     {
-        List<(int From, int To, Socket Near, Socket Far)> open;
-        lock (_open)
-            open = [.. _open.Where(c => (c.From == one && c.To == other) || (c.From == other && c.To == one))];
-        foreach (var connection in open)
-            Close(connection.Near, connection.Far);
+        foreach (var (connection, route) in _routes)
+        {
+            if (route == (one, other) || route == (other, one))
+                connection.Dispose();
+        }
     }
 
     public void Dispose()
     {
         _stop.Cancel();
-        foreach (var listener in _listeners)
-            listener.Dispose();
-        lock (_open)
-        {
-            foreach (var (_, _, near, far) in _open)
-                Close(near, far);
-        }
+        foreach (var proxy in _proxies)
+            proxy.Dispose();
     }
 
-    private async Task AcceptAsync(TcpListener listener, int to)
+    private async Task ServeAsync(ProxyConnection connection, int to)
     {
-        try
-        {
-            while (true)
-            {
-                // Identifying the peer is slow on a busy machine, and must not delay the next accept.
-                var near = await listener.AcceptSocketAsync(_stop.Token);
-                var acceptedAt = Stopwatch.GetTimestamp();
-                _ = Task.Run(() => CarryAsync(near, to, acceptedAt));
-            }
-        }
-        catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
-        {
-            // The mesh is closed.
-        }
-    }
-
-    private async Task CarryAsync(Socket near, int to, long acceptedAt)
-    {
-        var far = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        near.NoDelay = true;
-        var from = CallerOf(near, to, acceptedAt);
+        var from = CallerOf(connection, to);
         if (from < 0)
         {
             Interlocked.Increment(ref _rejectedConnections);
-            Close(near, far);
             return;
         }
 
-        lock (_open)
-            _open.Add((from, to, near, far));
+        _routes[connection] = (from, to);
         try
         {
             // A TCP handshake needs both directions.
             await _links[from, to].PassAsync(0, _stop.Token);
             await _links[to, from].PassAsync(0, _stop.Token);
-            await far.ConnectAsync(IPAddress.Loopback, _targets[to], _stop.Token);
-            await Task.WhenAll(PumpAsync(near, far, _links[from, to]), PumpAsync(far, near, _links[to, from]));
-        }
-        catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
-        {
-            // One side disconnected; the other side gets a reset.
+            await connection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _targets[to]));
+            await Task.WhenAll(
+                RelayAsync(connection, connection.Client, connection.Server, _links[from, to]),
+                RelayAsync(connection, connection.Server, connection.Client, _links[to, from])
+            );
         }
         finally
         {
-            lock (_open)
-                _open.Remove((from, to, near, far));
-            Close(near, far);
+            _routes.TryRemove(connection, out _);
         }
     }
 
-    private async Task PumpAsync(Socket from, Socket to, Link link)
-    {
-        var buffer = new byte[BufferBytes];
-        try
+    /// <summary>Relays one direction through its link. The sender's FIN, an empty chunk, passes the link too.</summary>
+    private Task RelayAsync(ProxyConnection connection, NetworkStream from, NetworkStream to, Link link) =>
+        connection.RelayAsync(ProxyConnection.ChunksOf(from).Append(Memory<byte>.Empty), async chunk =>
         {
-            while (true)
-            {
-                var read = await from.ReceiveAsync(buffer, _stop.Token);
-                await link.PassAsync(read, _stop.Token);
-                if (read == 0)
-                {
-                    to.Shutdown(SocketShutdown.Send);
-                    return;
-                }
+            await link.PassAsync(chunk.Length, _stop.Token);
+            if (chunk.IsEmpty)
+                to.Socket.Shutdown(SocketShutdown.Send);
+            else
+                await to.WriteAsync(chunk);
+        });
 
-                for (var sent = 0; sent < read; )
-                    sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), _stop.Token);
-            }
-        }
-        catch
-        {
-            Close(from, to);
-            throw;
-        }
-    }
-
-    private int CallerOf(Socket near, int called, long acceptedAt)
+    private int CallerOf(ProxyConnection connection, int called)
     {
         if (_owners is null)
             return Client;
-        var port = ((IPEndPoint)near.RemoteEndPoint!).Port; // never null for an accepted socket
+        var port = ((IPEndPoint)connection.Client.Socket.RemoteEndPoint!).Port; // never null for an accepted socket
         for (var i = 0; i < _targets.Length; i++)
         {
-            if (i != called && _owners.Holds(i, port, acceptedAt))
+            if (i != called && _owners.Holds(i, port, connection.AcceptedAt))
                 return i;
         }
 
         return -1;
-    }
-
-    private static void Close(Socket one, Socket other)
-    {
-        foreach (var socket in (Socket[])[one, other])
-        {
-            try
-            {
-                // Close with RST instead of FIN, as a kernel does for an unknown connection.
-                socket.LingerState = new LingerOption(enable: true, seconds: 0);
-            }
-            catch (Exception e) when (e is ObjectDisposedException or SocketException)
-            {
-                // The socket is already closed, or never connected.
-            }
-
-            socket.Dispose();
-        }
     }
 }
