@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace RaftLog.Server.Tests.Security.Tls;
+namespace RaftLog.TestKit;
 
 /// <summary>A root or intermediate CA that issues test certificates.</summary>
 internal sealed class TestAuthority : IDisposable
