@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using RaftLog.PeerProtocol.Tests.Support;
@@ -9,11 +8,16 @@ namespace RaftLog.PeerProtocol.Tests;
 /// <summary>Peer transports over mutual TLS.</summary>
 public sealed class TlsTests : IDisposable
 {
-    private readonly X509Certificate2 _authority = Create("CN=test authority", issuer: null);
+    private readonly X509Certificate2 _authority;
     private readonly X509Certificate2 _broker;
-    private readonly X509Certificate2 _untrusted = Create("CN=untrusted", issuer: null);
+    private readonly X509Certificate2 _untrusted = TestAuthority.Load(TestAuthority.SelfSigned("untrusted", -1, 1));
 
-    public TlsTests() => _broker = Create("CN=broker", _authority);
+    public TlsTests()
+    {
+        using var authority = new TestAuthority("test authority");
+        _authority = X509Certificate2.CreateFromPem(authority.Pem);
+        _broker = TestAuthority.Load(authority.Issue("broker"));
+    }
 
     [Fact]
     public async Task Brokers_with_certificates_of_one_authority_exchange_everything()
@@ -177,19 +181,6 @@ public sealed class TlsTests : IDisposable
         _authority.Dispose();
         _broker.Dispose();
         _untrusted.Dispose();
-    }
-
-    private static X509Certificate2 Create(string name, X509Certificate2? issuer)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(issuer is null, false, 0, true));
-        var from = DateTimeOffset.UtcNow.AddDays(-1);
-        if (issuer is null)
-            return request.CreateSelfSigned(from, from.AddDays(30));
-        using var certificate = request.Create(issuer, from, from.AddDays(10), [1, 2, 3, 4]);
-        using var withKey = certificate.CopyWithPrivateKey(key);
-        return X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), null);
     }
 
     private PeerTransportOptions With(PeerTransportOptions options, X509Certificate2 certificate) =>

@@ -1,26 +1,21 @@
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace RaftLog.TestKit;
 
-/// <summary>A test CA and its issued certificates, stored in a temporary directory.</summary>
+/// <summary>A <see cref="TestAuthority"/> and its issued certificates, as files in a temporary directory.</summary>
 internal sealed class CertificateFolder : IDisposable
 {
     internal const string Password = "the key's own";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-client-tls-");
-    private readonly X509Certificate2 _authority;
-    private byte _serial;
+    private readonly TestAuthority _authority = new(
+        "Test authority",
+        daysLeft: 3,
+        serial: TestAuthority.RandomSerial()
+    );
 
-    internal CertificateFolder()
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Test authority", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-3), DateTimeOffset.UtcNow.AddDays(3));
-        CaFile = Write("ca.pem", _authority.ExportCertificatePem());
-    }
+    internal CertificateFolder() => CaFile = Write("ca.pem", _authority.Pem);
 
     /// <summary>The path of the CA certificate.</summary>
     internal string CaFile { get; }
@@ -30,27 +25,32 @@ internal sealed class CertificateFolder : IDisposable
     /// <param name="hosts">Names or addresses.</param>
     internal string Issue(string name, params string[] hosts)
     {
-        using var certificate = Create(name, hosts);
-        using var key = certificate.GetECDsaPrivateKey()!; // created with a key
-        return Write($"{name}.pem", key.ExportPkcs8PrivateKeyPem() + "\n" + certificate.ExportCertificatePem());
+        var (certificate, key) = Create(name, hosts);
+        return Write($"{name}.pem", $"{key}\n{certificate}");
     }
+
+    /// <summary>Issues a certificate for the hosts, as an object for a TLS handshake.</summary>
+    internal X509Certificate2 IssueLoaded(string name, params string[] hosts) =>
+        TestAuthority.Load(Create(name, hosts));
 
     /// <summary>Issues a certificate with a separate key file, encrypted with <see cref="Password"/>.</summary>
     internal (string Certificate, string Key) IssueEncrypted(string name)
     {
-        using var certificate = Create(name, []);
-        using var key = certificate.GetECDsaPrivateKey()!; // created with a key
+        var pem = Create(name, []);
+        using var key = ECDsa.Create();
+        key.ImportFromPem(pem.Key);
         var encrypted = key.ExportEncryptedPkcs8PrivateKeyPem(
             Password,
             new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 10_000)
         );
-        return (Write($"{name}.crt", certificate.ExportCertificatePem()), Write($"{name}.key", encrypted));
+        return (Write($"{name}.crt", pem.Certificate), Write($"{name}.key", encrypted));
     }
 
     /// <summary>Issues a certificate as a PKCS#12 file, protected by <see cref="Password"/>.</summary>
     internal string IssuePkcs12(string name)
     {
-        using var certificate = Create(name, []);
+        var pem = Create(name, []);
+        using var certificate = X509Certificate2.CreateFromPem(pem.Certificate, pem.Key);
         var path = Path.Combine(_folder.FullName, $"{name}.p12");
         File.WriteAllBytes(path, certificate.Export(X509ContentType.Pkcs12, Password));
         return path;
@@ -62,29 +62,8 @@ internal sealed class CertificateFolder : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    private X509Certificate2 Create(string name, string[] hosts)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        foreach (var host in hosts)
-        {
-            if (IPAddress.TryParse(host, out var address))
-                names.AddIpAddress(address);
-            else
-                names.AddDnsName(host);
-        }
-
-        if (hosts.Length > 0)
-            request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.Create(
-            _authority,
-            DateTimeOffset.UtcNow.AddDays(-2),
-            DateTimeOffset.UtcNow.AddDays(2),
-            [1, ++_serial]
-        );
-        return certificate.CopyWithPrivateKey(key);
-    }
+    private (string Certificate, string Key) Create(string name, string[] hosts) =>
+        _authority.Issue(name, from: -2, until: 2, extension: hosts.Length > 0 ? TestAuthority.HostNames(hosts) : null);
 
     private string Write(string name, string text)
     {

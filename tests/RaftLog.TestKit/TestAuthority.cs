@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -9,30 +10,21 @@ internal sealed class TestAuthority : IDisposable
     private readonly X509Certificate2 _certificate;
     private byte _serial;
 
-    internal TestAuthority(string name, TestAuthority? issuer = null, int daysLeft = 3000)
+    /// <param name="name">The common name.</param>
+    /// <param name="issuer">The parent CA; null for a root.</param>
+    /// <param name="daysLeft">Its last day, counted from today.</param>
+    /// <param name="serial">Its serial number. The default is constant, because a forged CA would copy it.</param>
+    internal TestAuthority(string name, TestAuthority? issuer = null, int daysLeft = 3000, byte[]? serial = null)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        var (from, until) = (DateTimeOffset.UtcNow.AddDays(-30), DateTimeOffset.UtcNow.AddDays(daysLeft));
-
-        // The serial number is constant, because a forged CA would copy it.
-        using var bare = request.Create(
-            issuer?._certificate.SubjectName ?? request.SubjectName,
-            X509SignatureGenerator.CreateForECDsa(issuer?._certificate.GetECDsaPrivateKey() ?? key),
-            from,
-            until,
-            [7]
-        );
-        _certificate = bare.CopyWithPrivateKey(key);
+        var isAuthority = new X509BasicConstraintsExtension(true, false, 0, true);
+        Self = Create(issuer?._certificate, name, -30, daysLeft, serial ?? [7], isAuthority);
+        _certificate = X509Certificate2.CreateFromPem(Self.Certificate, Self.Key);
     }
 
-    internal string Pem => _certificate.ExportCertificatePem();
+    internal string Pem => Self.Certificate;
 
     /// <summary>The authority's own certificate and key.</summary>
-    // The certificate was created with a private key.
-    internal (string Certificate, string Key) Self =>
-        (Pem, _certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
+    internal (string Certificate, string Key) Self { get; }
 
     public void Dispose() => _certificate.Dispose();
 
@@ -50,25 +42,25 @@ internal sealed class TestAuthority : IDisposable
         string[]? usages = null,
         string? issuerAddress = null,
         X509Extension? extension = null
-    )
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        if (usages is not null)
-            request.CertificateExtensions.Add(
-                new X509EnhancedKeyUsageExtension([.. usages.Select(static usage => new Oid(usage))], critical: false)
-            );
-        if (extension is not null)
-            request.CertificateExtensions.Add(extension);
-        if (issuerAddress is not null)
-            request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [issuerAddress]));
-        return (Sign(_certificate, request, from, until, [1, ++_serial]), key.ExportPkcs8PrivateKeyPem());
-    }
+    ) =>
+        Create(
+            _certificate,
+            name,
+            from,
+            until,
+            [1, ++_serial],
+            usages is null
+                ? null
+                : new X509EnhancedKeyUsageExtension([.. usages.Select(static u => new Oid(u))], critical: false),
+            extension,
+            issuerAddress is null ? null : new X509AuthorityInformationAccessExtension(null, [issuerAddress])
+        );
 
     /// <summary>A certificate, as PEM, for a public key of any algorithm.</summary>
     internal string IssueForKey(PublicKey key) =>
         Sign(
-            _certificate,
+            _certificate.SubjectName,
+            _certificate.GetECDsaPrivateKey()!, // created with a key
             new CertificateRequest(new X500DistinguishedName("CN=any"), key, HashAlgorithmName.SHA256),
             -1,
             1,
@@ -95,19 +87,76 @@ internal sealed class TestAuthority : IDisposable
     internal static (string Certificate, string Key) IssueWith((string Certificate, string Key) issuer, string name)
     {
         using var certificate = X509Certificate2.CreateFromPem(issuer.Certificate, issuer.Key);
+        return Create(certificate, name, -1, 1, [9]);
+    }
+
+    /// <summary>A self-signed certificate that is not a CA, and its key. Its days are counted from today.</summary>
+    internal static (string Certificate, string Key) SelfSigned(
+        string name,
+        int from,
+        int until,
+        X509Extension? extension = null
+    ) => Create(issuer: null, name, from, until, RandomSerial(), extension);
+
+    internal static byte[] RandomSerial() => [1, .. RandomNumberGenerator.GetBytes(8)];
+
+    /// <summary>The subject alternative names for DNS names and IP addresses.</summary>
+    internal static X509Extension HostNames(params string[] hosts)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        foreach (var host in hosts)
+        {
+            if (IPAddress.TryParse(host, out var address))
+                names.AddIpAddress(address);
+            else
+                names.AddDnsName(host);
+        }
+
+        return names.Build();
+    }
+
+    /// <summary>
+    /// Loads a certificate for a TLS handshake. It passes through PKCS#12, because SChannel on Windows cannot use the
+    /// ephemeral key of a certificate that was read from PEM.
+    /// </summary>
+    internal static X509Certificate2 Load((string Certificate, string Key) pem)
+    {
+        using var ephemeral = X509Certificate2.CreateFromPem(pem.Certificate, pem.Key);
+        return X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), password: null);
+    }
+
+    private static (string Certificate, string Key) Create(
+        X509Certificate2? issuer,
+        string name,
+        int from,
+        int until,
+        byte[] serial,
+        params X509Extension?[] extensions
+    )
+    {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var issuerKey = issuer?.GetECDsaPrivateKey();
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        foreach (var extension in extensions.OfType<X509Extension>())
+            request.CertificateExtensions.Add(extension);
         return (
-            Sign(certificate, new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256), -1, 1, [9]),
+            Sign(issuer?.SubjectName ?? request.SubjectName, issuerKey ?? key, request, from, until, serial),
             key.ExportPkcs8PrivateKeyPem()
         );
     }
 
-    private static string Sign(X509Certificate2 issuer, CertificateRequest request, int from, int until, byte[] serial)
+    private static string Sign(
+        X500DistinguishedName issuer,
+        ECDsa issuerKey,
+        CertificateRequest request,
+        int from,
+        int until,
+        byte[] serial
+    )
     {
-        var signer = X509SignatureGenerator.CreateForECDsa(issuer.GetECDsaPrivateKey()!); // an issuer has a key
         using var certificate = request.Create(
-            issuer.SubjectName,
-            signer,
+            issuer,
+            X509SignatureGenerator.CreateForECDsa(issuerKey),
             DateTimeOffset.UtcNow.AddDays(from),
             DateTimeOffset.UtcNow.AddDays(until),
             serial

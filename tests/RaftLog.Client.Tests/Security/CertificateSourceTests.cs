@@ -78,25 +78,10 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     [Fact]
     public async Task Objects_serve_several_connections_and_intermediates_are_sent()
     {
-        using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=intermediate", caKey, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        using var intermediate = request.Create(
-            new X500DistinguishedName("CN=root"),
-            X509SignatureGenerator.CreateForECDsa(caKey),
-            Day(-1),
-            Day(1),
-            [1]
-        );
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var issued = new CertificateRequest("CN=object", key, HashAlgorithmName.SHA256).Create(
-            intermediate.SubjectName,
-            X509SignatureGenerator.CreateForECDsa(caKey),
-            Day(-1),
-            Day(1),
-            [2]
-        );
-        using var own = issued.CopyWithPrivateKey(key);
+        using var root = new TestAuthority("root");
+        using var issuer = new TestAuthority("intermediate", root);
+        using var intermediate = X509Certificate2.CreateFromPem(issuer.Pem);
+        using var own = TestAuthority.Load(issuer.Issue("object"));
         var tls = new TlsOptions
         {
             CaCertificates = [_ca],
@@ -176,7 +161,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "only there is a store a folder that the test can remove");
         var name = $"raftlog-test-{Guid.NewGuid():N}";
-        using var old = SelfSigned("CN=billing, O=old", -9, 9);
+        using var old = SelfSigned("billing, O=old", -9, 9);
         try
         {
             using (var store = new X509Store(name, StoreLocation.CurrentUser, OpenFlags.ReadWrite))
@@ -184,9 +169,9 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
                 store.AddRange([
                     _ca,
                     old,
-                    SelfSigned("CN=billing, O=new", -2, 9),
-                    SelfSigned("CN=billing, O=future", 2, 9),
-                    SelfSigned("CN=billing2", -1, 9),
+                    SelfSigned("billing, O=new", -2, 9),
+                    SelfSigned("billing, O=future", 2, 9),
+                    SelfSigned("billing2", -1, 9),
                 ]);
             }
 
@@ -300,16 +285,8 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
 
     private static string Text(string path) => File.ReadAllText(path);
 
-    private static DateTimeOffset Day(int offset) => DateTimeOffset.UtcNow.AddDays(offset);
-
-    private static X509Certificate2 SelfSigned(string subject, int firstDay, int lastDay)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return new CertificateRequest(subject, key, HashAlgorithmName.SHA256).CreateSelfSigned(
-            Day(firstDay),
-            Day(lastDay)
-        );
-    }
+    private static X509Certificate2 SelfSigned(string name, int firstDay, int lastDay) =>
+        TestAuthority.Load(TestAuthority.SelfSigned(name, firstDay, lastDay));
 
     private RaftLogClient Client(TlsOptions tls) =>
         new(
