@@ -150,8 +150,8 @@ public class HttpStoreTests
     {
         using var authority = new CertificateFolder();
         using var other = new CertificateFolder();
-        using var certificate = X509Certificate2.CreateFromPemFile(authority.Issue("store", "127.0.0.1"));
-        using var misnamed = X509Certificate2.CreateFromPemFile(authority.Issue("misnamed", "store.invalid"));
+        using var certificate = authority.IssueLoaded("store", "127.0.0.1");
+        using var misnamed = authority.IssueLoaded("misnamed", "store.invalid");
         await using var mock = await MockStore.StartAsync(certificate: certificate);
         await using var misnamedMock = await MockStore.StartAsync(certificate: misnamed);
 

@@ -26,7 +26,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
             new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = SslStreamCertificateContext.Create(
-                    X509Certificate2.CreateFromPemFile(_files.Issue("broker", "localhost")),
+                    _files.IssueLoaded("broker", "localhost"),
                     [],
                     offline: true
                 ),
@@ -99,8 +99,8 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     [Fact]
     public async Task Callbacks_rotate_certificates_for_new_connections_and_their_failure_is_retriable_and_not_quoted()
     {
-        using var first = X509Certificate2.CreateFromPemFile(_files.Issue("first"));
-        using var second = X509Certificate2.CreateFromPemFile(_files.Issue("second"));
+        using var first = _files.IssueLoaded("first");
+        using var second = _files.IssueLoaded("second");
         X509Certificate2? current = null;
         await using var client = Client(
             new()

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
@@ -210,7 +209,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
     {
         using var files = new CertificateFolder();
         using var others = new CertificateFolder();
-        using var certificate = X509Certificate2.CreateFromPemFile(files.Issue("issuer", "127.0.0.1"));
+        using var certificate = files.IssueLoaded("issuer", "127.0.0.1");
         await using var issuer = new MockIssuer(certificate);
 
         foreach (var caFile in (string?[])[null, others.CaFile])

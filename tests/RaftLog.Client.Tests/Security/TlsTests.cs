@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
@@ -212,20 +211,17 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
             }
         );
 
-    private AuthenticatingProxy Proxy(string host, bool asksForCertificate = false)
-    {
-        var file = _files.Issue($"broker-{host}", host);
-        return new AuthenticatingProxy(
+    private AuthenticatingProxy Proxy(string host, bool asksForCertificate = false) =>
+        new(
             broker.Proxy.Broker!,
             new SslServerAuthenticationOptions
             {
-                ServerCertificate = X509Certificate2.CreateFromPemFile(file, file),
+                ServerCertificate = _files.IssueLoaded($"broker-{host}", host),
                 ClientCertificateRequired = asksForCertificate,
                 RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                     certificate is not null || !asksForCertificate,
             }
         );
-    }
 
     /// <summary>Runs an action when a delay of the given length starts.</summary>
     private sealed class ClockWithPauses(TimeSpan pause, Action act) : TimeProvider

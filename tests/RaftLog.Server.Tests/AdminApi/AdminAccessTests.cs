@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Protocol;
@@ -337,7 +336,7 @@ public sealed class AdminAccessTests : IDisposable
     )
     {
         using var handler = NewHandler();
-        using var own = certificate is var (text, key) ? X509Certificate2.CreateFromPem(text, key) : null;
+        using var own = certificate is { } pem ? TestAuthority.Load(pem) : null;
         if (own is not null)
             handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
         using var client = new HttpClient(handler);

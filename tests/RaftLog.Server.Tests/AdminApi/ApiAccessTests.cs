@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Admin.Models;
@@ -152,7 +151,7 @@ public sealed class ApiAccessTests : IDisposable
                     },
                 ];
         });
-        using var own = X509Certificate2.CreateFromPem(certificate, key);
+        using var own = TestAuthority.Load((certificate, key));
         using var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) =>
             shown?.Subject == "CN=broker";

@@ -62,7 +62,7 @@ internal static class TlsHandshake
 
     private static SslStreamCertificateContext Context((string Certificate, string Key) shown, string[] chain) =>
         SslStreamCertificateContext.Create(
-            X509Certificate2.CreateFromPem(shown.Certificate, shown.Key),
+            TestAuthority.Load(shown),
             [.. chain.Select(static pem => X509Certificate2.CreateFromPem(pem))],
             offline: true
         );
