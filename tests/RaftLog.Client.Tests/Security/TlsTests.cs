@@ -162,17 +162,20 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     }
 
     [Theory]
-    [InlineData("no-such-file.pem", "Tls.CaFile: no-such-file.pem cannot be used")]
-    [InlineData("/dev/null", "Tls.CaFile: /dev/null cannot be used: it holds no certificate in PEM form.")]
-    public async Task A_file_that_cannot_be_used_is_named(string file, string expected)
+    [InlineData(false, "")]
+    [InlineData(true, ": it holds no certificate in PEM form.")]
+    public async Task A_missing_or_empty_file_is_named(bool exists, string reason)
     {
+        var file = Path.ChangeExtension(_files.CaFile, "unusable");
+        if (exists)
+            await File.WriteAllTextAsync(file, "", Ct);
         await using var proxy = Proxy("localhost");
         await using var client = Connect(proxy, new() { CaFile = file });
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeTopicAsync("t", Ct));
 
         Assert.False(failure.IsRetriable);
-        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"Tls.CaFile: {file} cannot be used{reason}", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
