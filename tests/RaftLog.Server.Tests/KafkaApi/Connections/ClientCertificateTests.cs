@@ -89,6 +89,7 @@ public sealed class ClientCertificateTests : IDisposable
     [InlineData(SslProtocols.Tls13)]
     public async Task A_missing_or_untrusted_certificate_is_rejected_and_the_reason_is_logged(SslProtocols version)
     {
+        TlsHandshake.SkipUnlessServed(version);
         using var theirs = new TestAuthority("theirs");
         await using (var broker = await StartAsync(Listener(TlsClientAuth.Require, "RULE:CN=b.*/b/")))
         {
@@ -112,6 +113,7 @@ public sealed class ClientCertificateTests : IDisposable
     [Fact]
     public async Task Rejected_certificates_cannot_flood_the_log()
     {
+        TlsHandshake.SkipUnlessServed(SslProtocols.Tls13);
         await using (var broker = await StartAsync(Listener(TlsClientAuth.Require)))
         {
             for (var i = 0; i < 10; i++)
@@ -165,6 +167,7 @@ public sealed class ClientCertificateTests : IDisposable
     [Fact]
     public async Task A_listener_can_require_TLS_1_3()
     {
+        TlsHandshake.SkipUnlessServed(SslProtocols.Tls13);
         var listener = Listener(TlsClientAuth.Request);
         listener.Tls.MinVersion = TlsVersion.Tls13;
         await using var broker = await StartAsync(listener);

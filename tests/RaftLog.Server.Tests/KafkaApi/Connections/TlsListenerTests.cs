@@ -35,6 +35,7 @@ public sealed class TlsListenerTests : IDisposable
     [InlineData(SslProtocols.Tls13)]
     public async Task Requests_get_responses_over_both_versions_of_tls(SslProtocols version)
     {
+        TlsHandshake.SkipUnlessServed(version);
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
 
         using var client = await ConnectAsync(broker.KafkaEndpoints[0], "broker", version);

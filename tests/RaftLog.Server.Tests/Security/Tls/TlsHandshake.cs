@@ -14,6 +14,13 @@ namespace RaftLog.Server.Tests.Security.Tls;
 /// </summary>
 internal static class TlsHandshake
 {
+    /// <summary>Skips the current test if a broker cannot serve this TLS version on this operating system.</summary>
+    internal static void SkipUnlessServed(SslProtocols version) =>
+        Assert.SkipWhen(
+            version == SslProtocols.Tls13 && OperatingSystem.IsMacOS(),
+            ".NET has no TLS 1.3 server on macOS"
+        );
+
     internal static SslClientAuthenticationOptions Dialling(this PeerTls broker) =>
         broker.ClientOptions(new PeerAddress("localhost", 1));
 
