@@ -1,6 +1,4 @@
-using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using RaftLog.TestKit;
 
 namespace RaftLog.LoadGenerator.Systems;
 
@@ -11,15 +9,9 @@ internal static class ServerCertificate
     /// <returns>The file's path.</returns>
     internal static string Write(string folder)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=load", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Loopback);
-        request.CertificateExtensions.Add(names.Build());
-        var now = DateTimeOffset.UtcNow;
-        using var certificate = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        var (certificate, key) = TestAuthority.SelfSigned("load", -1, 1, TestAuthority.HostNames("127.0.0.1"));
         var file = Path.Combine(folder, "broker.pem");
-        File.WriteAllText(file, $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}\n");
+        File.WriteAllText(file, $"{key}\n{certificate}\n");
         return file;
     }
 }
