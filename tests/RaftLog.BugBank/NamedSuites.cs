@@ -75,11 +75,10 @@ internal sealed class NamedSuites(string root)
     /// <summary>Returns the suite's output. The files that a failed suite keeps are deleted.</summary>
     private async Task<string[]> RunSuiteAsync(string suite, string? bug)
     {
-        var words = suite.Split(' ');
         var temporary = Directory.CreateTempSubdirectory("raftlog-bugbank-");
         var start = new ProcessStartInfo(
             Path.Combine(root, "tests/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos"),
-            [words[0], Path.Combine(root, "broker/bin/bugbank/Release/raftlog-broker"), .. words[1..]]
+            [.. suite.Split(' '), "--broker", Path.Combine(root, "broker/bin/bugbank/Release/raftlog-broker")]
         )
         {
             RedirectStandardOutput = true,

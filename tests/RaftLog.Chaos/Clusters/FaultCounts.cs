@@ -87,7 +87,7 @@ internal sealed record FaultCounts
         $"{Kills} kills, {Pauses} pauses, {Partitions} partitions, {Moves} moves, {Reassignments} reassignments with a broker down, {Restores} restores, "
         + $"{WholeKills} kills of all, {PowerCuts} power cuts";
 
-    internal static FaultCounts? Named(string name) =>
+    internal static FaultCounts Named(string name) =>
         name switch
         {
             "short" => Short,
@@ -97,6 +97,6 @@ internal sealed record FaultCounts
             "ends" => Ends,
             "restores" => Restoring,
             "alone" => Alone,
-            _ => null,
+            _ => throw new ArgumentException($"Unknown plan '{name}'.", nameof(name)),
         };
 }

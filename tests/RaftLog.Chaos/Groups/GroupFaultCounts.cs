@@ -40,12 +40,12 @@ internal sealed record GroupFaultCounts
             MembersMax = 10,
         };
 
-    internal static GroupFaultCounts? Named(string name) =>
+    internal static GroupFaultCounts Named(string name) =>
         name switch
         {
             "short" => Short,
             "long" => Long,
-            _ => null,
+            _ => throw new ArgumentException($"Unknown plan '{name}'.", nameof(name)),
         };
 
     /// <inheritdoc/>

@@ -11,11 +11,11 @@ internal sealed record TransactionFaultCounts(int Absences, int OfBrokers, int O
 {
     internal int Total => Absences + OfBrokers + OfWorkers + 1 + PowerCuts;
 
-    internal static TransactionFaultCounts? Named(string name) =>
+    internal static TransactionFaultCounts Named(string name) =>
         name switch
         {
             "short" => new(Absences: 2, OfBrokers: 9, OfWorkers: 6, PowerCuts: 2),
             "long" => new(Absences: 12, OfBrokers: 99, OfWorkers: 78, PowerCuts: 10),
-            _ => null,
+            _ => throw new ArgumentException($"Unknown plan '{name}'.", nameof(name)),
         };
 }
