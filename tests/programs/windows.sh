@@ -84,7 +84,7 @@ DOTNET_TieredCompilation=0 exec "$wine" "$work/broker/raftlog-broker.exe" "\$@"
 END
 chmod +x "$work/raftlog-broker"
 kill_often() {
-  timeout -k 5 150 dotnet run -c Release --no-build --project tests/RaftLog.Chaos -- kill "$work/raftlog-broker" 3 7 10 >"$work/kill" 2>&1
+  timeout -k 5 150 dotnet run -c Release --no-build --project tests/RaftLog.Chaos -- kill --broker "$work/raftlog-broker" --kills 3 --seed 7 --slack 10 >"$work/kill" 2>&1
   counts=$(grep -E '^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$' "$work/kill" | tr -dc '0-9 ')
   # An aborted suite proves nothing about the records.
   [ -n "$counts" ] && ! grep -q '^FAIL the suite goes on' "$work/kill"
