@@ -1,10 +1,9 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Launcher;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Broker.Tests;
 
@@ -25,6 +24,8 @@ public sealed class BrokerProcessTests : IDisposable
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-broker-");
 
+    private static string Executable => Path.Combine(AppContext.BaseDirectory, "raftlog-broker");
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
@@ -36,14 +37,12 @@ public sealed class BrokerProcessTests : IDisposable
             TestContext.Current.CancellationToken
         );
 
-        using var broker = Start();
-        var stderr = await broker.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await broker.WaitForExitAsync(TestContext.Current.CancellationToken);
+        var broker = await CommandOf(Executable).RunAsync();
 
         Assert.Equal(2, broker.ExitCode);
         Assert.Equal(
             "broker.yaml:3:3: node.datDir: unknown key; did you mean 'dataDir'?\nreference: docs/reference/configuration.md\n",
-            stderr
+            broker.Errors
         );
         Assert.Equal(["broker.yaml"], _folder.EnumerateFileSystemInfos().Select(f => f.Name));
     }
@@ -52,22 +51,21 @@ public sealed class BrokerProcessTests : IDisposable
     public async Task Broker_reports_readiness_logs_json_to_a_pipe_and_stops_on_SIGTERM()
     {
         using var broker = Start(Anywhere);
-        var stderr = broker.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
 
-        var ready = await broker.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken);
+        var ready = await broker.Output.ReadLineAsync(TestContext.Current.CancellationToken);
         Assert.Matches(
             @"^RaftLog is ready: kafka=localhost:\d+ admin=http://localhost:\d+ node=1 version=\S+ startup=\d+\.\d\ds$",
             ready
         );
 
-        Assert.Equal(0, Kill(broker.Id, signal: 15));
+        Assert.True(broker.Terminate());
         await broker
             .WaitForExitAsync(TestContext.Current.CancellationToken)
             .WaitAsync(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
 
         Assert.Equal(0, broker.ExitCode);
-        Assert.Empty(await broker.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken));
-        var lines = (await stderr).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Empty(await broker.Output.ReadToEndAsync(TestContext.Current.CancellationToken));
+        var lines = await broker.Errors.ReadToEndAsync(TestContext.Current.CancellationToken);
         Assert.NotEmpty(lines);
         Assert.All(lines, line => Assert.Matches(@"^\{""ts"":"".*""\,""level"":.*\}$", line));
     }
@@ -85,21 +83,20 @@ public sealed class BrokerProcessTests : IDisposable
                 "DOTNET_CONTENTROOT=missing",
                 "ASPNETCORE_URLS=not-a-url",
                 "ASPNETCORE_PREFERHOSTINGURLS=true",
-                Path.Combine(AppContext.BaseDirectory, "raftlog-broker"),
+                Executable,
                 .. Anywhere,
                 "--set",
                 "logging.level=debug",
             ]
         );
-        var stderr = broker.StandardError.ReadToEndAsync(token);
 
-        var ready = await broker.StandardOutput.ReadLineAsync(token);
+        var ready = await broker.Output.ReadLineAsync(token);
         Assert.StartsWith("RaftLog is ready", ready, StringComparison.Ordinal);
-        Assert.Equal(0, Kill(broker.Id, signal: 15));
+        Assert.True(broker.Terminate());
         await broker.WaitForExitAsync(token);
 
         Assert.Equal(0, broker.ExitCode);
-        Assert.DoesNotMatch(@"Microsoft\.[\w.]*Hosting", await stderr);
+        Assert.DoesNotMatch(@"Microsoft\.[\w.]*Hosting", string.Join('\n', await broker.Errors.ReadToEndAsync(token)));
     }
 
     [Fact]
@@ -120,14 +117,17 @@ public sealed class BrokerProcessTests : IDisposable
             "--set",
             $"cluster.seeds=1@{ownSeed.LocalEndpoint},2@{silentSeed.LocalEndpoint}",
         ]);
-        var stderr = broker.StandardError.ReadToEndAsync(token);
         using var dialled = await silentSeed.AcceptSocketAsync(token);
 
-        Assert.Equal(0, Kill(broker.Id, signal: 15));
+        Assert.True(broker.Terminate());
         await broker.WaitForExitAsync(token);
 
         Assert.Equal(0, broker.ExitCode);
-        Assert.Contains("shutdown requested before the broker was ready", await stderr, StringComparison.Ordinal);
+        Assert.Contains(
+            "shutdown requested before the broker was ready",
+            string.Join('\n', await broker.Errors.ReadToEndAsync(token)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -137,21 +137,21 @@ public sealed class BrokerProcessTests : IDisposable
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
 
-        using var broker = Start(
-            "--set",
-            $"listeners.0.port={port}",
-            "--set",
-            "admin.port=0",
-            "--set",
-            "logging.level=warn"
-        );
-        var stderr = await broker.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await broker.WaitForExitAsync(TestContext.Current.CancellationToken);
+        var broker = await CommandOf(
+                Executable,
+                "--set",
+                $"listeners.0.port={port}",
+                "--set",
+                "admin.port=0",
+                "--set",
+                "logging.level=warn"
+            )
+            .RunAsync();
 
         Assert.Equal(1, broker.ExitCode);
         Assert.Equal(
             $"raftlog-broker: cannot start: port {port} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port\n",
-            stderr
+            broker.Errors
         );
     }
 
@@ -166,11 +166,15 @@ public sealed class BrokerProcessTests : IDisposable
     [InlineData("<&- 2>&-", "stdout")]
     public async Task Unwritable_output_does_not_stop_the_broker(string redirection, string left)
     {
-        if (OperatingSystem.IsWindows())
-            return;
-        var program = Path.Combine(AppContext.BaseDirectory, "raftlog-broker");
-        using var broker = StartProgram("/bin/sh", ["-c", $"exec '{program}' \"$@\" {redirection}", "sh", .. Anywhere]);
-        var output = left == "stdout" ? broker.StandardOutput : broker.StandardError;
+        Assert.SkipWhen(
+            redirection.Contains("/dev/full", StringComparison.Ordinal) && !File.Exists("/dev/full"),
+            "This system has no /dev/full."
+        );
+        using var broker = StartProgram(
+            "/bin/sh",
+            ["-c", $"exec '{Executable}' \"$@\" {redirection}", "sh", .. Anywhere]
+        );
+        var output = left == "stdout" ? broker.Output : broker.Errors;
         while (await output.ReadLineAsync(TestContext.Current.CancellationToken) is { } line)
         {
             if (line.Contains("ready", StringComparison.Ordinal))
@@ -178,8 +182,8 @@ public sealed class BrokerProcessTests : IDisposable
         }
 
         Assert.False(broker.HasExited);
-        Assert.Equal(0, Kill(broker.Id, signal: 1)); // SIGHUP: the terminal closed
-        Assert.Equal(0, Kill(broker.Id, signal: 15));
+        Assert.True(broker.HangUp());
+        Assert.True(broker.Terminate());
         await broker
             .WaitForExitAsync(TestContext.Current.CancellationToken)
             .WaitAsync(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
@@ -208,16 +212,18 @@ public sealed class BrokerProcessTests : IDisposable
             exec 3>&2 2<>/dev/tcp/127.0.0.1/{((IPEndPoint)journal.LocalEndpoint).Port}
             export JOURNAL_STREAM=$(stat -L -c %d:%i /proc/self/fd/2)
             {redirection}
-            exec '{Path.Combine(AppContext.BaseDirectory, "raftlog-broker")}' "$@"
+            exec '{Executable}' "$@"
             """;
 
         using var broker = StartProgram("/bin/bash", ["-c", script, "bash", .. Anywhere]);
         using var connection = await journal.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
         using var stream = new StreamReader(connection.GetStream());
-        var output = redirection.Length == 0 ? stream : broker.StandardError;
-        var line = await output.ReadLineAsync(TestContext.Current.CancellationToken);
-        await broker.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(0, Kill(broker.Id, signal: 15));
+        var line =
+            redirection.Length == 0
+                ? await stream.ReadLineAsync(TestContext.Current.CancellationToken)
+                : await broker.Errors.ReadLineAsync(TestContext.Current.CancellationToken);
+        await broker.Output.ReadLineAsync(TestContext.Current.CancellationToken);
+        Assert.True(broker.Terminate());
         await broker.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Assert.StartsWith(beginning, line, StringComparison.Ordinal);
@@ -246,29 +252,24 @@ public sealed class BrokerProcessTests : IDisposable
         Assert.InRange(int.Parse(unit["TimeoutStopSec"], CultureInfo.InvariantCulture), 16, 90);
     }
 
-    private Process Start(params string[] arguments) =>
-        StartProgram(Path.Combine(AppContext.BaseDirectory, "raftlog-broker"), arguments);
+    private ChildProcess Start(string[] arguments) => StartProgram(Executable, arguments);
 
-    private Process StartProgram(string program, params string[] arguments)
+    private ChildProcess StartProgram(string program, string[] arguments) => CommandOf([program, .. arguments]).Start();
+
+    private ProcessCommand CommandOf(params string[] words)
     {
-        var start = new ProcessStartInfo(program, arguments)
-        {
-            WorkingDirectory = _folder.FullName,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "These tests need POSIX signals, shells and line endings.");
 
         // The broker must not inherit settings from the test process or from a service that runs it.
-        foreach (var name in start.Environment.Keys.Where(IsForeign).ToArray())
-            start.Environment.Remove(name);
-        return Process.Start(start) ?? throw new InvalidOperationException("the broker did not start");
+        var foreign = Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsForeign);
+        return new ProcessCommand(words)
+        {
+            WorkingDirectory = _folder.FullName,
+            Environment = foreign.ToDictionary(static name => name, static string? (_) => null),
+        };
     }
 
     private static bool IsForeign(string name) =>
         name.StartsWith("RAFTLOG__", StringComparison.OrdinalIgnoreCase)
         || name is "NOTIFY_SOCKET" or "SYSTEMD_EXEC_PID" or "LISTEN_PID" or "JOURNAL_STREAM" or "INVOCATION_ID";
-
-    [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Kill(int processId, int signal);
 }

@@ -1,4 +1,5 @@
 using RaftLog.Chaos.CommandLine;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Chaos.Tests;
 

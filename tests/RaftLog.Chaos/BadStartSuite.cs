@@ -20,6 +20,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     private const int BatchRecordsMax = 50;
     private const int EntryHeaderBytes = 64;
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ExitMax = TimeSpan.FromSeconds(60);
 
     private readonly string _work = Directory.CreateTempSubdirectory("raftlog-badstart-").FullName;
     private int _copies;
@@ -77,14 +78,14 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
             Path.Combine(folder, "broker.yaml"),
             "node:\n  id: one\nlisteners:\n  - prot: 9092\n"
         );
-        var run = await BrokerRun.ToEndAsync(broker, folder);
+        var run = await new ProcessCommand(broker) { WorkingDirectory = folder }.RunAsync(ExitMax);
         verdict.Check(
             "wrong broker.yaml: exit code 2, and each mistake with file, line and column",
             run.ExitCode == 2
-                && run.Messages.Any(m => m.StartsWith("broker.yaml:2:3: ", StringComparison.Ordinal))
-                && run.Messages.Any(m => m.StartsWith("broker.yaml:4:5: ", StringComparison.Ordinal))
+                && Messages(run).Any(m => m.StartsWith("broker.yaml:2:3: ", StringComparison.Ordinal))
+                && Messages(run).Any(m => m.StartsWith("broker.yaml:4:5: ", StringComparison.Ordinal))
                 && Directory.GetFileSystemEntries(folder).Length == 1,
-            $"exit code {run.ExitCode}, {string.Join(" | ", run.Messages)}"
+            $"exit code {run.ExitCode}, {string.Join(" | ", Messages(run))}"
         );
     }
 
@@ -393,15 +394,15 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
             await also(process.Bootstrap);
     }
 
-    private void JudgeRefusal(string what, BrokerRun run, string told) =>
+    private void JudgeRefusal(string what, ProcessResult run, string told) =>
         verdict.Check(
             $"{what}: exit code 1 and one message",
             run.ExitCode == 1
-                && run.Stdout.Length == 0
-                && run.Messages is [var message]
+                && run.Output.Length == 0
+                && Messages(run) is [var message]
                 && message.StartsWith("raftlog-broker: cannot start: ", StringComparison.Ordinal)
                 && message.Contains(told, StringComparison.Ordinal),
-            $"exit code {run.ExitCode}, {string.Join(" | ", run.Messages)}"
+            $"exit code {run.ExitCode}, {string.Join(" | ", Messages(run))}"
         );
 
     private void JudgeUntouched(string what, SortedDictionary<string, string> before, string folder)
@@ -414,16 +415,18 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         );
     }
 
-    private Task<BrokerRun> RunAsync(string data, params string[] settings) =>
-        BrokerRun.ToEndAsync(
+    private Task<ProcessResult> RunAsync(string data, params string[] settings)
+    {
+        var command = BrokerProcess.CommandOf(
             broker,
-            _work,
-            [
-                .. ((string[])[$"node.dataDir={data}", "listeners.0.port=0", "admin.port=0", .. settings]).SelectMany(
-                    s => (string[])["--set", s]
-                ),
-            ]
+            [$"node.dataDir={data}", "listeners.0.port=0", "admin.port=0", .. settings]
         );
+        return (command with { WorkingDirectory = _work }).RunAsync(ExitMax);
+    }
+
+    /// <summary>The lines on stderr, excluding JSON log lines.</summary>
+    private static string[] Messages(ProcessResult run) =>
+        [.. run.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(l => !l.StartsWith('{'))];
 
     private string Copy()
     {

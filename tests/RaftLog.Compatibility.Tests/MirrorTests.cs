@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Confluent.Kafka;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Compatibility.Tests;
 
@@ -12,16 +13,12 @@ public sealed class MirrorTests
     private const int Records = 100;
     private const int RecordsBeforeMove = 37;
 
-    private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(3);
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Classic_and_consumer_groups_miss_and_repeat_no_record()
     {
-        var folder = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA");
-        Assert.SkipWhen(string.IsNullOrEmpty(folder), "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA");
-        await using var kafka = new KafkaProcess(folder);
+        using var kafka = new KafkaProcess(KafkaInstallation.Require());
         var source = await StartAsync(kafka);
         await using var target = await HostedBroker.StartAsync(options =>
             options.MirrorSources.Add(new() { Name = "kafka", BootstrapServers = source })
@@ -47,13 +44,7 @@ public sealed class MirrorTests
             $"PLAINTEXT://{address}",
             ["num.partitions=3", "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0"]
         );
-        using var producer = Client.Producer(address, static config =>
-        {
-            config.EnableIdempotence = true;
-
-            // Both timeouts run from the first record, while Kafka is still starting.
-            config.MessageTimeoutMs = config.TopicMetadataPropagationMaxMs = (int)StartMax.TotalMilliseconds;
-        });
+        using var producer = Client.Producer(address, static config => config.EnableIdempotence = true);
         await Task.WhenAll(
             Enumerable
                 .Range(0, Records)

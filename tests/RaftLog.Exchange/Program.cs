@@ -27,7 +27,7 @@ var checks = new Checks();
 await using var client = new RaftLogClient(Login.Managed(bootstrap));
 var ours = new ManagedClient(client);
 CompressionCodec[] all = Enum.GetValues<CompressionCodec>();
-var lacksPython = await Tool.SucceedsAsync("/usr/bin/python3", "-c", "import kafka, snappy, lz4, zstandard")
+var lacksPython = Tool.Succeeds("/usr/bin/python3", "-c", "import kafka, snappy, lz4, zstandard")
     ? null
     : "Python or one of its modules is not installed";
 ExchangeClient[] others =

@@ -1,15 +1,10 @@
-using System.Diagnostics;
-
 namespace RaftLog.Exchange;
 
-/// <summary>Runs external programs.</summary>
+/// <summary>Runs the command-line clients.</summary>
 internal static class Tool
 {
     /// <summary>The timeout for one program.</summary>
     internal static readonly TimeSpan TimeMax = TimeSpan.FromMinutes(1);
-
-    /// <summary>The path of this executable, which can also host clients.</summary>
-    internal static string Self => Environment.ProcessPath ?? throw new InvalidOperationException("No program to run.");
 
     /// <summary>
     /// Returns the reason that kafkajs is unavailable to the scripts in a directory; null if it is available.
@@ -19,51 +14,17 @@ internal static class Tool
             ? null
             : "not installed (npm install in tests/interop/kafkajs)";
 
+    /// <summary>The reason that Kafka's tools are unavailable; null if they are available.</summary>
+    internal static string? LacksKafka => KafkaInstallation.Default is null ? KafkaInstallation.SkipReason : null;
+
     /// <summary>Returns false if the program fails or is not installed.</summary>
-    internal static async Task<bool> SucceedsAsync(string program, params string[] arguments)
-    {
-        try
-        {
-            await RunAsync(program, arguments);
-            return true;
-        }
-        catch (Exception e) when (e is InvalidOperationException or System.ComponentModel.Win32Exception)
-        {
-            return false;
-        }
-    }
+    internal static bool Succeeds(params string[] command) => new ProcessCommand(command).TryRun() is null;
 
-    /// <summary>Returns a program's path; null if it is not installed.</summary>
-    internal static string? Find(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Select(d => Path.Combine(d, program))
-            .FirstOrDefault(File.Exists);
+    /// <summary>Returns the command line of one of Kafka's tools; empty if they are unavailable.</summary>
+    internal static string[] OfKafka(string tool, string bootstrap, params string[] arguments) =>
+        [.. KafkaInstallation.Default?.Tool(tool, bootstrap, [.. Login.ToolArguments, .. arguments]).Words ?? []];
 
-    /// <summary>Runs a program to completion.</summary>
-    /// <returns>The program's stdout.</returns>
-    /// <exception cref="InvalidOperationException">The program failed; the message contains its stderr.</exception>
-    internal static async Task<byte[]> RunAsync(string program, IEnumerable<string> arguments, string input = "")
-    {
-        using var process = Process.Start(
-            new ProcessStartInfo(program, arguments)
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            }
-        )!; // null only with UseShellExecute
-        using var tooLong = new CancellationTokenSource(TimeMax);
-        using var killing = tooLong.Token.Register(process.Kill);
-        var complaints = process.StandardError.ReadToEndAsync(CancellationToken.None);
-        using var output = new MemoryStream();
-        var copying = process.StandardOutput.BaseStream.CopyToAsync(output, CancellationToken.None);
-        await process.StandardInput.WriteAsync(input);
-        process.StandardInput.Close();
-        await copying;
-        await process.WaitForExitAsync(CancellationToken.None);
-        return process.ExitCode == 0
-            ? output.ToArray()
-            : throw new InvalidOperationException($"{program} ended with {process.ExitCode}: {await complaints}");
-    }
+    /// <summary>Runs a program that must succeed, and returns its stdout.</summary>
+    internal static async Task<byte[]> RunAsync(IReadOnlyList<string> command, string input = "") =>
+        (await new ProcessCommand(command).RunAsync(TimeMax, input)).EnsureSuccess().OutputBytes;
 }

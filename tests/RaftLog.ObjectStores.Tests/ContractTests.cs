@@ -1,6 +1,6 @@
-using RaftLog.Chaos;
 using RaftLog.Chaos.Tiering;
 using RaftLog.Storage.Objects;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.ObjectStores.Tests;
 

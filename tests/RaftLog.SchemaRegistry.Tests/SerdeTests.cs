@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Avro;
 using Avro.Generic;
 using Avro.Specific;
@@ -8,6 +7,7 @@ using Google.Api;
 using Google.Type;
 using RaftLog.Client;
 using RaftLog.Client.SchemaRegistry;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.SchemaRegistry.Tests;
 
@@ -67,20 +67,15 @@ public class SerdeTests : BrokerTest
             new() { Labels = { new LabelDescriptor { Key = "tea" } } }
         );
 
-        using var node = Process.Start(
-            new ProcessStartInfo(
-                "node",
-                [Path.Combine(folder, "exchange.js"), Broker.BootstrapServers, Broker.SchemaRegistryUrl]
-            )
-            {
-                RedirectStandardError = true,
-            }
-        );
-        Assert.NotNull(node);
-        var errors = await node.StandardError.ReadToEndAsync(Cancel);
-        await node.WaitForExitAsync(Cancel);
+        var script = Path.Combine(folder, "exchange.js");
+        var node = await new ProcessCommand(
+            "node",
+            script,
+            Broker.BootstrapServers,
+            Broker.SchemaRegistryUrl
+        ).RunAsync();
 
-        Assert.True(node.ExitCode == 0, errors);
+        Assert.True(node.ExitCode == 0, node.Errors);
         Assert.Equal("milk", (await LastAsync("js-avro", new AvroSerde<GenericRecord>(Registry)))["item"]);
         Assert.Equal("milk", (await LastAsync("js-json", new JsonSchemaSerde<Order>(Registry))).Item);
         Assert.Equal("EUR", (await LastAsync("js-protobuf", new ProtobufSerde<Money>(Registry))).CurrencyCode);

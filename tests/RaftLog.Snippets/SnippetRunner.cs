@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Snippets;
 
@@ -15,22 +15,9 @@ internal static class SnippetRunner
     internal static Task RunProgramAsync(Snippet program, byte[] image) =>
         RunAsync(Pages.ContextOf(program), program.Settings, async context =>
         {
-            using var process = Process.Start(
-                new ProcessStartInfo("dotnet", [Install(image)])
-                {
-                    RedirectStandardOutput = true,
-                    RedirectStandardError = true,
-                }
-            ) ?? throw new InvalidOperationException("dotnet did not start.");
-            try
-            {
-                await AwaitOutputAsync(process, context).WaitAsync(Deadline);
-            }
-            finally
-            {
-                process.Kill();
-                await process.WaitForExitAsync();
-            }
+            using var process = new ProcessCommand("dotnet", Install(image)).Start();
+            process.Input.Close();
+            await AwaitOutputAsync(process, context).WaitAsync(Deadline);
         });
 
     internal static Task RunFragmentAsync(Snippet fragment, Assembly fragments)
@@ -90,10 +77,10 @@ internal static class SnippetRunner
         return program;
     }
 
-    private static async Task AwaitOutputAsync(Process process, Context context)
+    private static async Task AwaitOutputAsync(ChildProcess process, Context context)
     {
-        var (errors, expected) = (process.StandardError.ReadToEndAsync(), new Queue<string>(context.Output));
-        while (await process.StandardOutput.ReadLineAsync() is { } line)
+        var expected = new Queue<string>(context.Output);
+        while (await process.Output.ReadLineAsync() is { } line)
         {
             Console.WriteLine(line);
             if (!expected.TryPeek(out var next) || line != next)
@@ -104,8 +91,9 @@ internal static class SnippetRunner
         }
 
         await process.WaitForExitAsync();
+        var errors = string.Join('\n', await process.Errors.ReadToEndAsync());
         if (process.ExitCode != 0)
-            throw new InvalidOperationException($"The program exited with code {process.ExitCode}: {await errors}");
+            throw new InvalidOperationException($"The program exited with code {process.ExitCode}: {errors}");
         if (expected.TryPeek(out var missing))
             throw new InvalidOperationException($"The program did not print '{missing}'.");
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace RaftLog.LoadGenerator.Clients;
@@ -15,12 +14,12 @@ internal sealed record ClientRun(
     /// <summary>Runs the load in a process of its own.</summary>
     internal static async Task<ClientRun> StartAsync(string loads, IEnumerable<string> arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(loads, arguments) { RedirectStandardOutput = true })!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        if (process.ExitCode != 0)
-            throw new IOException($"{string.Join(' ', arguments)} ended with {process.ExitCode}.");
-        var figures = Array.ConvertAll(output.TrimEnd().Split('\n')[^1].Split(' '), static word =>
+        var run = await new ProcessCommand([loads, .. arguments]) { InheritsErrors = true }.RunAsync(
+            Timeout.InfiniteTimeSpan
+        );
+        if (run.ExitCode != 0)
+            throw new IOException($"{string.Join(' ', arguments)} ended with {run.ExitCode}.");
+        var figures = Array.ConvertAll(run.Output.TrimEnd().Split('\n')[^1].Split(' '), static word =>
             double.Parse(word, CultureInfo.InvariantCulture)
         );
         var records = figures[0];

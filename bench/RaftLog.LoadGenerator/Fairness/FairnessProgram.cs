@@ -62,7 +62,7 @@ internal static class FairnessProgram
             var isFair = true;
             foreach (var (name, kind) in Neighbours)
             {
-                await using var neighbour = await GreedyClient.StartAsync(kind, cluster.Bootstrap);
+                using var neighbour = await GreedyClient.StartAsync(kind, cluster.Bootstrap);
                 isFair &= await CompareAsync(load, neighbour, name, rounds, duration);
             }
 

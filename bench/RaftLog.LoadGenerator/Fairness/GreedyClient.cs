@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using RaftLog.LoadGenerator.Load;
-using RaftLog.LoadGenerator.Measuring;
-using RaftLog.LoadGenerator.Systems;
 using RaftLog.LoadGenerator.Wire;
 
 namespace RaftLog.LoadGenerator.Fairness;
@@ -11,13 +9,12 @@ namespace RaftLog.LoadGenerator.Fairness;
 /// A client that saturates the broker. It runs in a separate process at the lowest priority and gets only idle CPU
 /// time, so any interference comes from the broker's work and not from this client's CPU use.
 /// </summary>
-internal sealed class GreedyClient : IAsyncDisposable
+internal sealed class GreedyClient : IDisposable
 {
     internal const string Produces = "produce";
     internal const string Consumes = "consume";
     private const string Ready = "at work";
     private const double MegaByte = 1e6;
-    private static readonly TimeSpan ReadyMax = TimeSpan.FromMinutes(2);
 
     private readonly ServerProcess _process;
 
@@ -26,22 +23,19 @@ internal sealed class GreedyClient : IAsyncDisposable
     /// <summary>Starts the client and waits until it generates load.</summary>
     internal static async Task<GreedyClient> StartAsync(string kind, string bootstrap)
     {
-        // ProcessPath is not null for an executable.
-        string[] arguments = ["--idle", "0", Environment.ProcessPath!, "greedy", kind, bootstrap];
-        var client = new GreedyClient(ServerProcess.Start("chrt", arguments, Ready));
-        await client._process.WaitUntilReadyAsync(ReadyMax);
+        var client = new GreedyClient(new(new("chrt", "--idle", "0", Programs.Self, "greedy", kind, bootstrap), Ready));
+        await client._process.WaitUntilReadyAsync();
         return client;
     }
 
     /// <summary>Throughput in the client's last active second.</summary>
     internal double MegaBytesPerSecond =>
-        double.Parse(_process.LastLines().Split('\n')[^1].Split(' ')[^1], CultureInfo.InvariantCulture);
+        double.Parse(_process.Output.Tail[^1].Split(' ')[^1], CultureInfo.InvariantCulture);
 
     /// <summary>Suspends or resumes the process. Its connections stay open.</summary>
-    internal void Freeze(bool isFrozen) => Native.Freeze(_process.Id, isFrozen);
+    internal void Freeze(bool isFrozen) => _ = isFrozen ? _process.Pause() : _process.Resume();
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _process.DisposeAsync();
+    public void Dispose() => _process.Dispose();
 
     /// <summary>The child process's entry point. Generates load until killed.</summary>
     internal static async Task<int> RunAsync(string kind, string bootstrap)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using RaftLog.LoadGenerator.Measuring;
 using RaftLog.LoadGenerator.Systems;
@@ -92,32 +91,18 @@ internal static class LoadRun
     }
 
     /// <summary>Starts the profiler, which exits at or soon after the end of the measured phase.</summary>
-    private static Process StartProfile(ISystemUnderTest system, SystemSpec spec, Workload workload, string folder)
+    private static ChildProcess StartProfile(ISystemUnderTest system, SystemSpec spec, Workload workload, string folder)
     {
         var file = Path.Combine(
             Directory.CreateDirectory(folder).FullName,
             $"{spec.Kind}-{spec.Brokers}-{workload.Driver}-{workload.RecordBytes}-{workload.Partitions}-{workload.Level}.data"
         );
         var seconds = workload.Duration.TotalSeconds.ToString(CultureInfo.InvariantCulture);
-        return Process.Start(
-            new ProcessStartInfo(
-                "perf",
-                [
-                    "record",
-                    "-q",
-                    "-g",
-                    "-F",
-                    "499",
-                    "-p",
-                    string.Join(',', system.ProcessIds),
-                    "-o",
-                    file,
-                    "--",
-                    "sleep",
-                    seconds,
-                ]
-            )
-        )!;
+        string[] sampling = ["-q", "-g", "-F", "499", "-p", string.Join(',', system.ProcessIds)];
+        return new ProcessCommand(["perf", "record", .. sampling, "-o", file, "--", "sleep", seconds])
+        {
+            InheritsErrors = true,
+        }.Start();
     }
 
     private static ILoad Create(Workload workload, ISystemUnderTest system, Topic topic) =>

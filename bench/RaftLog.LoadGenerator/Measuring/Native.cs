@@ -9,8 +9,6 @@ internal static partial class Native
     private const int AbsoluteTime = 1;
     private const int AdviseHugePages = 14;
     private const int SetTimerSlack = 29;
-    private const int ContinueSignal = 18;
-    private const int StopSignal = 19;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
     /// <summary>Writes back everything that is dirty, so that the next run does not pay for the one before.</summary>
@@ -36,10 +34,6 @@ internal static partial class Native
 
     /// <summary>Reduces this thread's timer slack from 50 microseconds to 1.</summary>
     internal static void SleepPrecisely() => _ = prctl(SetTimerSlack, 1000, 0, 0, 0);
-
-    /// <summary>Suspends or resumes a process.</summary>
-    internal static void Freeze(int process, bool isFrozen) =>
-        _ = kill(process, isFrozen ? StopSignal : ContinueSignal);
 
     /// <summary>
     /// Pre-faults as much memory as a run will use for page cache. If the VM host reclaims free memory within seconds,
@@ -72,9 +66,6 @@ internal static partial class Native
 
     [LibraryImport("libc")]
     private static partial int madvise(nint address, nuint length, int advice);
-
-    [LibraryImport("libc")]
-    private static partial int kill(int process, int signal);
 
     private struct TimeSpec
     {

@@ -7,7 +7,7 @@ namespace RaftLog.LoadGenerator.Measuring;
 /// <summary>Reads the counters around the measured part of a run.</summary>
 internal sealed class RunProbe(ISystemUnderTest system)
 {
-    private ProcessUsage _usage;
+    private double _cpuSeconds;
     private double _jitSeconds;
     private long _flushes;
     private long _switches;
@@ -38,23 +38,24 @@ internal sealed class RunProbe(ISystemUnderTest system)
 
     internal async Task BeginAsync()
     {
-        ProcessUsage.ForgetPeaks(system.ProcessIds);
+        foreach (var process in system.ProcessIds)
+            ProcessUsage.ResetPeak(process);
         _counters = await system.ReadCountersAsync();
         _flushes = Measuring.DiskFlushes.Count();
-        _switches = ProcessUsage.ReadContextSwitches(system.ProcessIds);
-        _jitSeconds = ProcessUsage.ReadJitSeconds(system.ProcessIds);
-        _usage = ProcessUsage.Read(system.ProcessIds);
+        _switches = system.ProcessIds.Sum(ProcessUsage.ContextSwitches);
+        _jitSeconds = system.ProcessIds.Sum(ProcessUsage.JitSeconds);
+        _cpuSeconds = system.ProcessIds.Sum(ProcessUsage.CpuSeconds);
         _start = Stopwatch.GetTimestamp();
     }
 
     internal async Task EndAsync()
     {
         Seconds = Stopwatch.GetElapsedTime(_start).TotalSeconds;
-        var usage = ProcessUsage.Read(system.ProcessIds);
-        CpuSeconds = usage.CpuSeconds - _usage.CpuSeconds;
-        JitSeconds = ProcessUsage.ReadJitSeconds(system.ProcessIds) - _jitSeconds;
-        ContextSwitches = ProcessUsage.ReadContextSwitches(system.ProcessIds) - _switches;
-        (PeakBytes, PeakBytesMax) = (usage.PeakBytes, usage.PeakBytesMax);
+        CpuSeconds = system.ProcessIds.Sum(ProcessUsage.CpuSeconds) - _cpuSeconds;
+        var peaks = system.ProcessIds.Select(ProcessUsage.PeakResidentBytes).ToList();
+        JitSeconds = system.ProcessIds.Sum(ProcessUsage.JitSeconds) - _jitSeconds;
+        ContextSwitches = system.ProcessIds.Sum(ProcessUsage.ContextSwitches) - _switches;
+        (PeakBytes, PeakBytesMax) = (peaks.Sum(), peaks.DefaultIfEmpty().Max());
         DiskFlushes = Measuring.DiskFlushes.Count() - _flushes;
         Counters = _counters is { } before ? (await system.ReadCountersAsync())?.Since(before) : null;
     }

@@ -103,7 +103,7 @@ internal sealed class LayerReplica : IAsyncDisposable
         Func<ConnectionContext, Task>? serve = null;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
-        var port = Systems.FreePorts.Take(1)[0];
+        var port = FreePorts.Take();
         builder
             .WebHost.UseSocketTransport()
             .ConfigureKestrel(kestrel =>

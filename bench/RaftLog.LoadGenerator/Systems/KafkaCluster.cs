@@ -1,6 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
-
 namespace RaftLog.LoadGenerator.Systems;
 
 /// <summary>
@@ -10,38 +7,31 @@ namespace RaftLog.LoadGenerator.Systems;
 /// </summary>
 internal sealed class KafkaCluster : ServerCluster
 {
-    private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(90);
     private const string ServerOptions =
         "-Xms1g -Xmx1g -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -Djava.awt.headless=true";
 
-    private readonly int[] _clientPorts;
-
-    private KafkaCluster(SystemSpec spec, string directory, int[] ports)
-        : base(spec, directory, ports) => _clientPorts = ports;
+    private KafkaCluster(SystemSpec spec, string directory, IEnumerable<int> ports)
+        : base(spec, directory, ports) { }
 
     internal static async Task<KafkaCluster> StartAsync(string kafka, SystemSpec spec, string workDirectory)
     {
         var ports = FreePorts.Take(3 * spec.Brokers).Chunk(spec.Brokers).ToArray();
         var cluster = new KafkaCluster(spec, NewFolder(workDirectory, "kafka"), ports[0]);
-        await cluster.BeginAsync(() => cluster.StartAsync(kafka, ports[0], ports[1], ports[2]));
+        await cluster.BeginAsync(() => cluster.StartAsync(new KafkaInstallation(kafka), ports[0], ports[1], ports[2]));
         return cluster;
     }
 
-    private async Task StartAsync(string kafka, int[] clients, int[] controllers, int[] peers)
+    private async Task StartAsync(KafkaInstallation kafka, int[] clients, int[] controllers, int[] peers)
     {
         var brokers = clients.Length;
         var voters = string.Join(',', controllers.Select(static (p, i) => $"{i + 1}@127.0.0.1:{p}"));
-        var formats = Enumerable
+        var nodes = Enumerable
             .Range(0, brokers)
-            .Select(i => FormatAsync(kafka, Configure(i + 1, brokers, clients[i], controllers[i], peers[i], voters)));
-        await Task.WhenAll(formats);
-        for (var i = 1; i <= brokers; i++)
-            Processes.Add(
-                ServerProcess.Start(
-                    "java",
-                    Java(kafka, ServerOptions, "kafka.Kafka", Path.Combine(Folder, $"{i}.properties"))
-                )
-            );
+            .Select(i => Configure(i + 1, brokers, clients[i], controllers[i], peers[i], voters))
+            .ToList();
+        await Task.WhenAll(nodes.Select(properties => kafka.FormatAsync(properties)));
+        foreach (var properties in nodes)
+            Processes.Add(kafka.StartServer(properties, ServerOptions.Split(' ')));
     }
 
     private string Configure(int id, int brokers, int clientPort, int controllerPort, int peerPort, string voters)
@@ -71,52 +61,5 @@ internal sealed class KafkaCluster : ServerCluster
             ]
         );
         return path;
-    }
-
-    private static async Task FormatAsync(string kafka, string configuration)
-    {
-        await using var format = ServerProcess.Start(
-            "java",
-            Java(
-                kafka,
-                "-XX:TieredStopAtLevel=1",
-                "kafka.tools.StorageTool",
-                "format",
-                "-t",
-                "MkU3OEVBNTcwNTJENDM2Qg",
-                "-c",
-                configuration
-            ),
-            "Formatting"
-        );
-        await format.WaitUntilReadyAsync(StartMax);
-        while (!format.HasExited)
-            await Task.Delay(20);
-    }
-
-    private static List<string> Java(string kafka, string options, string main, params string[] arguments) =>
-        [.. options.Split(' '), "-cp", Path.Combine(kafka, "libs", "*"), main, .. arguments];
-
-    protected override async Task WaitUntilReadyAsync(int broker)
-    {
-        var (process, port) = (Processes[broker], _clientPorts[broker]);
-        var until = DateTime.UtcNow + StartMax;
-        while (DateTime.UtcNow < until)
-        {
-            try
-            {
-                using var probe = new TcpClient();
-                await probe.ConnectAsync(IPAddress.Loopback, port);
-                return;
-            }
-            catch (SocketException)
-            {
-                if (process.HasExited)
-                    break;
-                await Task.Delay(50);
-            }
-        }
-
-        throw new InvalidOperationException($"Kafka did not come up.\n{process.LastLines()}");
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using RaftLog.LoadGenerator.Load;
@@ -50,10 +49,10 @@ internal static partial class LayerBench
             Text(workload.InFlight),
             Text((int)Math.Ceiling(workload.Duration.TotalSeconds)),
         ];
-        var line =
-            spec.Kind == SystemKind.SofaJRaft
-                ? await OutputAsync(paths.JRaft!, ["1", .. figures], workload.Duration)
-                : await OutputAsync(Environment.ProcessPath!, ["raft-layer", directory, .. figures], workload.Duration);
+        string[] program =
+            spec.Kind == SystemKind.SofaJRaft ? [paths.JRaft!, "1"] : [Programs.Self, "raft-layer", directory];
+        var command = new ProcessCommand([.. program, .. figures]) { InheritsErrors = true };
+        var line = (await command.RunAsync(workload.Duration + SlackMax)).Output;
         Directory.Delete(directory, recursive: true);
         var match = Line().Match(line);
         if (!match.Success || match.Groups["failed"].Value != "0")
@@ -78,23 +77,6 @@ internal static partial class LayerBench
         };
 
         double Number(string group) => double.Parse(match.Groups[group].Value, CultureInfo.InvariantCulture);
-    }
-
-    private static async Task<string> OutputAsync(string program, IEnumerable<string> arguments, TimeSpan duration)
-    {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        using var late = new CancellationTokenSource(duration + SlackMax);
-        try
-        {
-            var output = await process.StandardOutput.ReadToEndAsync(late.Token);
-            await process.WaitForExitAsync(late.Token);
-            return output;
-        }
-        finally
-        {
-            if (!process.HasExited)
-                process.Kill(entireProcessTree: true);
-        }
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using RaftLog.LoadGenerator.Load;
@@ -85,10 +84,11 @@ internal static partial class NatsBench
         var output = Path.GetTempFileName();
         try
         {
-            var start = new ProcessStartInfo("bash", ["-c", "exec \"$@\" > \"$OUTPUT\"", "nats", script, .. arguments]);
-            start.Environment["OUTPUT"] = output;
-            using var process = Process.Start(start)!;
-            await process.WaitForExitAsync();
+            await new ProcessCommand(["bash", "-c", "exec \"$@\" > \"$OUTPUT\"", "nats", script, .. arguments])
+            {
+                Environment = { ["OUTPUT"] = output },
+                InheritsErrors = true,
+            }.RunAsync(Timeout.InfiniteTimeSpan);
             return await File.ReadAllTextAsync(output);
         }
         finally

@@ -7,10 +7,7 @@ namespace RaftLog.LoadGenerator.Systems;
 internal sealed class RaftLogCluster : ServerCluster
 {
     private const string SyncsTotal = "raftlog_storage_fsyncs_total";
-    private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(60);
     private static readonly HttpClient Http = new();
-
-    private readonly Dictionary<int, Uri> _metrics = [];
 
     private RaftLogCluster(SystemSpec spec, string directory, IEnumerable<int> ports)
         : base(spec, directory, ports) { }
@@ -36,8 +33,12 @@ internal sealed class RaftLogCluster : ServerCluster
     public override async Task<BrokerCounters?> ReadCountersAsync()
     {
         var series = new List<string>();
-        foreach (var address in _metrics.Values)
-            series.AddRange((await Http.GetStringAsync(address)).Split('\n'));
+        foreach (var broker in Processes)
+        {
+            var metrics = new Uri(new Uri(BrokerProcess.ReadyField(broker, "admin")), "/metrics");
+            series.AddRange((await Http.GetStringAsync(metrics)).Split('\n'));
+        }
+
         return new BrokerCounters(
             Total(SyncsTotal),
             Total("dotnet_collection_count_total{generation=\"2\"}"),
@@ -45,15 +46,6 @@ internal sealed class RaftLogCluster : ServerCluster
         );
 
         long Total(string name) => RaftLogCluster.Total(series, name);
-    }
-
-    protected override async Task WaitUntilReadyAsync(int broker)
-    {
-        var ready = await Processes[broker].WaitUntilReadyAsync(StartMax);
-        var admin = ready.Split(' ').First(static w => w.StartsWith("admin=", StringComparison.Ordinal))[
-            "admin=".Length..
-        ];
-        _metrics[broker] = new Uri(new Uri(admin), "/metrics");
     }
 
     private static long Total(IEnumerable<string> series, string name) =>
@@ -92,13 +84,7 @@ internal sealed class RaftLogCluster : ServerCluster
                     $"listeners.0.tls.certificate={certificate}",
                     $"listeners.0.tls.key={certificate}",
                 ]);
-            Processes.Add(
-                ServerProcess.Start(
-                    executable,
-                    ["--config", config, .. settings.SelectMany(static s => (string[])["--set", s])],
-                    "RaftLog is ready"
-                )
-            );
+            Processes.Add(new BrokerProcess([executable, "--config", config], settings));
         }
 
         return Task.CompletedTask;

@@ -1,5 +1,3 @@
-using RaftLog.TestKit;
-
 namespace RaftLog.LoadGenerator.Systems;
 
 /// <summary>The TLS server certificate for local brokers.</summary>

@@ -19,27 +19,30 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
 
     public virtual Task<BrokerCounters?> ReadCountersAsync() => Task.FromResult<BrokerCounters?>(null);
 
-    internal Task KillAsync(int broker) => Processes[broker].KillAsync();
+    internal Task KillAsync(int broker)
+    {
+        Processes[broker].Kill();
+        return Processes[broker].WaitForExitAsync();
+    }
 
     /// <summary>Starts a killed broker again, with its data.</summary>
     internal async Task RestartAsync(int broker)
     {
-        await using (var killed = Processes[broker])
+        using (var killed = Processes[broker])
             Processes[broker] = killed.StartAgain();
-        await WaitUntilReadyAsync(broker);
+        await Processes[broker].WaitUntilReadyAsync();
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         foreach (var process in Processes)
-            await process.DisposeAsync();
+            process.Dispose();
         Directory.Delete(directory, recursive: true);
+        return ValueTask.CompletedTask;
     }
 
     protected static string NewFolder(string workDirectory, string name) =>
         Directory.CreateDirectory(Path.Combine(workDirectory, $"{name}-{Guid.NewGuid():N}")).FullName;
-
-    protected abstract Task WaitUntilReadyAsync(int broker);
 
     /// <summary>Starts the servers and waits for each; if one does not become ready, all of them are stopped.</summary>
     protected async Task BeginAsync(Func<Task> start)
@@ -47,8 +50,8 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
         try
         {
             await start();
-            for (var i = 0; i < Processes.Count; i++)
-                await WaitUntilReadyAsync(i);
+            foreach (var process in Processes)
+                await process.WaitUntilReadyAsync();
         }
         catch
         {

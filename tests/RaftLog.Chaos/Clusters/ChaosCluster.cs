@@ -164,7 +164,7 @@ internal sealed class ChaosCluster : IDisposable
     internal BrokerProcess Launch(int broker)
     {
         _processes[broker]?.Dispose();
-        return _processes[broker] = BrokerProcess.Launch(
+        return _processes[broker] = new BrokerProcess(
             _commands.GetValueOrDefault(broker) ?? _command,
             SettingsOf(broker),
             LogOf(broker)

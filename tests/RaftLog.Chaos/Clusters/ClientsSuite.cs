@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 using Confluent.Kafka;
 
@@ -56,21 +58,18 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         string[] common = ["-E", "-b", bootstrap, "-t", Topic, "-p", "0", "-q"];
         return new Client("kcat", Topic, isIdempotent: true, acknowledges: false)
         {
-            Produce = () =>
-                ClientProcess.Start(
-                    kcat,
-                    [
-                        "-P",
-                        .. common,
-                        "-X",
-                        "enable.idempotence=true",
-                        "-X",
-                        "message.timeout.ms=120000",
-                        "-X",
-                        "linger.ms=5",
-                    ]
-                ),
-            Consume = () => ClientProcess.Start(kcat, ["-C", .. common, "-o", "beginning", "-u"]),
+            Produce = new([
+                kcat,
+                "-P",
+                .. common,
+                "-X",
+                "enable.idempotence=true",
+                "-X",
+                "message.timeout.ms=120000",
+                "-X",
+                "linger.ms=5",
+            ]),
+            Consume = new([kcat, "-C", .. common, "-o", "beginning", "-u"]),
         };
     }
 
@@ -78,21 +77,13 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
     {
         // Debian's python3-kafka is installed only for the system Python.
         const string Python = "/usr/bin/python3";
-        if (!File.Exists(Python))
-            return Skip("kafka-python", "there is no python3");
-        using (var probe = ClientProcess.Start(Python, ["-c", "import kafka"]))
-        {
-            if (!probe.WaitForEnd(EndMax) || !probe.Succeeded)
-                return Skip("kafka-python", "the module is not installed");
-        }
-
+        if (new ProcessCommand(Python, "-c", "import kafka").TryRun() is not null)
+            return Skip("kafka-python", "python3-kafka is not installed");
         const string Topic = "by-kafka-python";
         return new Client("kafka-python", Topic, isIdempotent: false, acknowledges: true)
         {
-            Produce = () =>
-                ClientProcess.Start(Python, [Path.Combine(Scripts, "kafka_python_producer.py"), bootstrap, Topic]),
-            Consume = () =>
-                ClientProcess.Start(Python, [Path.Combine(Scripts, "kafka_python_consumer.py"), bootstrap, Topic]),
+            Produce = new([Python, Path.Combine(Scripts, "kafka_python_producer.py"), bootstrap, Topic]),
+            Consume = new([Python, Path.Combine(Scripts, "kafka_python_consumer.py"), bootstrap, Topic]),
         };
     }
 
@@ -105,7 +96,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         const string Topic = "by-kafkajs";
         return new Client("kafkajs", Topic, isIdempotent: true, acknowledges: true)
         {
-            Produce = () => ClientProcess.Start(node, [Path.Combine(Scripts, "kafkajs_producer.js"), bootstrap, Topic]),
+            Produce = new([node, Path.Combine(Scripts, "kafkajs_producer.js"), bootstrap, Topic]),
         };
     }
 
@@ -142,16 +133,17 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
     private void Judge(ChaosCluster cluster, Client client)
     {
         var (producer, records) = (client.Producer, client.EndFeeding());
+        var succeeded = producer.WaitForExit(EndMax) && producer.ExitCode == 0;
         verdict.Check(
             $"{client.Name}: the producer ends without an error",
-            producer.WaitForEnd(EndMax) && producer.Succeeded,
+            succeeded,
             producer.HasExited ? producer.Outcome : "it runs still"
         );
         var there = Read(cluster.Bootstrap, client.Topic);
         var first = there.Distinct().ToList();
         HashSet<int> acknowledged = client.Acknowledges
-            ? [.. producer.Lines.Select(l => int.Parse(l, CultureInfo.InvariantCulture))]
-            : [.. producer.Succeeded ? Enumerable.Range(0, records) : []];
+            ? [.. client.Acknowledged.Select(l => int.Parse(l, CultureInfo.InvariantCulture))]
+            : [.. succeeded ? Enumerable.Range(0, records) : []];
         var lost = acknowledged.Except(first).Count();
         var doubled = there.Count - first.Count;
         verdict.Check(
@@ -167,8 +159,8 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         if (client.Consumer is not { } consumer)
             return;
 
-        Polling.Until(() => consumer.HasExited || consumer.Lines.Count >= there.Count, EndMax);
-        var read = consumer.Lines.Select(l => int.Parse(l, CultureInfo.InvariantCulture)).ToList();
+        Polling.Until(() => consumer.HasExited || client.Consumed.Count >= there.Count, EndMax);
+        var read = client.Consumed.Select(l => int.Parse(l, CultureInfo.InvariantCulture)).ToList();
         verdict.Check(
             $"{client.Name}: the consumer reads everything once, in order",
             there.SequenceEqual(read),
@@ -216,24 +208,28 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         /// </summary>
         internal bool Acknowledges => acknowledges;
 
-        internal required Func<ClientProcess> Produce { get; init; }
+        internal required ProcessCommand Produce { get; init; }
 
-        internal Func<ClientProcess>? Consume { get; init; }
+        internal ProcessCommand? Consume { get; init; }
 
-        internal ClientProcess Producer
+        internal ChildProcess Producer
         {
             get => field ?? throw new InvalidOperationException($"{name} has not begun.");
             private set;
         }
 
-        internal ClientProcess? Consumer { get; private set; }
+        internal ChildProcess? Consumer { get; private set; }
+
+        internal ConcurrentQueue<string> Acknowledged { get; } = [];
+
+        internal ConcurrentQueue<string> Consumed { get; } = [];
 
         internal void Begin()
         {
-            var producer = Producer = Produce();
-            Consumer = Consume?.Invoke();
+            Producer = Produce.Start(Acknowledged.Enqueue);
+            Consumer = Consume?.Start(Consumed.Enqueue);
             _feeding = Task.Factory.StartNew(
-                () => producer.Feed(RecordsPerSecond, () => _enough.IsCancellationRequested),
+                Feed,
                 CancellationToken.None,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default
@@ -251,10 +247,33 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         {
             if (_feeding is null)
                 return;
+            Producer.Kill();
+            EndFeeding();
             Producer.Dispose();
             Consumer?.Dispose();
-            EndFeeding();
             _enough.Dispose();
+        }
+
+        /// <summary>Writes consecutive numbers as lines to the producer's stdin, and returns their count.</summary>
+        private int Feed()
+        {
+            var number = 0;
+            try
+            {
+                for (var clock = Stopwatch.StartNew(); !_enough.IsCancellationRequested; number++)
+                {
+                    Polling.Pace(clock, number, RecordsPerSecond);
+                    Producer.Input.WriteLine(number);
+                }
+
+                Producer.Input.Close();
+            }
+            catch (IOException)
+            {
+                // The producer exited; its exit code gives the reason.
+            }
+
+            return number;
         }
     }
 }

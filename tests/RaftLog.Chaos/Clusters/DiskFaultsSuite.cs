@@ -113,7 +113,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         const string What = "syncs that fail";
         await RequireLeadershipAsync(view, What);
         var process = cluster.ProcessOf(Victim).Id.ToString(CultureInfo.InvariantCulture);
-        using var fault = Process.Start(new ProcessStartInfo(command[0], [.. command[1..], "-p", process]))!;
+        using var fault = new ProcessCommand([.. command, "-p", process]) { InheritsErrors = true }.Start();
         JudgeService(load, What);
         var failures = StorageFailures(cluster);
         verdict.Check(

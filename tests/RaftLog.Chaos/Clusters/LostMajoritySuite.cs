@@ -1,5 +1,3 @@
-using RaftLog.Chaos.Operations;
-
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
@@ -16,16 +14,13 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
 
     internal async Task RunAsync()
     {
-        using var cluster = new ChaosCluster(broker, 5, "logging.level=info") { Seeds = 3 };
-        if (!KafkaTools.Provide(cluster.Work))
+        if (KafkaInstallation.Default is not { } kafka)
         {
-            verdict.Skip(
-                "an unclean election by Kafka's tool",
-                "needs Java and Kafka's tools, in the PATH or as a folder of jars in RAFTLOG_KAFKA"
-            );
+            verdict.Skip("an unclean election by Kafka's tool", KafkaInstallation.SkipReason);
             return;
         }
 
+        using var cluster = new ChaosCluster(broker, 5, "logging.level=info") { Seeds = 3 };
         await cluster.StartAllAsync();
         await cluster.StartAsync(Lost);
         using var view = new ClusterView(cluster.Bootstrap);
@@ -38,7 +33,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
         cluster.Kill(Lost);
         foreach (var i in Lost)
             Directory.Move(cluster.DataDir(i), OldDisk(cluster, i));
-        await ElectAsync(cluster);
+        await ElectAsync(cluster, kafka);
         acknowledged += await NumberedRecords.ProduceAsync(cluster, Topic, Records, Records);
         verdict.Check(
             "writes go on with the replica that is left",
@@ -81,18 +76,19 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
     /// <summary>
     /// Retries the election, which is rejected until the brokers are considered lost (docs/operating/lost-majority.md).
     /// </summary>
-    private async Task ElectAsync(ChaosCluster cluster)
+    private async Task ElectAsync(ChaosCluster cluster, KafkaInstallation kafka)
     {
-        using var shell = new Shell(
-            new Dictionary<string, string> { ["PATH"] = $"{cluster.Work}:{Environment.GetEnvironmentVariable("PATH")}" }
+        var election = kafka.Tool(
+            "LeaderElectionCommand",
+            cluster.BootstrapOf(0),
+            ["--election-type", "unclean", "--topic", Topic, "--partition", "0"]
         );
         var output = "";
         var isElected = await Polling.UntilAsync(
             async () =>
             {
-                var command =
-                    $"kafka-leader-election.sh --bootstrap-server {cluster.BootstrapOf(0)} --election-type unclean --topic {Topic} --partition 0 || true";
-                (_, output) = await shell.RunAsync(command, WholeMax);
+                var result = await election.RunAsync(WholeMax);
+                output = result.Output + result.Errors;
                 return output.Contains("Successfully completed leader election (UNCLEAN)", StringComparison.Ordinal);
             },
             WholeMax

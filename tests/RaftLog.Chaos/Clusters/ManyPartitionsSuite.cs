@@ -14,7 +14,6 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
 {
     private const string Topic = "many";
     private const int PartitionsPerRequestMax = 10_000;
-    private const double TicksPerSecond = 100; // USER_HZ, the same on every Linux .NET runs on
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan IdleFor = TimeSpan.FromSeconds(10);
 
@@ -59,10 +58,10 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
     {
         var processes = cluster.Running.Select(i => cluster.ProcessOf(i).Id).ToList();
         Polling.Rest(Settling);
-        var before = processes.Sum(CpuSeconds);
+        var before = processes.Sum(ProcessUsage.CpuSeconds);
         var clock = Stopwatch.StartNew();
         Polling.Rest(IdleFor);
-        var cores = (processes.Sum(CpuSeconds) - before) / clock.Elapsed.TotalSeconds;
+        var cores = (processes.Sum(ProcessUsage.CpuSeconds) - before) / clock.Elapsed.TotalSeconds;
         var resident = processes.Max(ProcessUsage.ResidentBytes);
         verdict.Check(
             Text($"idle, all brokers together use at most {0.05 * slack:F2} cores"),
@@ -122,16 +121,6 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
             time.TotalSeconds <= seconds * slack,
             Text($"{time.TotalSeconds:F2} s, {detail}")
         );
-
-    private static double CpuSeconds(int process)
-    {
-        var stat = File.ReadAllText(Text($"/proc/{process}/stat"));
-        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        return (
-                long.Parse(fields[11], CultureInfo.InvariantCulture)
-                + long.Parse(fields[12], CultureInfo.InvariantCulture)
-            ) / TicksPerSecond;
-    }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
@@ -78,16 +76,10 @@ internal sealed class RolledBackSuite(IReadOnlyList<string> broker, Verdict verd
         foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
         {
             var target = Path.Combine(to, Path.GetRelativePath(from, file));
-            if (!isSnapshot || Path.GetFileName(file) != GenerationFile)
-            {
+            if (isSnapshot && Path.GetFileName(file) == GenerationFile)
+                new ProcessCommand("ln", file, target).Run().EnsureSuccess();
+            else
                 File.Copy(file, target);
-                continue;
-            }
-
-            using var link = Process.Start("ln", [file, target]);
-            link.WaitForExit();
-            if (link.ExitCode != 0)
-                throw new IOException($"ln {file} {target} failed.");
         }
     }
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace RaftLog.Chaos.Disks;
 
 /// <summary>
@@ -27,9 +25,9 @@ internal sealed class DiskStall : IDisposable
         rmdir "$group"
         """;
 
-    private readonly Process _shell;
+    private readonly ChildProcess _shell;
 
-    private DiskStall(Process shell) => _shell = shell;
+    private DiskStall(ChildProcess shell) => _shell = shell;
 
     /// <summary>Blocks all writes to the file system.</summary>
     /// <returns>Null if that is not possible; <paramref name="problem"/> gives the reason.</returns>
@@ -43,24 +41,26 @@ internal sealed class DiskStall : IDisposable
 
     public void Dispose()
     {
-        _shell.StandardInput.Close();
-        _shell.WaitForExit();
+        _shell.Input.Close();
+        _shell.WaitForExit(Timeout.InfiniteTimeSpan);
         _shell.Dispose();
     }
 
     private static DiskStall? TryBegin(string script, string[] arguments, out string? problem)
     {
-        var start = new ProcessStartInfo("sh", ["-c", $"trap '' HUP INT TERM PIPE\n{script}", "sh", .. arguments])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        var stall = new DiskStall(Process.Start(start)!);
-        problem = stall._shell.StandardOutput.ReadLine() is null ? stall._shell.StandardError.ReadToEnd().Trim() : null;
-        if (problem is null)
+        var shell = new ProcessCommand([
+            "sh",
+            "-c",
+            $"trap '' HUP INT TERM PIPE\n{script}",
+            "sh",
+            .. arguments,
+        ]).Start();
+        var stall = new DiskStall(shell);
+        problem = null;
+        if (shell.Output.ReadLineAsync().Result is not null)
             return stall;
         stall.Dispose();
+        problem = string.Join('\n', shell.Errors.Tail);
         return null;
     }
 }

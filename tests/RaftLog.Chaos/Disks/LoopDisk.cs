@@ -71,10 +71,10 @@ internal sealed partial class LoopDisk : IDisposable
     /// <summary>Makes fsync return without flushing the device's write cache, until the next power cut.</summary>
     internal void IgnoreFlushes()
     {
-        Programs.Run("mount", "-o", "remount,nobarrier", MountPoint);
+        new ProcessCommand("mount", "-o", "remount,nobarrier", MountPoint).Run().EnsureSuccess();
 
         // This postpones the kernel's periodic writeback by 30 s. Writeback of a part could corrupt the file system.
-        Programs.Run("sync", "--file-system", OuterMountPoint);
+        new ProcessCommand("sync", "--file-system", OuterMountPoint).Run().EnsureSuccess();
     }
 
     /// <summary>Unmounts the disk and deletes its files.</summary>
@@ -88,7 +88,15 @@ internal sealed partial class LoopDisk : IDisposable
     {
         using (var file = File.Create(image))
             file.SetLength(bytes);
-        return Programs.TryRun("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init,lazy_journal_init", image);
+        return new ProcessCommand(
+            "mkfs.ext4",
+            "-q",
+            "-b",
+            "4096",
+            "-E",
+            "lazy_itable_init,lazy_journal_init",
+            image
+        ).TryRun();
     }
 
     /// <summary>The machine itself keeps its power, so the outer file system need not flush the real disk.</summary>

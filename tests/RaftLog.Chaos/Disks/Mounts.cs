@@ -17,7 +17,11 @@ internal static partial class Mounts
     /// </summary>
     internal static void EnterNamespace(string[] arguments)
     {
-        if (IsInNamespace || !OperatingSystem.IsLinux() || Programs.TryRun("unshare", "--mount", "true") is not null)
+        if (
+            IsInNamespace
+            || !OperatingSystem.IsLinux()
+            || new ProcessCommand("unshare", "--mount", "true").TryRun() is not null
+        )
             return;
 
         // The runtime removes its diagnostics socket only when it exits.
@@ -36,7 +40,7 @@ internal static partial class Mounts
     {
         Directory.CreateDirectory(mountPoint);
         return IsInNamespace
-            ? Programs.TryRun("mount", "-t", type, "-o", options, source, mountPoint)
+            ? new ProcessCommand("mount", "-t", type, "-o", options, source, mountPoint).TryRun()
             : "a mount namespace needs root and unshare";
     }
 
@@ -44,7 +48,7 @@ internal static partial class Mounts
     internal static void Unmount(string mountPoint)
     {
         string? problem = null;
-        if (!Polling.Until(() => (problem = Programs.TryRun("umount", mountPoint)) is null, UnmountMax))
+        if (!Polling.Until(() => (problem = new ProcessCommand("umount", mountPoint).TryRun()) is null, UnmountMax))
             throw new IOException(problem);
     }
 

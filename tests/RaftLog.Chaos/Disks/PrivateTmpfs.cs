@@ -15,5 +15,5 @@ internal sealed class PrivateTmpfs : IDisposable
             : null;
 
     /// <summary>Detaches the tmpfs, even if a broker still uses it.</summary>
-    public void Dispose() => Programs.Run("umount", "--lazy", MountPoint);
+    public void Dispose() => new ProcessCommand("umount", "--lazy", MountPoint).Run().EnsureSuccess();
 }

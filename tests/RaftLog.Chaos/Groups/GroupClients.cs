@@ -77,16 +77,9 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
     {
         if (FindInterop() is null)
             return "tests/interop is not there";
-        if (!File.Exists(PythonProgram))
-            return "there is no " + PythonProgram;
-        using var tried = System.Diagnostics.Process.Start(
-            new System.Diagnostics.ProcessStartInfo(PythonProgram, ["-c", "import kafka"])
-            {
-                RedirectStandardError = true,
-            }
-        );
-        tried?.WaitForExit();
-        return tried?.ExitCode == 0 ? null : "python3-kafka is not installed";
+        return new ProcessCommand(PythonProgram, "-c", "import kafka").TryRun() is null
+            ? null
+            : "python3-kafka is not installed";
     }
 
     private string Script(string name) =>

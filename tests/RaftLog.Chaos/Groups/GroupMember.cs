@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace RaftLog.Chaos.Groups;
@@ -29,7 +28,7 @@ internal sealed class GroupMember : IDisposable
     private readonly Dictionary<int, long> _committedAt = [];
     private readonly int _actor;
     private readonly GroupHistory _history;
-    private readonly Process _process;
+    private readonly ChildProcess _process;
     private readonly string _log;
     private volatile string? _failure;
     private volatile bool _isEnding;
@@ -43,30 +42,14 @@ internal sealed class GroupMember : IDisposable
     internal GroupMember(int actor, string name, GroupHistory history, IReadOnlyList<string> command, string log)
     {
         (_actor, Name, _history, _log) = (actor, name, history, log);
-        var start = new ProcessStartInfo(command[0], command.Skip(1))
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        _process = new Process { StartInfo = start, EnableRaisingEvents = true };
-        _process.OutputDataReceived += (_, line) => Hear(line.Data);
-        _process.ErrorDataReceived += (_, line) => Note(line.Data);
-        _process.Exited += (_, _) =>
-        {
-            if (!_isEnding)
-                _failure ??= "its process ended by itself";
-        };
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = new ProcessCommand(command).Start(Hear, Note);
     }
 
     /// <summary>The member's name in messages.</summary>
     internal string Name { get; }
 
     /// <summary>The reason that the process exited unexpectedly or failed to exit; otherwise null.</summary>
-    internal string? Failure => _failure;
+    internal string? Failure => _failure ?? (_process.HasExited && !_isEnding ? "its process ended by itself" : null);
 
     /// <summary>The number of client restarts after fatal errors.</summary>
     internal int Restarts => Volatile.Read(ref _restarts);
@@ -94,19 +77,19 @@ internal sealed class GroupMember : IDisposable
     /// <summary>Sends SIGKILL and waits until all of the process's output has been read.</summary>
     internal void Kill()
     {
-        _isEnding = true;
+        ExpectExit();
         _process.Kill();
-        _process.WaitForExit();
+        _process.WaitForExit(Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Makes the member leave the group and exit.</summary>
     internal async Task LeaveAsync()
     {
-        _isEnding = true;
-        _process.StandardInput.Close();
+        ExpectExit();
+        _process.Input.Close();
         try
         {
-            await _process.WaitForExitAsync().WaitAsync(EndMax);
+            await _process.WaitForExitAsync(EndMax);
         }
         catch (TimeoutException)
         {
@@ -117,9 +100,14 @@ internal sealed class GroupMember : IDisposable
 
     public void Dispose()
     {
-        if (!_process.HasExited)
-            Kill();
+        ExpectExit();
         _process.Dispose();
+    }
+
+    private void ExpectExit()
+    {
+        _failure = Failure;
+        _isEnding = true;
     }
 
     private static IEnumerable<(int Partition, long Position)> Positions(string text) =>
@@ -131,10 +119,8 @@ internal sealed class GroupMember : IDisposable
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 
-    private void Hear(string? line)
+    private void Hear(string line)
     {
-        if (line is null)
-            return;
         switch (line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             case ["A", var at, .. var given]:
@@ -193,10 +179,8 @@ internal sealed class GroupMember : IDisposable
     private void Record(long at, GroupEventKind kind, int partition, long from, long to) =>
         _history.Record(new GroupEvent(at, kind, _actor, partition, from, to));
 
-    private void Note(string? line)
+    private void Note(string line)
     {
-        if (line is null)
-            return;
         lock (_gate)
             File.AppendAllText(_log, $"{Name}: {line}\n");
     }

@@ -128,12 +128,7 @@ internal sealed partial class MemoryBudgetSuite(
         return KeyMapInUse().IsMatch(await http.GetStringAsync(new Uri(_cluster.AdminOf(0), "metrics")));
     }
 
-    private long MostResident() =>
-        _cluster.Running.Max(i =>
-        {
-            using var process = Process.GetProcessById(_cluster.ProcessOf(i).Id);
-            return process.WorkingSet64;
-        });
+    private long MostResident() => _cluster.Running.Max(i => ProcessUsage.ResidentBytes(_cluster.ProcessOf(i).Id));
 
     private static ReadOnlySpan<byte> Fetches(int partition)
     {

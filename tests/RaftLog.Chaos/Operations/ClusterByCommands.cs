@@ -49,10 +49,7 @@ internal sealed class ClusterByCommands : IDisposable
     {
         if ((cli ?? Programs.Find("raftlog")) is not { } found)
         {
-            verdict.Skip(
-                "the commands of the operations page",
-                "they need raftlog, as the last argument or in the PATH"
-            );
+            verdict.Skip("the commands of the operations page", "they need raftlog, as --cli or in the PATH");
             return null;
         }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 
@@ -7,17 +6,15 @@ namespace RaftLog.Chaos.Operations;
 /// <summary>A bash session that keeps its state between commands and exits at the first failing command.</summary>
 internal sealed class Shell : IDisposable
 {
-    private readonly Process _bash;
+    private readonly ChildProcess _bash;
     private int _entries;
 
     /// <param name="environment">The initial environment variables.</param>
     internal Shell(IReadOnlyDictionary<string, string> environment)
     {
-        var start = new ProcessStartInfo("bash") { RedirectStandardInput = true, RedirectStandardOutput = true };
-        foreach (var (name, value) in environment)
-            start.Environment[name] = value;
-        _bash = Process.Start(start) ?? throw new InvalidOperationException("bash does not start.");
-        _bash.StandardInput.WriteLine("exec 2>&1; set -eo pipefail");
+        var variables = environment.ToDictionary(static each => each.Key, static string? (each) => each.Value);
+        _bash = new ProcessCommand("bash") { Environment = variables }.Start();
+        _bash.Input.WriteLine("exec 2>&1; set -eo pipefail");
     }
 
     /// <summary>Runs commands to completion.</summary>
@@ -30,12 +27,9 @@ internal sealed class Shell : IDisposable
         try
         {
             // Redirect stdin, because bash reads the following commands from the same pipe.
-            await _bash.StandardInput.WriteAsync(
-                $"{{\n{commands}\n}} </dev/null\necho '{end}'\n".AsMemory(),
-                limit.Token
-            );
-            await _bash.StandardInput.FlushAsync(limit.Token);
-            while (await _bash.StandardOutput.ReadLineAsync(limit.Token) is { } line)
+            await _bash.Input.WriteAsync($"{{\n{commands}\n}} </dev/null\necho '{end}'\n".AsMemory(), limit.Token);
+            await _bash.Input.FlushAsync(limit.Token);
+            while (await _bash.Output.ReadLineAsync(limit.Token) is { } line)
             {
                 if (line == end)
                     return (true, output.ToString());
@@ -57,10 +51,5 @@ internal sealed class Shell : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        if (!_bash.HasExited)
-            _bash.Kill();
-        _bash.Dispose();
-    }
+    public void Dispose() => _bash.Dispose();
 }

@@ -1,5 +1,5 @@
+using System.Collections.Concurrent;
 using System.Globalization;
-using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Queues;
 
@@ -10,8 +10,8 @@ internal sealed class QueueWorkers : IDisposable
 
     private readonly IReadOnlyList<(string Client, string[] Command)> _slots;
     private readonly string[] _arguments;
-    private readonly List<(string Client, ClientProcess Process)> _started = [];
-    private readonly ClientProcess[] _current;
+    private readonly List<(string Client, ConcurrentQueue<string> Lines)> _started = [];
+    private readonly ChildProcess[] _current;
 
     internal QueueWorkers(IReadOnlyList<(string Client, string[] Command)> slots, string servers, string queue)
     {
@@ -22,11 +22,11 @@ internal sealed class QueueWorkers : IDisposable
     /// <summary>The number of workers that have exited by themselves.</summary>
     internal int Crashes { get; private set; }
 
-    internal int ProcessedCount => _started.Sum(static worker => worker.Process.Lines.Count);
+    internal int ProcessedCount => _started.Sum(static worker => worker.Lines.Count);
 
     internal ILookup<string, int> Processed =>
         _started
-            .SelectMany(static worker => worker.Process.Lines, static (worker, line) => (worker.Client, line))
+            .SelectMany(static worker => worker.Lines, static (worker, line) => (worker.Client, line))
             .ToLookup(static each => each.Client, static each => int.Parse(each.line, CultureInfo.InvariantCulture));
 
     /// <summary>Replaces a worker, after it has closed its consumer or with SIGKILL.</summary>
@@ -34,8 +34,8 @@ internal sealed class QueueWorkers : IDisposable
     internal bool Restart(int slot, bool isOrderly)
     {
         if (isOrderly)
-            _current[slot].Feed(perSecond: 1, isEnough: static () => true);
-        var hasStopped = !isOrderly || _current[slot].WaitForEnd(CloseMax);
+            _current[slot].Input.Close();
+        var hasStopped = !isOrderly || _current[slot].WaitForExit(CloseMax);
         _current[slot].Dispose();
         _current[slot] = Start(slot);
         return hasStopped;
@@ -52,11 +52,11 @@ internal sealed class QueueWorkers : IDisposable
 
     public void Dispose() => Array.ForEach(_current, static worker => worker.Dispose());
 
-    private ClientProcess Start(int slot)
+    private ChildProcess Start(int slot)
     {
         var (client, command) = _slots[slot];
-        var process = ClientProcess.Start(command[0], [.. command[1..], .. _arguments]);
-        _started.Add((client, process));
-        return process;
+        var lines = new ConcurrentQueue<string>();
+        _started.Add((client, lines));
+        return new ProcessCommand([.. command, .. _arguments]).Start(lines.Enqueue);
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using RaftLog.Chaos.Clusters;
 using RaftLog.Client;
 using Kafka = Confluent.Kafka;
 
@@ -18,7 +17,7 @@ internal sealed class RackConsumers : IAsyncDisposable
     private const string Managed = "raftlog";
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly ClientProcess? _java;
+    private readonly ChildProcess? _java;
     private readonly Task _reading;
 
     internal RackConsumers(string bootstrap, string rack, string[]? java)
@@ -37,8 +36,9 @@ internal sealed class RackConsumers : IAsyncDisposable
         );
         if (java is null)
             return;
-        _java = ClientProcess.Start(java[0], [.. java[1..], bootstrap, Java, rack]);
-        Values[Java] = _java.Lines;
+        var values = new ConcurrentQueue<string>();
+        Values[Java] = values;
+        _java = new ProcessCommand([.. java, bootstrap, Java, rack]).Start(values.Enqueue);
     }
 
     /// <summary>The values that were read so far, by topic.</summary>

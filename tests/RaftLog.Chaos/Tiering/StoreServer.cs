@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Azure.Storage;
 using Azure.Storage.Blobs;
 using RaftLog.Azure;
@@ -23,7 +22,7 @@ internal sealed class StoreServer : IDisposable
     private readonly string _work = Directory.CreateTempSubdirectory("raftlog-store-").FullName;
     private readonly List<int> _ports = FreePorts.Take(8);
     private readonly string _program;
-    private Process? _process;
+    private ChildProcess? _process;
 
     /// <param name="program">The path of <c>weed</c>, <c>garage</c> or <c>azurite-blob</c>.</param>
     internal StoreServer(string program)
@@ -97,8 +96,6 @@ internal sealed class StoreServer : IDisposable
     public void Dispose()
     {
         ((IDisposable)Store).Dispose();
-        _process?.Kill();
-        _process?.WaitForExit();
         _process?.Dispose();
         Directory.Delete(_work, recursive: true);
     }
@@ -184,8 +181,7 @@ internal sealed class StoreServer : IDisposable
 
     private void Serve(string arguments)
     {
-        _process = Launch(arguments);
-        _process.BeginOutputReadLine();
+        _process = CommandOf(arguments).Start(static _ => { }, static _ => { });
         var listeners = System.Net.NetworkInformation.IPGlobalProperties.GetIPGlobalProperties();
         if (
             !Polling.Until(
@@ -196,30 +192,12 @@ internal sealed class StoreServer : IDisposable
             throw new InvalidOperationException($"{_program} {arguments} does not listen.");
     }
 
-    private string Run(string arguments, string input = "")
-    {
-        using var process = Launch(arguments);
-        process.StandardInput.Write(input);
-        process.StandardInput.Close();
-        var output = process.StandardOutput.ReadToEndAsync();
-        if (!process.WaitForExit(StartMax))
-            process.Kill();
-        return output.Result;
-    }
+    private string Run(string arguments, string input = "") => CommandOf(arguments).Run(StartMax, input).Output;
 
-    private Process Launch(string arguments)
-    {
-        var process = Process.Start(
-            new ProcessStartInfo(_program, arguments)
-            {
-                WorkingDirectory = _work,
-                Environment = { ["AZURITE_ACCOUNTS"] = $"{Account}:{SecretKey}" },
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            }
-        )!;
-        process.BeginErrorReadLine();
-        return process;
-    }
+    private ProcessCommand CommandOf(string arguments) =>
+        new([_program, .. arguments.Split(' ')])
+        {
+            WorkingDirectory = _work,
+            Environment = { ["AZURITE_ACCOUNTS"] = $"{Account}:{SecretKey}" },
+        };
 }

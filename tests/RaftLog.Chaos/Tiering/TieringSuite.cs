@@ -44,11 +44,7 @@ internal sealed class TieringSuite(
         (await cluster.CallAsync($"topics/{Topic}")).GetProperty("partitions")[0];
 
     private static long PeakMemory(TieredCluster cluster) =>
-        cluster.Brokers.Running.Max(index =>
-        {
-            using var process = Process.GetProcessById(cluster.Brokers.ProcessOf(index).Id);
-            return process.PeakWorkingSet64;
-        });
+        cluster.Brokers.Running.Max(index => ProcessUsage.PeakResidentBytes(cluster.Brokers.ProcessOf(index).Id));
 
     private async Task UploadAsync(TieredCluster cluster)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Confluent.Kafka;
 using RaftLog.Chaos.Groups;
 
@@ -88,7 +89,7 @@ internal sealed class ConfluentWorker : IDisposable
         new Thread(static () =>
         {
             Console.In.ReadToEnd();
-            Signals.Send(Environment.ProcessId, Signals.Kill);
+            Process.GetCurrentProcess().Kill();
         }).Start();
         for (var start = 0; ; start++)
         {

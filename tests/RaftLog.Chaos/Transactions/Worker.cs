@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 
 namespace RaftLog.Chaos.Transactions;
@@ -25,7 +24,7 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
     private readonly ConcurrentDictionary<string, Attempt> _attempts = new();
     private readonly ConcurrentQueue<string> _restarts = new();
     private readonly ManualResetEventSlim _written = new();
-    private Process? _process;
+    private ChildProcess? _process;
     private int _lives;
 
     internal string Group => group;
@@ -39,16 +38,7 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
 
     internal bool HasEndedByItself { get; private set; }
 
-    internal void Start()
-    {
-        var start = new ProcessStartInfo(command[0], [.. command.Skip(1), group, name, $"{++_lives}"]);
-        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
-        _process = Process.Start(start)!; // null only with UseShellExecute
-        _process.OutputDataReceived += (_, line) => Hear(line.Data);
-        _process.ErrorDataReceived += (_, line) => Note(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-    }
+    internal void Start() => _process = new ProcessCommand([.. command, group, name, $"{++_lives}"]).Start(Hear, Note);
 
     /// <summary>Waits until the worker's next transaction has finished writing and is still open.</summary>
     internal void AwaitOpenTransaction(TimeSpan atMost)
@@ -58,20 +48,21 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
             throw new TimeoutException($"{name} has written nothing for {atMost.TotalSeconds} s.");
     }
 
-    internal void Signal(int signal)
-    {
-        if (_process is { HasExited: false })
-            Signals.Send(_process.Id, signal);
-    }
+    internal void Pause() => _process?.Pause();
+
+    internal void Resume() => _process?.Resume();
 
     /// <summary>Sends SIGKILL and waits until all of the process's output has been read.</summary>
     internal void Kill()
     {
         using var process = _process;
         _process = null;
-        HasEndedByItself |= process is { HasExited: true };
-        process?.Kill();
-        process?.WaitForExit();
+        if (process is null)
+            return;
+        HasEndedByItself |= process.HasExited;
+        process.Kill();
+        process.WaitForExit(Timeout.InfiniteTimeSpan);
+        Note("ended");
     }
 
     public void Dispose()
@@ -80,10 +71,10 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
         _written.Dispose();
     }
 
-    private void Hear(string? line)
+    private void Hear(string line)
     {
         Note(line);
-        switch (line?.Split(' '))
+        switch (line.Split(' '))
         {
             case ["B", var transaction, var results]:
                 _attempts[transaction] = new Attempt(int.Parse(results, CultureInfo.InvariantCulture), Outcome.Open);
@@ -109,5 +100,5 @@ internal sealed class Worker(IReadOnlyList<string> command, string group, string
     private void Learn(string transaction, Outcome outcome) =>
         _attempts[transaction] = _attempts[transaction] with { Outcome = outcome };
 
-    private void Note(string? line) => log.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {name}: {line ?? "ended"}");
+    private void Note(string line) => log.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {name}: {line}");
 }

@@ -75,8 +75,8 @@ internal sealed class WorkerGroups : IDisposable
                 worker.Kill();
                 return worker.Start;
             case TransactionFaultKind.Freeze:
-                worker.Signal(Signals.Stop);
-                return () => worker.Signal(Signals.Continue);
+                worker.Pause();
+                return worker.Resume;
             default:
                 // Hold either the requests, which then arrive late, or the responses to requests that took effect.
                 var (mesh, holdsRequests) = (_networks[worker], random.Next(2) == 0);

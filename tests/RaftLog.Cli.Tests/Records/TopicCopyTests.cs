@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using RaftLog.Cli.Records.Copying;
 using RaftLog.Cli.Tests.Mirrors;
 using RaftLog.Records;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Cli.Tests.Records;
 
@@ -283,8 +283,7 @@ public class TopicCopyTests(LiveCluster live)
         var scene = await StartAsync();
         var path = scene.Shell.Write("pipe", "");
         File.Delete(path);
-        using var mkfifo = Process.Start("mkfifo", [path]);
-        await mkfifo.WaitForExitAsync(Ct);
+        (await new ProcessCommand("mkfifo", path).RunAsync()).EnsureSuccess();
 
         (await scene.RunAsync("topic copy orders payments --checkpoint pipe")).Fails(
             ExitCode.Conflict,

@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Client.Tests.Security;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Client.Tests.Brokers;
 
@@ -10,12 +11,7 @@ public sealed class KafkaBroker : BrokerUnderTest
 {
     internal const string Collection = "Kafka";
 
-    private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(3);
-
-    private readonly KafkaProcess? _kafka = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA")
-        is { Length: > 0 } folder
-        ? new(folder)
-        : null;
+    private readonly KafkaProcess? _kafka = KafkaInstallation.Default is { } kafka ? new(kafka) : null;
 
     /// <summary>The TLS and SASL listeners.</summary>
     internal KafkaSecurity Security { get; } =
@@ -26,10 +22,8 @@ public sealed class KafkaBroker : BrokerUnderTest
             SaslPort = FreePorts.Take(),
         };
 
-    internal override string? SkipReason =>
-        _kafka is null ? "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA" : null;
+    internal override string? SkipReason => _kafka is null ? KafkaInstallation.SkipReason : null;
 
-    /// <summary>Starts the broker and waits until it responds.</summary>
     public override async ValueTask InitializeAsync()
     {
         if (_kafka is null)
@@ -45,17 +39,12 @@ public sealed class KafkaBroker : BrokerUnderTest
             .. GroupConfigs.Select(static c => $"{c.Key}={c.Value}"),
         ];
         await _kafka.StartAsync($"PLAINTEXT://{Proxy.Broker}{Security.Listeners}", properties, KafkaSecurity.Users);
-
-        // The client retries this call until the broker is ready.
-        await using var client = Connect(static o => o.CallTimeout = StartMax);
-        await client.Admin.CreateTopicAsync(new(NewTopic()));
     }
 
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        if (_kafka is not null)
-            await _kafka.DisposeAsync();
+        _kafka?.Dispose();
         Security.Dispose();
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using RaftLog.Client.Tests.Brokers;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Client.Tests.Consuming;
 
@@ -17,7 +18,7 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 4 }, ct: Ct);
-        await using var java = JavaConsumer.Start(broker.Proxy.Address, topic, topic, assignor);
+        using var java = StartConsoleConsumer(broker.Proxy.Address, topic, assignor);
         var isShared = new TaskCompletionSource();
         await using var consumer = client.CreateConsumer<string, string>(
             new()
@@ -53,7 +54,9 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
             await producer.EnqueueAsync(topic, "k", $"v{i}", new() { Partition = i % 4 }, Ct);
         var others = new List<string>();
         while (others.Count < Records / 2)
-            others.Add(await java.Values.ReadAsync(Ct));
+            others.Add(
+                await java.Output.ReadLineAsync(Ct) ?? throw new InvalidOperationException("The Java consumer exited.")
+            );
 
         await consumer.DisposeAsync();
         Assert.Equal(
@@ -61,6 +64,20 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
             others.Concat(own).Distinct().Order()
         );
         Assert.Equal(Records / 2, others.Distinct().Count());
+    }
+
+    /// <summary>Starts a consumer with the classic protocol, in the group that has the topic's name.</summary>
+    private static ChildProcess StartConsoleConsumer(string servers, string topic, string assignor)
+    {
+        string[] properties =
+        [
+            "group.protocol=classic",
+            $"partition.assignment.strategy=org.apache.kafka.clients.consumer.{assignor}",
+            "heartbeat.interval.ms=300",
+        ];
+        string[] arguments = ["--topic", topic, "--group", topic, "--from-beginning"];
+        var flags = properties.SelectMany(static property => (string[])["--command-property", property]);
+        return KafkaInstallation.Require().Tool("consumer.ConsoleConsumer", servers, [.. arguments, .. flags]).Start();
     }
 }
 

@@ -11,7 +11,7 @@ internal sealed class JavaClient(string bootstrap) : ExchangeClient
 
     internal override string Name => "Java's console tools";
 
-    internal override string? Lacks => KafkaTools.Lacks;
+    internal override string? Lacks => Tool.LacksKafka;
 
     internal override IReadOnlyList<ExchangedRecord> Records => Samples.Text;
 
@@ -78,7 +78,7 @@ internal sealed class JavaClient(string bootstrap) : ExchangeClient
     }
 
     private Task<byte[]> RunAsync(string tool, string input, string[] arguments) =>
-        Tool.RunAsync("java", KafkaTools.Arguments(tool, bootstrap, arguments), input);
+        Tool.RunAsync(Tool.OfKafka(tool, bootstrap, arguments), input);
 
     private static List<RecordHeader> HeadersIn(string text) =>
         text == "NO_HEADERS"

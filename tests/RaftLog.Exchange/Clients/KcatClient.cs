@@ -11,7 +11,7 @@ internal sealed class KcatClient(string bootstrap) : ExchangeClient
 
     internal override string Name => "kcat";
 
-    internal override string? Lacks => Tool.Find("kcat") is null ? "kcat is not installed" : null;
+    internal override string? Lacks => Programs.Find("kcat") is null ? "kcat is not installed" : null;
 
     internal override IReadOnlyList<ExchangedRecord> Records => Samples.Text;
 
@@ -47,21 +47,32 @@ internal sealed class KcatClient(string bootstrap) : ExchangeClient
             // With -Z, an empty value after the separator is a tombstone.
             if (record.Key is { } key)
                 await Tool.RunAsync(
-                    "kcat",
-                    [.. arguments, "-Z", "-K", "\t"],
+                    ["kcat", .. arguments, "-Z", "-K", "\t"],
                     $"{Encoding.UTF8.GetString(key)}\t{value}\n"
                 );
             else
-                await Tool.RunAsync("kcat", arguments, $"{value}\n");
+                await Tool.RunAsync(["kcat", .. arguments], $"{value}\n");
         }
     }
 
     internal override async Task<IReadOnlyList<ExchangedRecord>> ReadAsync(string topic, int count)
     {
-        var output = await Tool.RunAsync(
+        var output = await Tool.RunAsync([
             "kcat",
-            ["-b", bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e", "-q", "-f", "%T %K %S %h\n%k%s\n"]
-        );
+            "-b",
+            bootstrap,
+            "-C",
+            "-t",
+            topic,
+            "-p",
+            "0",
+            "-o",
+            "beginning",
+            "-e",
+            "-q",
+            "-f",
+            "%T %K %S %h\n%k%s\n",
+        ]);
         var records = new List<ExchangedRecord>();
         for (var at = 0; at < output.Length; )
         {

@@ -43,5 +43,5 @@ internal sealed class ScriptClient(
         ];
 
     private Task<byte[]> RunAsync(string input, string verb, string topic, string last) =>
-        Tool.RunAsync(command[0], [.. command[1..], verb, bootstrap, topic, last], input);
+        Tool.RunAsync([.. command, verb, bootstrap, topic, last], input);
 }

@@ -14,19 +14,15 @@ internal sealed record Follower(string Name, string? Lacks, params string[] Comm
     /// <summary>True when it reads with <c>read_committed</c>.</summary>
     internal bool KnowsTransactions { get; private init; } = true;
 
-    internal static async Task<List<Follower>> AllAsync(string bootstrap, string scripts)
+    internal static List<Follower> All(string bootstrap, string scripts)
     {
         var python = Environment.GetEnvironmentVariable("RAFTLOG_PYTHON") is { Length: > 0 } named
             ? named
             : SystemPython;
-        var isNew = await Tool.SucceedsAsync(
-            python,
-            "-c",
-            "import kafka; kafka.KafkaConsumer.DEFAULT_CONFIG['isolation_level']"
-        );
-        var hasAny = await Tool.SucceedsAsync(SystemPython, "-c", "import kafka");
+        var isNew = Tool.Succeeds(python, "-c", "import kafka; kafka.KafkaConsumer.DEFAULT_CONFIG['isolation_level']");
+        var hasAny = Tool.Succeeds(SystemPython, "-c", "import kafka");
         var script = Path.Combine(scripts, "follow.py");
-        var console = KafkaTools.Arguments(
+        var console = Tool.OfKafka(
             "consumer.ConsoleConsumer",
             bootstrap,
             "--isolation-level",
@@ -45,7 +41,7 @@ internal sealed record Follower(string Name, string? Lacks, params string[] Comm
         );
         return
         [
-            new("Confluent.Kafka", null, Tool.Self, ConfluentFollower.Mode, bootstrap),
+            new("Confluent.Kafka", null, Programs.Self, ConfluentFollower.Mode, bootstrap),
             new(
                 "kafkajs",
                 Tool.LacksKafkaJs(scripts),
@@ -72,7 +68,7 @@ internal sealed record Follower(string Name, string? Lacks, params string[] Comm
             },
             new(
                 "kcat",
-                Tool.Find("kcat") is null ? "kcat is not installed" : null,
+                Programs.Find("kcat") is null ? "kcat is not installed" : null,
                 "kcat",
                 "-b",
                 bootstrap,
@@ -83,7 +79,7 @@ internal sealed record Follower(string Name, string? Lacks, params string[] Comm
                 @"Offset:%o\t%k\t%s\n",
                 "-t"
             ),
-            new("the console consumer", KafkaTools.Lacks, ["java", .. console]),
+            new("the console consumer", Tool.LacksKafka, console),
         ];
     }
 }

@@ -3,9 +3,9 @@ namespace RaftLog.Exchange.Transactions;
 /// <summary>Consumer processes on one topic that must all print the same records.</summary>
 internal sealed class FollowerSet(IEnumerable<Follower> followers, string topic) : IDisposable
 {
-    private readonly List<RunningProgram> _programs =
+    private readonly List<ExpectedOutput> _programs =
     [
-        .. followers.Select(follower => new RunningProgram(follower.Name, [.. follower.Command, topic])),
+        .. followers.Select(follower => new ExpectedOutput(follower.Name, [.. follower.Command, topic])),
     ];
 
     /// <summary>Asserts that each consumer prints exactly these lines next.</summary>

@@ -6,7 +6,7 @@ internal static class TransactionChecks
     internal static async Task<int> RunAsync(string bootstrap, string scripts)
     {
         var (checks, broker) = (new Checks(), new Broker(bootstrap));
-        var all = await Follower.AllAsync(bootstrap, scripts);
+        var all = Follower.All(bootstrap, scripts);
         foreach (var follower in all)
         {
             if (follower.Lacks is { } why)
@@ -28,7 +28,7 @@ internal static class TransactionChecks
             "Streamiz counts words exactly once, killed in a transaction and started without its state",
             () => WordCount.RunAsync(broker)
         );
-        if (KafkaTools.Lacks is { } lacks)
+        if (Tool.LacksKafka is { } lacks)
             checks.Skip("kafka-transactions and kafka-features", lacks);
         else
             await checks.RunAsync("a transaction stays open for Kafka's tools", () =>

@@ -76,7 +76,7 @@ internal sealed class TransactionTools(Broker broker, Checks checks)
     private async Task ExpectAsync(string tool, string arguments, string pattern)
     {
         var output = Encoding.UTF8.GetString(
-            await Tool.RunAsync("java", KafkaTools.Arguments(tool, broker.Bootstrap, arguments.Split(' ')))
+            await Tool.RunAsync(Tool.OfKafka(tool, broker.Bootstrap, arguments.Split(' ')))
         );
         if (!Regex.IsMatch(output, pattern))
             throw new InvalidOperationException($"no /{pattern}/ in: {output}");

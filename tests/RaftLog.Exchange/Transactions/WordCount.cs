@@ -48,7 +48,8 @@ internal static class WordCount
             work.Delete(recursive: true);
         }
 
-        RunningProgram Start(string folder) => new("Streamiz", Tool.Self, WordCounter.Mode, broker.Bootstrap, folder);
+        ExpectedOutput Start(string folder) =>
+            new("Streamiz", Programs.Self, WordCounter.Mode, broker.Bootstrap, folder);
 
         string[][] Sentences() => [.. Enumerable.Range(0, 100).Select(_ => random.GetItems(Words, 5))];
 

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Server.Mirroring.Sources;
 using RaftLog.TestKit.Brokers;

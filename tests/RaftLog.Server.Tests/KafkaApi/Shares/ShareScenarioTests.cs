@@ -29,9 +29,8 @@ public sealed class ShareScenarioTests
     [Slow(SlowBecause.Processes)]
     public async Task Apache_Kafka_gives_the_expected_responses()
     {
-        var folder = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA") ?? "";
-        Assert.SkipUnless(_isKafka = folder.Length > 0, "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA");
-        await using var broker = await SecuredBroker.StartKafkaAsync(folder);
+        _isKafka = true;
+        await using var broker = await SecuredBroker.StartKafkaAsync();
         await RunAsync(broker);
     }
 

@@ -28,9 +28,7 @@ public sealed class AccessTableTests
     [Slow(SlowBecause.Processes)]
     public async Task The_table_holds_for_Apache_Kafka()
     {
-        var folder = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA");
-        Assert.SkipWhen(string.IsNullOrEmpty(folder), "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA");
-        await using var broker = await SecuredBroker.StartKafkaAsync(folder!); // not skipped
+        await using var broker = await SecuredBroker.StartKafkaAsync();
 
         await AssertHoldsAsync(broker, isKafka: true);
     }

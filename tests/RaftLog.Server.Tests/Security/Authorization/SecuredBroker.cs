@@ -1,10 +1,10 @@
 using System.Net;
-using System.Net.Sockets;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 using RaftLog.TestKit.Brokers;
+using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 
@@ -23,8 +23,8 @@ internal abstract class SecuredBroker : IAsyncDisposable
 
     internal static async Task<SecuredBroker> StartAsync() => await InProcess.CreateAsync();
 
-    /// <summary>Starts Apache Kafka from an installation folder that contains <c>libs/</c>.</summary>
-    internal static async Task<SecuredBroker> StartKafkaAsync(string folder) => await ApacheKafka.CreateAsync(folder);
+    /// <summary>Starts Apache Kafka, or skips the test if it is not installed.</summary>
+    internal static Task<SecuredBroker> StartKafkaAsync() => ApacheKafka.CreateAsync(KafkaInstallation.Require());
 
     public abstract ValueTask DisposeAsync();
 
@@ -83,7 +83,7 @@ internal abstract class SecuredBroker : IAsyncDisposable
     /// <summary>Apache Kafka, in a child process.</summary>
     private sealed class ApacheKafka(KafkaProcess process) : SecuredBroker
     {
-        internal static async Task<SecuredBroker> CreateAsync(string kafka)
+        internal static async Task<SecuredBroker> CreateAsync(KafkaInstallation kafka)
         {
             var guarded = new ApacheKafka(new KafkaProcess(kafka))
             {
@@ -101,7 +101,11 @@ internal abstract class SecuredBroker : IAsyncDisposable
             }
         }
 
-        public override ValueTask DisposeAsync() => process.DisposeAsync();
+        public override ValueTask DisposeAsync()
+        {
+            process.Dispose();
+            return ValueTask.CompletedTask;
+        }
 
         private async Task StartBrokerAsync()
         {
@@ -125,25 +129,6 @@ internal abstract class SecuredBroker : IAsyncDisposable
                     "group.initial.rebalance.delay.ms=0",
                 ]
             );
-            while (!await IsListeningAsync())
-                Assert.True(process.IsRunning);
-        }
-
-        private async Task<bool> IsListeningAsync()
-        {
-            try
-            {
-                using var client = await ConnectAsync();
-                var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
-                    new MetadataRequest { Topics = [] },
-                    9
-                );
-                return response.Brokers.Count == 1;
-            }
-            catch (SocketException)
-            {
-                return false;
-            }
         }
     }
 }
