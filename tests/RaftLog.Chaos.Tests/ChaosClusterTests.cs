@@ -7,6 +7,7 @@ public class ChaosClusterTests
     [Fact]
     public async Task Output_of_a_broker_that_never_became_ready_is_kept()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The test needs /bin/sh.");
         string log;
         string work;
         using (var cluster = new ChaosCluster(["/bin/sh", "-c", "echo no room"], 1))

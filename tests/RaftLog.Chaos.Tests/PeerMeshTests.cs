@@ -20,6 +20,7 @@ public sealed class PeerMeshTests : IDisposable
 
     public PeerMeshTests()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The mesh finds the owner of a socket in /proc.");
         _target.Start();
         _mesh = new PeerMesh(_ports[..2], [_ports[2], ((IPEndPoint)_target.LocalEndpoint).Port], i =>
             i == 0 ? _caller : null
