@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using Confluent.Kafka;
-using RaftLog.LogChecker;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Clusters;
 

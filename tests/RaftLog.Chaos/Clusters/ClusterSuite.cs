@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using RaftLog.Chaos.Histories;
 using RaftLog.Chaos.Replicas;
-using RaftLog.LogChecker;
 
 namespace RaftLog.Chaos.Clusters;
 
@@ -342,7 +342,7 @@ internal sealed class ClusterSuite(
 
     private void JudgeHistory()
     {
-        var report = LogChecker.LogChecker.Check(Load.History.Events());
+        var report = LogChecker.Check(Load.History.Events());
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,

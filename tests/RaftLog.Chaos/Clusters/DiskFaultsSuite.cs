@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using RaftLog.Chaos.Disks;
+using RaftLog.Chaos.Histories;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Storage.Node;
 
@@ -46,7 +47,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         await load.StopAsync();
         load.ReadFinally();
 
-        var report = LogChecker.LogChecker.Check(load.History.Events());
+        var report = LogChecker.Check(load.History.Events());
         verdict.Check(
             "nothing is lost, doubled, reordered or changed",
             report.IsClean && report.Acknowledged > 5000 && load.ClientErrors == 0,

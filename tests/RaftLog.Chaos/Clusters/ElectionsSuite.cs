@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using RaftLog.LogChecker;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Clusters;
 
@@ -147,7 +147,7 @@ internal sealed class ElectionsSuite(
     {
         await Load.StopAsync();
         Load.ReadFinally();
-        var report = LogChecker.LogChecker.Check(Load.History.Events());
+        var report = LogChecker.Check(Load.History.Events());
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,

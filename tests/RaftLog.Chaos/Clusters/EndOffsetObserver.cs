@@ -1,4 +1,4 @@
-using RaftLog.LogChecker;
+using RaftLog.Chaos.Histories;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 

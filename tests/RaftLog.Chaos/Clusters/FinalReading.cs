@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using RaftLog.LogChecker;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Clusters;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using RaftLog.Chaos.Histories;
 using RaftLog.Chaos.Replicas;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -161,7 +162,7 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
     {
         await load.StopAsync();
         load.ReadFinally();
-        var report = LogChecker.LogChecker.Check(load.History.Events());
+        var report = LogChecker.Check(load.History.Events());
         Judge(
             "nothing is lost, doubled, reordered or changed, and clients met no error",
             report.IsClean && report.Acknowledged > 5000 && load.ClientErrors == 0,

@@ -1,4 +1,4 @@
-using RaftLog.LogChecker;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Clusters;
 

@@ -1,3 +1,5 @@
+using RaftLog.Chaos.Histories;
+
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>The checks of a <see cref="ClusterLoad"/> that must run without a failed write.</summary>
@@ -16,7 +18,7 @@ internal static class LoadChecks
     {
         await load.StopAsync();
         load.ReadFinally();
-        var report = LogChecker.LogChecker.Check(load.History.Events());
+        var report = LogChecker.Check(load.History.Events());
         verdict.Check(
             "no write failed, and no record is lost, duplicated or reordered",
             report.IsClean && load.ClientErrors == 0,

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using RaftLog.Chaos.Histories;
 using RaftLog.Client;
-using RaftLog.LogChecker;
 
 namespace RaftLog.Chaos.Clusters;
 

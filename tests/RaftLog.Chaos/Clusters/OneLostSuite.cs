@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Chaos.Histories;
 using RaftLog.Chaos.Replicas;
 
 namespace RaftLog.Chaos.Clusters;
@@ -107,7 +108,7 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
     {
         await load.StopAsync();
         load.ReadFinally();
-        var report = LogChecker.LogChecker.Check(load.History.Events());
+        var report = LogChecker.Check(load.History.Events());
         verdict.Check(
             "nothing is lost, doubled, reordered or changed, and clients met no error",
             report.IsClean && report.Acknowledged > 5000 && load.ClientErrors == 0,

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using Confluent.Kafka;
 using RaftLog.Chaos.Disks;
+using RaftLog.Chaos.Histories;
 using RaftLog.Protocol;
 
 namespace RaftLog.Chaos.Clusters;
@@ -98,7 +99,7 @@ internal sealed class SlowDiskSuite(IReadOnlyList<string> broker, Verdict verdic
         );
         await load.StopAsync();
         load.ReadFinally();
-        var report = LogChecker.LogChecker.Check(load.History.Events());
+        var report = LogChecker.Check(load.History.Events());
         verdict.Check(
             $"{what}: no record is lost, changed, duplicated or reordered",
             report.IsClean && load.ClientErrors == 0,

@@ -1,3 +1,5 @@
+using RaftLog.Chaos.Histories;
+
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
@@ -50,7 +52,7 @@ internal sealed class ThinLinkSuite(IReadOnlyList<string> broker, Verdict verdic
         load.ReadFinally();
 
         var share = acknowledged * PaddingBytes / (Partitions * LinkBytesPerSecond * Duration.TotalSeconds);
-        var report = LogChecker.LogChecker.Check(load.History.Events());
+        var report = LogChecker.Check(load.History.Events());
         verdict.Check("saturated links cause no election", elections == 0, $"{elections} elections");
         verdict.Check("at least half of the links' rate is acknowledged", share >= 0.5, $"{share:P0}");
         verdict.Check(

@@ -1,4 +1,5 @@
 using RaftLog.Chaos.Clusters;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Operations;
 
@@ -45,7 +46,7 @@ internal sealed class BackgroundClients(
     {
         await _load.StopAsync();
         _load.ReadFinally();
-        var report = LogChecker.LogChecker.Check(_load.History.Events());
+        var report = LogChecker.Check(_load.History.Events());
         verdict.Check(
             $"{topic}: nothing is lost, doubled, reordered or changed, and clients met no error",
             report.IsClean && _load.ClientErrors == 0,

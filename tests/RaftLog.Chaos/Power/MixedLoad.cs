@@ -1,4 +1,5 @@
 using RaftLog.Chaos.Clusters;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Power;
 
@@ -116,7 +117,7 @@ internal sealed class MixedLoad : IDisposable
         foreach (var (workload, load) in _loads)
         {
             load.ReadFinally();
-            var report = LogChecker.LogChecker.Check(load.History.Events());
+            var report = LogChecker.Check(load.History.Events());
             verdict.Check(
                 $"{workload.Topic}: no record is lost, changed, duplicated or reordered",
                 report is { IsClean: true, PartitionsUnjudged: 0 } && load.ClientErrors == 0,

@@ -1,5 +1,5 @@
 using RaftLog.Chaos.Clusters;
-using RaftLog.LogChecker;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Power;
 
@@ -42,7 +42,7 @@ internal sealed class PowerControlSuite(IReadOnlyList<string> broker, Verdict ve
         await cluster.StartAllAsync();
         load.ReadFinally();
 
-        var report = LogChecker.LogChecker.Check(load.History.Events());
+        var report = LogChecker.Check(load.History.Events());
         var lost = report.CountOf(Anomaly.Unseen) + report.CountOf(Anomaly.LostWrite);
         verdict.Check(Claim, lost > 0, $"the checker reports {lost} of {load.Acknowledged} as lost");
     }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using RaftLog.LogChecker;
+using RaftLog.Chaos.Histories;
 
 namespace RaftLog.Chaos.Replicas;
 
@@ -98,7 +98,7 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
             ];
         }
 
-        var report = LogChecker.LogChecker.Check(
+        var report = LogChecker.Check(
             found.SelectMany(f =>
                 f.Value.Select(e => HistoryEvent.ReplicaEntry(f.Key + 1, 0, e.Index, e.Term, e.Fingerprint))
             )

@@ -1,7 +1,7 @@
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>An anomaly and its description.</summary>
-public sealed record Finding(Anomaly Anomaly, int Partition, string What)
+internal sealed record Finding(Anomaly Anomaly, int Partition, string What)
 {
     public override string ToString() => $"{Anomaly} in partition {Partition}: {What}";
 }

@@ -1,14 +1,14 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>
 /// Checks a history of sends, reads, end offsets and replica entries in one pass, using a few dozen bytes per record.
 /// Relies only on the guarantees to clients, not on the log's implementation. Offset gaps are allowed.
 /// </summary>
 /// <remarks>The definitions follow Jepsen's Kafka workload, with additions; see <see cref="Anomaly"/>.</remarks>
-public sealed class LogChecker
+internal sealed class LogChecker
 {
     private readonly CheckReport _report = new();
     private readonly Dictionary<int, PartitionLedger> _partitions = [];

@@ -1,6 +1,7 @@
 using CsCheck;
+using RaftLog.Chaos.Histories;
 
-namespace RaftLog.LogChecker.Tests;
+namespace RaftLog.Chaos.Tests.Histories;
 
 public class GoodHistoryTests
 {

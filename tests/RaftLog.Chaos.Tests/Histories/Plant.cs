@@ -1,4 +1,6 @@
-namespace RaftLog.LogChecker.Tests;
+using RaftLog.Chaos.Histories;
+
+namespace RaftLog.Chaos.Tests.Histories;
 
 /// <summary>Injects one anomaly into a valid history, at a position chosen by the seed.</summary>
 internal static class Plant

@@ -1,9 +1,9 @@
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>
 /// The kind of client operation or result. Each value documents the <see cref="HistoryEvent"/> fields that it uses.
 /// </summary>
-public enum HistoryEventKind : byte
+internal enum HistoryEventKind : byte
 {
     /// <summary>Producer (actor) is about to send a value to a partition.</summary>
     Sent = 1,

@@ -1,7 +1,8 @@
 using System.Diagnostics;
-using static RaftLog.LogChecker.HistoryEvent;
+using RaftLog.Chaos.Histories;
+using static RaftLog.Chaos.Histories.HistoryEvent;
 
-namespace RaftLog.LogChecker.Tests;
+namespace RaftLog.Chaos.Tests.Histories;
 
 /// <summary>
 /// Checks a small handwritten history for each anomaly: only that anomaly is reported, and the same history without it

@@ -1,4 +1,4 @@
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>One event in a history.</summary>
 /// <param name="Kind">The event kind, which determines the fields in use.</param>
@@ -7,7 +7,7 @@ namespace RaftLog.LogChecker;
 /// <param name="Epoch">A leader epoch; -1 when not known.</param>
 /// <param name="Offset">An offset; inclusive or exclusive depending on the kind.</param>
 /// <param name="Value">A record's value as a number, at least 0 and unique over the whole history.</param>
-public readonly record struct HistoryEvent(
+internal readonly record struct HistoryEvent(
     HistoryEventKind Kind,
     int Actor,
     int Partition,

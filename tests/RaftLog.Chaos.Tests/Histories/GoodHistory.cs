@@ -1,4 +1,6 @@
-namespace RaftLog.LogChecker.Tests;
+using RaftLog.Chaos.Histories;
+
+namespace RaftLog.Chaos.Tests.Histories;
 
 /// <summary>
 /// Generates a valid client history from a list of numbers. Covers multiple in-flight records, late or missing

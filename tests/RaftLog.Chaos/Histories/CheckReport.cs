@@ -1,7 +1,7 @@
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>The result of checking a history.</summary>
-public sealed class CheckReport
+internal sealed class CheckReport
 {
     private const int FindingsOfAKindMax = 20;
 

@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
 
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>
 /// Client operations and results in recording order. Record an operation before it starts, and a response after it
 /// arrives. Each event takes 32 bytes; a history can be saved and checked again later. Thread-safe.
 /// </summary>
-public sealed class History
+internal sealed class History
 {
     private const int ChunkEvents = 1 << 14;
     private const int EventBytes = 32;

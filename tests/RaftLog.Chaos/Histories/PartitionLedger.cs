@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>Tracks the observed state of each offset in one partition, and the observed end offsets.</summary>
 internal sealed class PartitionLedger(int partition, CheckReport report)

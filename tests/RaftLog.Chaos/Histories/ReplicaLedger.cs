@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>The entries of all replicas of one partition, read from disk after the run.</summary>
 internal sealed class ReplicaLedger(int partition, CheckReport report)

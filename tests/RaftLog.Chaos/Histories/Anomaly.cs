@@ -1,4 +1,4 @@
-namespace RaftLog.LogChecker;
+namespace RaftLog.Chaos.Histories;
 
 /// <summary>Violations of the guarantees for idempotent producers with acks=all.</summary>
 public enum Anomaly
